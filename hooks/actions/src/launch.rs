@@ -58,11 +58,16 @@ async fn launch(
     names: &[&str],
     accepts_loss: bool,
 ) -> Result<String> {
-    let client = api
-        .client(&place.namespace)
-        .ok_or_else(|| Refusal::unusable("this connection cannot start Jobs"))?;
+    let client = client(api, place)?;
     let (applied, mut pods) = futures::try_join!(place.applied(api), place.objects::<Pod>(api))?;
-    check_release(&applied, action, names.len() > 1 || accepts_loss)?;
+    let needed = (action != Action::Reconcile).then_some(("this action needs", 3));
+    check_release(&applied, needed)?;
+    if names.len() > 1 || accepts_loss {
+        check_release(
+            &applied,
+            Some(("several pods and --accept-data-loss need", 4)),
+        )?;
+    }
     let release = applied.desired;
     let takes_turns = release.has_hook_since(4);
     pods.retain(|pod| component_of(&pod.metadata).as_deref() != Some("hook"));
@@ -124,15 +129,10 @@ async fn launch(
                 .map(|started| format!("--failed-upgrade={started}")),
         );
     }
-    let cron_job = format!("{}-after", place.full_name);
-    let job = client.start_resumable_job(&cron_job, arguments).await?;
-    let job = job.ok_or_else(|| {
-        Refusal::absent(format!(
-            "CronJob {cron_job} does not exist; deploy the release again"
-        ))
-    })?;
+    let job = create_job(&client, place, arguments).await?;
     if let Some(rules) = rules
-        && let Err(refusal) = lend(&client, &job, &cron_job, rules).await
+        && let Err(refusal) =
+            lend(&client, &job, &format!("{}-after", place.full_name), rules).await
     {
         client.delete_job(&job.name_any()).await?;
         return Err(Refusal {
@@ -145,24 +145,51 @@ async fn launch(
     Ok(job.name_any())
 }
 
-/// Refuses a stopped release, and one whose hook does not know the action.
-fn check_release(applied: &Input, action: Action, is_extended_rebuild: bool) -> Result<()> {
+/// Starts a Job that runs a journaled task of the release's family, such as a resend, and returns its name. `request` is the task's
+/// input. It appears in the Job's arguments, so it must not be secret.
+pub fn start_task<'a>(
+    api: &'a dyn DynApi,
+    place: &'a Place,
+    request: &'a Value,
+) -> BoxFuture<'a, Result<String>> {
+    Box::pin(async move {
+        let client = client(api, place)?;
+        check_release(&place.applied(api).await?, Some(("this command needs", 4)))?;
+        let arguments = vec![format!("{FLAG}task"), format!("--request={request}")];
+        Ok(create_job(&client, place, arguments).await?.name_any())
+    })
+}
+
+fn client(api: &dyn DynApi, place: &Place) -> Result<Client> {
+    api.client(&place.namespace)
+        .ok_or_else(|| Refusal::unusable("this connection cannot start Jobs"))
+}
+
+async fn create_job(client: &Client, place: &Place, arguments: Vec<String>) -> Result<Job> {
+    let cron_job = format!("{}-after", place.full_name);
+    let job = client.start_resumable_job(&cron_job, arguments).await?;
+    job.ok_or_else(|| {
+        Refusal::absent(format!(
+            "CronJob {cron_job} does not exist; deploy the release again"
+        ))
+    })
+}
+
+/// Refuses a stopped release, and one whose hook is older than the minor version that something needs.
+fn check_release(applied: &Input, needed: Option<(&str, u32)>) -> Result<()> {
     if applied.rendering.is_stopped() {
         return Err(Refusal::conflict(
             "the release is stopped; set `stopped` to false and deploy it first",
         ));
     }
-    if action != Action::Reconcile && !applied.desired.has_hook_since(3) {
-        return Err(Refusal::conflict(
-            "this action needs the chart and the hook image of version 0.3.0 or later; upgrade the release first",
-        ));
+    match needed {
+        Some((what, minor)) if !applied.desired.has_hook_since(minor) => {
+            Err(Refusal::conflict(format!(
+                "{what} the chart and the hook image of version 0.{minor}.0 or later; upgrade the release first"
+            )))
+        }
+        _ => Ok(()),
     }
-    if is_extended_rebuild && !applied.desired.has_hook_since(4) {
-        return Err(Refusal::conflict(
-            "several pods and --accept-data-loss need the chart and the hook image of version 0.4.0 or later; upgrade the release first",
-        ));
-    }
-    Ok(())
 }
 
 /// The arguments that name each pod's PVC by UID.

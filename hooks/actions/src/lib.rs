@@ -1,10 +1,13 @@
-//! Starts the Jobs that a user asks for, with that user's permissions. Each is the release's post-upgrade Job with more arguments.
+//! The changes that a user asks for, with that user's permissions. Those that must survive a crash start the release's post-upgrade Job
+//! with more arguments.
 
 pub mod checks;
 mod launch;
 pub mod restart;
+pub mod rocketmq;
+pub mod write;
 
-pub use launch::{Action, start};
+pub use launch::{Action, start, start_task};
 
 /// The prefix of the journal keys under which switchovers and rebuilds record their plans.
 pub const ACTION_JOURNAL: &str = "actions.";

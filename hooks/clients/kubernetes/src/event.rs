@@ -90,6 +90,22 @@ impl Store {
         .await
     }
 
+    /// Writes a normal Event with its own reason.
+    ///
+    /// # Errors
+    /// As [`Self::create_event`].
+    pub async fn create_notice(&self, reason: &str, text: &str, reporter: &str) -> Result<()> {
+        let mut notice = event(
+            self,
+            Reason::OperationStarted,
+            text,
+            reporter,
+            Timestamp::now(),
+        );
+        notice.reason = Some(reason.to_owned());
+        self.publish(notice).await
+    }
+
     async fn publish(&self, event: core::Event) -> Result<()> {
         let object = format!("Event {}", event.reason.as_deref().unwrap_or_default());
         let events = self.client().resources().about(object);

@@ -18,6 +18,7 @@ use tokio::time::{Instant, timeout_at};
 use crate::answer::{self, Answer, DecodeError};
 use crate::credentials::Credentials;
 use crate::frame::{Frame, FrameError, LARGEST_FRAME};
+use crate::message_requests::{MessageReply, MessageRequest};
 use crate::request::{self, Request};
 use crate::tls::{Connection, Encryption, presents_any};
 use crate::version::ProductVersion;
@@ -288,39 +289,35 @@ impl Client {
         let words = request.to_string();
         let asked = self.framed(request);
         let frame = self.exchange(address, &asked, &words).await?;
-        answer::decode(request, &frame).map_err(|source| {
-            let (address, request) = (address.to_owned(), words);
-            match &source {
-                DecodeError::Declined {
-                    version,
-                    code,
-                    remark,
-                } => {
-                    let (version, code, remark) = (*version, *code, remark.clone());
-                    CallError::Declined {
-                        address,
-                        request,
-                        version,
-                        code,
-                        remark,
-                        source,
-                    }
-                }
-                DecodeError::GoingAway { .. } => CallError::Retryable {
-                    address,
-                    request,
-                    source,
-                },
-                _ => {
-                    let source = MalformedAnswer::Content { source };
-                    CallError::Malformed {
-                        address,
-                        request,
-                        source,
-                    }
-                }
-            }
-        })
+        answer::decode(request, &frame).map_err(|source| undecodable(address, words, source))
+    }
+
+    /// Like [`Self::call`], for a broker's messages.
+    ///
+    /// # Errors
+    /// As [`Self::call`].
+    pub async fn call_for_messages(
+        &self,
+        address: &str,
+        request: &MessageRequest,
+    ) -> Result<MessageReply, CallError> {
+        let words = request.to_string();
+        let mut asked = request.encode(self.opaque.fetch_add(1, Ordering::Relaxed));
+        if let Some(credentials) = &self.credentials {
+            credentials.sign(&mut asked);
+        }
+        let frame = self.exchange(address, &asked, &words).await?;
+        let reply = request
+            .decode(&frame)
+            .map_err(|source| undecodable(address, words.clone(), source))?;
+        reply
+            .ok_or_else(|| {
+                io::Error::new(io::ErrorKind::InvalidData, "the response cannot be read")
+            })
+            .context(NoAnswerSnafu {
+                address,
+                request: words,
+            })
     }
 
     /// Sends any frame and waits for the frame that answers it, whatever its code. `words` say in errors what is asked.
@@ -468,6 +465,41 @@ impl Client {
             request: WORDS,
         };
         within(end, presents_any(stream)).await.context(unreachable)
+    }
+}
+
+/// Classifies a response that is not the expected one.
+fn undecodable(address: &str, words: String, source: DecodeError) -> CallError {
+    let (address, request) = (address.to_owned(), words);
+    match &source {
+        DecodeError::Declined {
+            version,
+            code,
+            remark,
+        } => {
+            let (version, code, remark) = (*version, *code, remark.clone());
+            CallError::Declined {
+                address,
+                request,
+                version,
+                code,
+                remark,
+                source,
+            }
+        }
+        DecodeError::GoingAway { .. } => CallError::Retryable {
+            address,
+            request,
+            source,
+        },
+        _ => {
+            let source = MalformedAnswer::Content { source };
+            CallError::Malformed {
+                address,
+                request,
+                source,
+            }
+        }
     }
 }
 

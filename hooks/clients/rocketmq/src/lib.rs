@@ -13,6 +13,7 @@ pub mod election;
 pub mod fastjson;
 pub mod frame;
 mod message;
+pub mod message_requests;
 mod metadata;
 mod node;
 pub mod offsets;
@@ -36,6 +37,8 @@ pub use connections::{ClientConnection, ConsumerConnections};
 pub use credentials::Credentials;
 pub use election::{ElectedBroker, Election, Elections};
 pub use frame::{Frame, FrameError};
+pub use message::StoredMessage;
+pub use message_requests::{MessageReply, MessageRequest};
 pub use offsets::{
     ConsumeStatistics, ConsumerOffsets, DelayOffsets, QueueExtent, QueueProgress, TopicStatistics,
 };

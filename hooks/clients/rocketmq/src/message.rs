@@ -1,5 +1,8 @@
 //! Messages as brokers keep and send them: a fixed row of numbers, then body, topic and properties with their lengths.
 
+use std::collections::BTreeMap;
+use std::fmt::Write;
+
 use serde::{Deserialize, Serialize};
 
 /// A message as a broker keeps it.
@@ -10,6 +13,47 @@ pub struct Message {
     /// What was sent.
     pub body: Vec<u8>,
 }
+
+/// A message with everything that the commit log has of it.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct StoredMessage {
+    /// Its topic.
+    pub topic: String,
+    /// Its queue ID.
+    pub queue: u32,
+    /// Its offset in the queue.
+    pub offset: u64,
+    /// The broker's address and the commit log offset, in hexadecimal. Clients call it `offsetMsgId`.
+    pub offset_id: String,
+    /// The producer's flags.
+    pub flag: i32,
+    /// RocketMQ's flags, which include the compression.
+    pub system_flag: u32,
+    /// When it was produced, in Unix milliseconds.
+    pub born: i64,
+    /// When it was stored, in Unix milliseconds.
+    pub stored: i64,
+    /// How often its consumption has failed.
+    pub failures: u32,
+    /// The system's and the user's properties.
+    pub properties: BTreeMap<String, String>,
+    /// The body as it is stored, which may be compressed.
+    pub body: Vec<u8>,
+}
+
+impl StoredMessage {
+    /// A property, or an empty string.
+    #[must_use]
+    pub fn property(&self, name: &str) -> &str {
+        self.properties.get(name).map_or("", String::as_str)
+    }
+}
+
+/// Separates the name of a property from its value.
+pub(crate) const NAME_END: char = '\u{1}';
+/// Ends a property.
+pub(crate) const PROPERTY_END: char = '\u{2}';
 
 /// What tells a message whose topic has one byte for its length, as all have up to 4.x.
 const SHORT_TOPIC: [u8; 4] = 0xdaa3_20a7_u32.to_be_bytes();
@@ -25,7 +69,12 @@ const ADDRESS: usize = 8;
 const ADDRESS_V6: usize = 20;
 
 /// Reads messages that follow each other; nothing when they are not that.
-pub(crate) fn read(mut bytes: &[u8]) -> Option<Vec<Message>> {
+pub(crate) fn read(bytes: &[u8]) -> Option<Vec<Message>> {
+    let brief = |StoredMessage { offset, body, .. }| Message { offset, body };
+    Some(read_stored(bytes)?.into_iter().map(brief).collect())
+}
+
+pub(crate) fn read_stored(mut bytes: &[u8]) -> Option<Vec<StoredMessage>> {
     let mut messages = Vec::new();
     while let Some(length) = bytes.first_chunk::<4>() {
         let length = usize::try_from(u32::from_be_bytes(*length)).ok()?;
@@ -36,36 +85,58 @@ pub(crate) fn read(mut bytes: &[u8]) -> Option<Vec<Message>> {
     bytes.is_empty().then_some(messages)
 }
 
-fn read_one(bytes: &[u8]) -> Option<Message> {
+fn read_one(bytes: &[u8]) -> Option<StoredMessage> {
     let mut rest = bytes.get(4..)?;
     let kind: [u8; 4] = take(&mut rest)?;
-    // The checksum of the body, the queue's number and the sender's flags.
-    let _: [u8; 12] = take(&mut rest)?;
+    let _checksum: [u8; 4] = take(&mut rest)?;
+    let queue = u32::from_be_bytes(take(&mut rest)?);
+    let flag = i32::from_be_bytes(take(&mut rest)?);
     let offset = u64::from_be_bytes(take(&mut rest)?);
-    // The place in the broker's log.
-    let _: [u8; 8] = take(&mut rest)?;
-    let flags = u32::from_be_bytes(take(&mut rest)?);
+    let log_offset: [u8; 8] = take(&mut rest)?;
+    let system_flag = u32::from_be_bytes(take(&mut rest)?);
     let address = |flag: u32| {
-        if flags & flag == 0 {
+        if system_flag & flag == 0 {
             ADDRESS
         } else {
             ADDRESS_V6
         }
     };
-    // Two moments, each with an address; how often it was consumed in vain, and the place of a prepared transaction.
-    let row = 8 + address(SENDER_V6) + 8 + address(BROKER_V6) + 4 + 8;
-    rest = rest.get(row..)?;
+    let born = i64::from_be_bytes(take(&mut rest)?);
+    rest.split_off(..address(SENDER_V6))?;
+    let stored = i64::from_be_bytes(take(&mut rest)?);
+    let broker = rest.split_off(..address(BROKER_V6))?;
+    let failures = u32::from_be_bytes(take(&mut rest)?);
+    let _prepared_transaction: [u8; 8] = take(&mut rest)?;
     let body = take_long(&mut rest)?.to_vec();
     let topic = match kind {
         SHORT_TOPIC => usize::from(u8::from_be_bytes(take(&mut rest)?)),
         LONG_TOPIC => usize::from(u16::from_be_bytes(take(&mut rest)?)),
         _ => return None,
     };
-    rest = rest.get(topic..)?;
-    let properties = usize::from(u16::from_be_bytes(take(&mut rest)?));
-    rest.get(properties..)?
-        .is_empty()
-        .then_some(Message { offset, body })
+    let topic = String::from_utf8_lossy(rest.split_off(..topic)?).into_owned();
+    let length = usize::from(u16::from_be_bytes(take(&mut rest)?));
+    let properties = String::from_utf8_lossy(rest);
+    let properties = properties.split(PROPERTY_END).filter_map(|property| {
+        let (name, value) = property.split_once(NAME_END)?;
+        Some((name.to_owned(), value.to_owned()))
+    });
+    let mut offset_id = String::new();
+    for byte in broker.iter().chain(&log_offset) {
+        let _ = write!(offset_id, "{byte:02X}");
+    }
+    (rest.len() == length).then(|| StoredMessage {
+        topic,
+        queue,
+        offset,
+        offset_id,
+        flag,
+        system_flag,
+        born,
+        stored,
+        failures,
+        properties: properties.collect(),
+        body,
+    })
 }
 
 fn take<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {

@@ -21,7 +21,7 @@ mod restore_request;
 mod running;
 mod storage;
 pub mod subject;
-mod times;
+pub mod times;
 mod undo;
 pub mod upgrade;
 mod windows;

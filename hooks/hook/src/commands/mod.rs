@@ -175,7 +175,10 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
             phase,
             source,
             requested,
-        } => run::run(phase, &source, &requested),
+        } => match &requested.request {
+            Some(request) => families::run_task(&source, request),
+            None => run::run(phase, &source, &requested),
+        },
         Action::Plan { phase, source } => plan::plan(phase, &source),
         Action::Releases(arguments) => releases::list(&arguments, &contexts),
         Action::Doctor(arguments) => doctor::doctor(&arguments, &contexts),

@@ -13,9 +13,12 @@ use midships_model::desired::Desired;
 use serde_json::Value;
 
 use crate::families::registration::{Chart, Commands, Registration, Release};
+use crate::input::arguments::Source;
 use crate::input::desired::{self, File};
 use crate::input::secrets::SecretReference;
+use crate::output::clock::Clock;
 use crate::output::exit::Exit;
+use crate::output::failure::Failure;
 
 const FAMILIES: &[Registration] = &[rocketmq::FAMILY, redis::FAMILY, rabbitmq::FAMILY];
 
@@ -47,6 +50,24 @@ pub fn release(file: &File) -> Result<Box<dyn Release>, desired::Error> {
 pub fn cluster(file: &File) -> Option<Desired<Value>> {
     chart(file.chart()).filter(|chart| chart.is_cluster)?;
     Some(file.desired.clone())
+}
+
+/// Runs a task that a user has requested, such as a resend of dead letters.
+pub fn run_task(source: &Source, request: &str) -> Exit {
+    let run = || {
+        let file = File::read(&source.desired)?;
+        let family = FAMILIES
+            .iter()
+            .find(|family| family.charts.iter().any(|own| own.name == file.chart()));
+        let task = family.and_then(|family| family.task);
+        task.ok_or_else(|| Failure::Usage(format!("chart {} has no tasks", file.chart())))?(
+            source, request,
+        )
+    };
+    run().map_or_else(
+        |failure| failure.conclude(Clock::start(), None),
+        |()| Exit::Done,
+    )
 }
 
 /// The user's credentials Secret in a chart's values, if they name one.

@@ -16,7 +16,7 @@ use crate::engine::log_saver::LogSaver;
 use crate::engine::members::Servers;
 use crate::engine::session::Session;
 use crate::engine::world::RealWorld;
-use crate::input::arguments::{Access, Phase};
+use crate::input::arguments::{Access, Phase, Source};
 use crate::input::desired::{self, File};
 use crate::input::late_secrets;
 use crate::input::secrets::SecretReference;
@@ -32,7 +32,11 @@ pub struct Registration {
     pub secret: fn(&Value) -> Option<SecretReference>,
     /// The family's own subcommands.
     pub commands: Commands,
+    /// Runs a task that `midships_actions::start_task` has requested, given its input as JSON.
+    pub task: Option<TaskRunner>,
 }
+
+type TaskRunner = fn(&Source, &str) -> Result<(), Failure>;
 
 type Reader = fn(&File) -> Result<Box<dyn Release>, desired::Error>;
 

@@ -59,6 +59,9 @@ pub struct Requested {
     /// The start time of an upgrade that has failed, and that the action need not wait for
     #[arg(long, hide = true)]
     pub failed_upgrade: Option<u64>,
+    /// The input of a task, as JSON
+    #[arg(long, hide = true, required_if_eq("action", "task"))]
+    pub request: Option<String>,
 }
 
 /// The actions that have stages of their own.
@@ -69,6 +72,8 @@ pub enum Action {
     Rebalance,
     Rebuild,
     Restart,
+    /// Runs instead of the stages
+    Task,
 }
 
 /// When Helm runs an operation.

@@ -17,11 +17,13 @@ pub struct Confirmation {
 impl Confirmation {
     /// Whether a person has to agree. A script that was started from a terminal usually captures some of the output.
     pub fn is_needed(&self) -> bool {
-        !self.yes
-            && io::stdin().is_terminal()
-            && io::stdout().is_terminal()
-            && io::stderr().is_terminal()
+        !self.yes && has_terminal() && io::stdout().is_terminal()
     }
+}
+
+/// Whether somebody can be asked.
+pub fn has_terminal() -> bool {
+    io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
 /// Shows what is about to happen, and waits for the response.

@@ -14,10 +14,15 @@ use crate::output::log;
 
 /// Follows a Job until it ends. If this command ends first, it says that the Job continues.
 pub async fn follow(client: &Client, job: &str) -> Result<Exit, Failure> {
+    follow_to(client, job, log::say).await
+}
+
+/// Like [`follow`], with the function that prints a line of the log.
+pub async fn follow_to(client: &Client, job: &str, print: fn(&str)) -> Result<Exit, Failure> {
     let mut signals = Signals::listen(&Handle::current())?;
     log::complain(&format!("started Job {job}"));
     let kind = tokio::select! {
-        ended = relay(client, job) => return ended,
+        ended = relay(client, job, print) => return ended,
         name = signals.next() => match name {
             INTERRUPT => SignalKind::interrupt(),
             _ => SignalKind::terminate(),
@@ -31,8 +36,13 @@ pub async fn follow(client: &Client, job: &str) -> Result<Exit, Failure> {
     std::process::exit(128 + kind.as_raw_value())
 }
 
-fn continues(job: &str, namespace: &str, selection: &Selection) -> String {
-    let quoted = |text: &str| format!("'{}'", text.replace('\'', r"'\''"));
+/// Quotes a word for a shell.
+pub fn quoted(text: &str) -> String {
+    format!("'{}'", text.replace('\'', r"'\''"))
+}
+
+/// The flags with which a printed command reaches the same namespace of the same cluster.
+pub fn cluster_flags(namespace: &str, selection: &Selection) -> String {
     let flags = [
         Some(format!("-n {namespace}")),
         selection
@@ -44,7 +54,11 @@ fn continues(job: &str, namespace: &str, selection: &Selection) -> String {
             .as_deref()
             .map(|path| format!("--kubeconfig {}", quoted(&path.to_string_lossy()))),
     ];
-    let flags = flags.into_iter().flatten().collect::<Vec<_>>().join(" ");
+    flags.into_iter().flatten().collect::<Vec<_>>().join(" ")
+}
+
+fn continues(job: &str, namespace: &str, selection: &Selection) -> String {
+    let flags = cluster_flags(namespace, selection);
     format!(
         "Job {job} continues in the cluster.\n  \
          To follow it: kubectl logs -f job/{job} -c hook {flags}\n  \
@@ -53,7 +67,7 @@ fn continues(job: &str, namespace: &str, selection: &Selection) -> String {
     )
 }
 
-async fn relay(client: &Client, job: &str) -> Result<Exit, Failure> {
+async fn relay(client: &Client, job: &str, print: fn(&str)) -> Result<Exit, Failure> {
     let (mut printed, mut reason, mut errors) = (String::new(), String::new(), 0);
     loop {
         tokio::time::sleep(Duration::from_secs(1)).await;
@@ -76,7 +90,7 @@ async fn relay(client: &Client, job: &str) -> Result<Exit, Failure> {
             Ok(Run::Started { log, exit_code }) => {
                 // A retry has a log of its own.
                 let news = log.strip_prefix(printed.as_str()).unwrap_or(&log);
-                news.lines().for_each(log::say);
+                news.lines().for_each(print);
                 printed = log;
                 let known = [
                     Exit::Done,

@@ -207,9 +207,22 @@ pub fn query_family(
     release: &str,
     run: impl AsyncFnOnce(&Access) -> Result<Exit, Refusal>,
 ) -> Exit {
-    query(namespace, release, async |family, access| {
+    with_family(chart, namespace, release, async |_, _, access| {
+        run(access).await
+    })
+}
+
+/// Like [`query_family`], for a command that also needs Kubernetes.
+pub fn with_family(
+    chart: &str,
+    namespace: Option<&str>,
+    release: &str,
+    run: impl AsyncFnOnce(&Person, &Place, &Access) -> Result<Exit, Refusal>,
+) -> Exit {
+    with_release(namespace, release, async |person, place| {
+        let (family, access) = families::access(person, place).await?;
         if family.charts.contains(&chart) {
-            return run(access).await;
+            return run(person, place, &access).await;
         }
         let wanted = families::of_chart(chart).map_or(chart, |family| family.name);
         log::complain(&format!(

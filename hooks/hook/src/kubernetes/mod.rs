@@ -4,3 +4,4 @@ pub mod admission;
 pub mod connection;
 pub mod job_log;
 pub mod lookup;
+pub mod write;

@@ -5,12 +5,16 @@
 
 mod ask;
 pub mod clusters;
+pub mod dead_letters;
 pub mod groups;
 mod holdings;
 mod landscape;
+pub mod masters;
+pub mod message;
 pub mod offsets;
 mod places;
 pub mod progress;
+pub mod search;
 #[cfg(test)]
 mod simulation;
 #[cfg(test)]

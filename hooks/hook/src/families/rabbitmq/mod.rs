@@ -35,6 +35,7 @@ pub const FAMILY: Registration = Registration {
     // A release has many Secrets, which `credentials` checks.
     secret: |_| None,
     commands: Commands::of::<RabbitmqCommand>(),
+    task: None,
 };
 
 /// The RabbitMQ subcommands.

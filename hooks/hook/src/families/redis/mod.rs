@@ -34,6 +34,7 @@ pub const FAMILY: Registration = Registration {
     ],
     secret: release::secret,
     commands: Commands::of::<RedisCommand>(),
+    task: None,
 };
 
 /// The Redis subcommands.

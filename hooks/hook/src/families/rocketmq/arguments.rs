@@ -1,8 +1,12 @@
 //! The command line of the RocketMQ queries.
 
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
+use jiff::Timestamp;
+use midships_actions::rocketmq::reset::{Position, Target};
 
+use crate::backup::times;
 use crate::input::arguments::{Access, Output, address};
+use crate::kubernetes::write::Approval;
 
 /// What is asked about clusters of `RocketMQ`.
 #[derive(Args, Debug)]
@@ -72,6 +76,107 @@ pub enum Question {
         #[arg(long, value_name = "NAME")]
         topic: Option<String>,
     },
+    /// Find messages by ID, key or time, and show which groups have consumed them.
+    Message(Find),
+    /// List a consumer group's dead letters.
+    DeadLetters(DeadLetters),
+    /// Resend a consumer group's dead letters to that group only, in a Job.
+    Resend(Resend),
+    /// Move a stopped consumer group to a time, the start or the end.
+    ResetOffset(ResetOffset),
+}
+
+/// How messages are listed.
+#[derive(Args, Debug)]
+pub struct Listing {
+    /// The most messages to list
+    #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u64).range(1..=10_000))]
+    pub limit: u64,
+    /// Also print each message's body and properties
+    #[arg(long)]
+    pub body: bool,
+}
+
+#[derive(Args, Debug)]
+#[command(group(ArgGroup::new("wanted").required(true).multiple(true).args(["id", "key", "since"])))]
+pub struct Find {
+    #[command(flatten)]
+    pub common: Common,
+    /// Topic to search [default with --id or --key: all application topics]
+    #[arg(long, value_name = "NAME", required_unless_present_any = ["id", "key"])]
+    pub topic: Option<String>,
+    /// Message ID or offset message ID
+    #[arg(long, conflicts_with = "key")]
+    pub id: Option<String>,
+    /// One of the message's keys
+    #[arg(long)]
+    pub key: Option<String>,
+    /// Earliest store time: RFC 3339, or such as "10m ago"
+    #[arg(long, value_name = "TIME", value_parser = times::parse)]
+    pub since: Option<Timestamp>,
+    /// Store time before which the search ends
+    #[arg(long, value_name = "TIME", value_parser = times::parse)]
+    pub until: Option<Timestamp>,
+    #[command(flatten)]
+    pub listing: Listing,
+}
+
+#[derive(Args, Debug)]
+pub struct DeadLetters {
+    #[command(flatten)]
+    pub common: Common,
+    /// Consumer group name
+    #[arg(long, value_name = "NAME")]
+    pub group: String,
+    #[command(flatten)]
+    pub listing: Listing,
+}
+
+#[derive(Args, Debug)]
+pub struct Resend {
+    #[command(flatten)]
+    pub common: Common,
+    /// Consumer group name
+    #[arg(long, value_name = "NAME", conflicts_with = "name_servers")]
+    pub group: String,
+    /// Also resend the dead letters that were resent before
+    #[arg(long)]
+    pub again: bool,
+    #[command(flatten)]
+    pub approval: Approval,
+}
+
+#[derive(Args, Debug)]
+pub struct ResetOffset {
+    #[command(flatten)]
+    pub common: Common,
+    /// Consumer group name
+    #[arg(long, value_name = "NAME")]
+    pub group: String,
+    /// Reset only this topic [default: all in which the group has offsets]
+    #[arg(long, value_name = "NAME", conflicts_with = "offsets")]
+    pub topic: Option<String>,
+    /// `start`, `end`, or a time: RFC 3339, or such as "10m ago"
+    #[arg(long, value_name = "WHERE", value_parser = target, required_unless_present = "offsets", conflicts_with = "offsets")]
+    pub to: Option<Target>,
+    /// Exact offsets, as in the printed undo command
+    #[arg(long, value_name = "TOPIC/BROKER/QUEUE=OFFSET", value_delimiter = ',')]
+    pub offsets: Vec<Position>,
+    #[command(flatten)]
+    pub approval: Approval,
+}
+
+fn target(text: &str) -> Result<Target, String> {
+    Ok(match text {
+        "start" => Target::Start,
+        "end" => Target::End,
+        time => match times::parse(time)? {
+            future if future > Timestamp::now() => {
+                return Err("it is in the future; to skip all messages, use `end`".to_owned());
+            }
+            time => Target::Time(time.as_millisecond()),
+        },
+    })
 }
 
 impl Question {
@@ -82,7 +187,11 @@ impl Question {
             | Self::Topics { common, .. }
             | Self::Groups { common, .. }
             | Self::Progress { common, .. }
-            | Self::Offsets { common, .. } => common,
+            | Self::Offsets { common, .. }
+            | Self::Message(Find { common, .. })
+            | Self::DeadLetters(DeadLetters { common, .. })
+            | Self::Resend(Resend { common, .. })
+            | Self::ResetOffset(ResetOffset { common, .. }) => common,
         }
     }
 }

@@ -19,19 +19,26 @@ const TIMEOUTS: Timeouts = Timeouts {
 };
 
 pub(super) fn subject(file: &rocketmq::Desired, access: &Access) -> Result<Subject, Problem> {
-    let credentials = credentials::read(access.credentials.as_deref())?;
+    Ok(Subject::Metadata(Box::new(Rocketmq {
+        client: client(Client::new(TIMEOUTS), file, access)?,
+        credentials: credentials::read(access.credentials.as_deref())?,
+        desired: Desired::of(file, None),
+    })))
+}
+
+/// Gives a client the credentials and the CA that a Job has mounted.
+pub(super) fn client(
+    plain: Client,
+    file: &rocketmq::Desired,
+    access: &Access,
+) -> Result<Client, Problem> {
     // Before an upgrade, the mounts follow the new values and `file` has the running ones.
     let tls = &file.values.tls;
     let mount = access
         .tls
         .as_deref()
         .filter(|_| !tls.secret_name.is_empty());
-    let client = Client::new(TIMEOUTS)
-        .signing_with(credentials.clone())
-        .encrypting_with(tls::encryption(mount, tls.enforced)?);
-    Ok(Subject::Metadata(Box::new(Rocketmq {
-        client,
-        credentials,
-        desired: Desired::of(file, None),
-    })))
+    Ok(plain
+        .signing_with(credentials::read(access.credentials.as_deref())?)
+        .encrypting_with(tls::encryption(mount, tls.enforced)?))
 }

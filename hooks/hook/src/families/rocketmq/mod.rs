@@ -7,6 +7,7 @@ mod check;
 mod copies;
 mod credentials;
 mod members;
+mod messages;
 mod preflight;
 mod queries;
 mod release;
@@ -47,6 +48,7 @@ pub const FAMILY: Registration = Registration {
     ],
     secret: release::secret,
     commands: Commands::of::<RocketmqCommand>(),
+    task: Some(messages::resend_in_job),
 };
 
 /// The RocketMQ subcommands.
@@ -54,7 +56,7 @@ pub const FAMILY: Registration = Registration {
 pub enum RocketmqCommand {
     /// Send a test message to each RocketMQ master and read it back (used by `helm test`).
     Check(Source),
-    /// Query the brokers, topics and consumer groups of any RocketMQ cluster (read-only).
+    /// Query the brokers, topics, consumer groups and messages of any RocketMQ cluster, resend dead letters, and reset offsets.
     Rocketmq(arguments::Rocketmq),
     /// Send a request to a RocketMQ server and print the response (used by pod scripts with TLS).
     #[command(hide = true)]

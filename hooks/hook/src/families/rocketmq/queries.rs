@@ -5,10 +5,12 @@ use std::time::Duration;
 use midships_client_rocketmq::{Client, Timeouts};
 use midships_model::rocketmq::CHART;
 use midships_questions_releases::families::rocketmq::connect;
-use midships_questions_rocketmq::{Clusters, Groups, Offsets, Progress, Scope, Servers, Topics};
+use midships_questions_rocketmq::masters::Brokers;
+use midships_questions_rocketmq::{Clusters, Groups, Offsets, Progress, Scope, Topics};
 
 use super::arguments::{Common, Question, Rocketmq};
 use super::credentials;
+use super::messages::{self, Release};
 use super::tls;
 use crate::kubernetes::connection::run_command;
 use crate::kubernetes::lookup;
@@ -31,10 +33,15 @@ pub fn ask(arguments: &Rocketmq) -> Exit {
         ..
     } = arguments.question.common();
     if let Some(release) = release {
-        return lookup::query_family(CHART, namespace.as_deref(), release, async |access| {
-            let (pods, scope) = connect(access)?;
-            Ok(asked(&pods, scope, &arguments.question).await)
-        });
+        return lookup::with_family(
+            CHART,
+            namespace.as_deref(),
+            release,
+            async |person, place, access| {
+                let (pods, scope) = connect(access)?;
+                Ok(asked(&pods, scope, &arguments.question, Some((person, place))).await)
+            },
+        );
     }
     let credentials = match credentials::read(access.credentials.as_deref()) {
         Ok(credentials) => credentials,
@@ -51,10 +58,16 @@ pub fn ask(arguments: &Rocketmq) -> Exit {
         name_servers: name_servers.clone(),
         ..Scope::default()
     };
-    run_command(async { Ok(asked(&client, scope, &arguments.question).await) })
+    run_command(async { Ok(asked(&client, scope, &arguments.question, None).await) })
 }
 
-async fn asked(servers: &impl Servers, mut scope: Scope, question: &Question) -> Exit {
+async fn asked(
+    brokers: &dyn Brokers,
+    mut scope: Scope,
+    question: &Question,
+    release: Release<'_>,
+) -> Exit {
+    let servers = &brokers;
     let Common {
         cluster, output, ..
     } = question.common();
@@ -82,5 +95,9 @@ async fn asked(servers: &impl Servers, mut scope: Scope, question: &Question) ->
             (scope.group, scope.topic) = (Some(group.clone()), topic.clone());
             print(&Offsets::ask(servers, &scope).await, *output)
         }
+        Question::Message(find) => messages::find(brokers, scope, find).await,
+        Question::DeadLetters(list) => messages::dead_letters(brokers, &scope, list).await,
+        Question::Resend(resend) => messages::resend(brokers, &scope, resend, release).await,
+        Question::ResetOffset(reset) => messages::reset(brokers, scope, reset, release).await,
     }
 }

@@ -1,5 +1,6 @@
 //! Registers RocketMQ.
 
+use futures::future::LocalBoxFuture;
 use midships_client_rocketmq as rocketmq;
 use midships_model::desired::Desired;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
@@ -7,6 +8,7 @@ use midships_model::rocketmq::names::full_name;
 use midships_model::rocketmq::{CHART, NAME_SERVER_PORT};
 use midships_model::rocketmq_topic_transfer;
 use midships_questions_rocketmq as of_rocketmq;
+use midships_questions_rocketmq::masters::Brokers;
 use serde_json::Value;
 
 use crate::access::{Access, TLS_SECRET, text};
@@ -39,12 +41,13 @@ pub struct RocketmqPods {
     places: Places,
 }
 
-impl of_rocketmq::Servers for RocketmqPods {
-    async fn call(
+impl RocketmqPods {
+    /// Runs a call on the route to an advertised address.
+    async fn routed<T>(
         &self,
         address: &str,
-        request: &rocketmq::Request,
-    ) -> std::result::Result<rocketmq::Answer, rocketmq::CallError> {
+        call: impl AsyncFnOnce(&str) -> Called<T>,
+    ) -> Called<T> {
         use rocketmq::CallError as E;
         let unreachable = |source| E::Unreachable {
             address: address.to_owned(),
@@ -52,22 +55,50 @@ impl of_rocketmq::Servers for RocketmqPods {
             source,
         };
         let place = self.places.find(address).map_err(unreachable)?;
-        self.client
-            .call(&place, request)
-            .await
-            .map_err(|mut error| {
-                // Errors name the advertised address, not the route to it.
-                let (E::BadAddress { address: named }
-                | E::Unreachable { address: named, .. }
-                | E::Untrusted { address: named, .. }
-                | E::NoAnswer { address: named, .. }
-                | E::Declined { address: named, .. }
-                | E::Retryable { address: named, .. }
-                | E::Malformed { address: named, .. }
-                | E::Unsendable { address: named, .. }) = &mut error;
-                address.clone_into(named);
-                self.places.failure(address).map_or(error, unreachable)
-            })
+        call(&place).await.map_err(|mut error| {
+            // Errors name the advertised address, not the route to it.
+            let (E::BadAddress { address: named }
+            | E::Unreachable { address: named, .. }
+            | E::Untrusted { address: named, .. }
+            | E::NoAnswer { address: named, .. }
+            | E::Declined { address: named, .. }
+            | E::Retryable { address: named, .. }
+            | E::Malformed { address: named, .. }
+            | E::Unsendable { address: named, .. }) = &mut error;
+            address.clone_into(named);
+            self.places.failure(address).map_or(error, unreachable)
+        })
+    }
+}
+
+type Called<T> = std::result::Result<T, rocketmq::CallError>;
+
+impl of_rocketmq::Servers for RocketmqPods {
+    async fn call(&self, address: &str, request: &rocketmq::Request) -> Called<rocketmq::Answer> {
+        self.routed(address, async |place| {
+            self.client.call(place, request).await
+        })
+        .await
+    }
+}
+
+impl Brokers for RocketmqPods {
+    fn request<'a>(
+        &'a self,
+        address: &'a str,
+        request: &'a rocketmq::Request,
+    ) -> LocalBoxFuture<'a, Called<rocketmq::Answer>> {
+        Box::pin(of_rocketmq::Servers::call(self, address, request))
+    }
+
+    fn request_messages<'a>(
+        &'a self,
+        address: &'a str,
+        request: &'a rocketmq::MessageRequest,
+    ) -> LocalBoxFuture<'a, Called<rocketmq::MessageReply>> {
+        Box::pin(self.routed(address, async |place| {
+            self.client.call_for_messages(place, request).await
+        }))
     }
 }
 

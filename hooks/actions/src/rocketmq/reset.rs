@@ -1,0 +1,354 @@
+//! Resets the offsets of a consumer group.
+//!
+//! The group must be stopped: a client would overwrite the offsets with its own, and the brokers' reset only notifies clients.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::str::FromStr;
+
+use futures::future::{LocalBoxFuture, try_join_all};
+use futures::{StreamExt, TryStreamExt, stream};
+use midships_answers::{Column, Problem, or_nothing, printable, table};
+use midships_client_kubernetes::Refusal;
+use midships_client_rocketmq::Request;
+use midships_client_rocketmq::system::{DEAD_LETTER_PREFIX, RETRY_PREFIX};
+use midships_questions_rocketmq::Scope;
+use midships_questions_rocketmq::masters::{Brokers, Master};
+use serde::Serialize;
+use serde_json::json;
+
+use super::survey::{all_masters, unanswered};
+use crate::write::Preview;
+
+/// How many queues are worked on at a time.
+const AT_ONCE: usize = 16;
+
+/// Where the group continues.
+#[derive(Clone, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Target {
+    /// The oldest stored message.
+    Start,
+    /// The next message that arrives.
+    End,
+    /// The first message stored at this time or later, in Unix milliseconds.
+    Time(i64),
+    /// These offsets. Other queues stay as they are.
+    Offsets(Vec<Position>),
+}
+
+/// An offset in one queue, written `TOPIC/BROKER/QUEUE=OFFSET`.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Position {
+    /// The topic.
+    pub topic: String,
+    /// The broker name.
+    pub broker: String,
+    /// The queue ID.
+    pub queue: u32,
+    /// The offset of the message that is consumed next.
+    pub offset: u64,
+}
+
+impl fmt::Display for Position {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            formatter,
+            "{}/{}/{}={}",
+            self.topic, self.broker, self.queue, self.offset
+        )
+    }
+}
+
+impl FromStr for Position {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let parse = || {
+            let (topic, rest) = text.split_once('/')?;
+            let (broker, rest) = rest.rsplit_once('/')?;
+            let (queue, offset) = rest.split_once('=')?;
+            Some(Self {
+                topic: topic.to_owned(),
+                broker: broker.to_owned(),
+                queue: queue.parse().ok()?,
+                offset: offset.parse().ok()?,
+            })
+        };
+        parse().ok_or("expected TOPIC/BROKER/QUEUE=OFFSET")
+    }
+}
+
+/// The change of one queue.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+struct Move {
+    #[serde(flatten)]
+    to: Position,
+    /// The stored offset; none if the group has never committed one.
+    from: Option<u64>,
+    /// That offset within the messages that the queue holds, or else the oldest of them.
+    #[serde(skip)]
+    effective: u64,
+}
+
+/// A planned reset.
+#[derive(Clone, Debug)]
+pub struct Reset {
+    group: String,
+    moves: Vec<Move>,
+}
+
+impl Reset {
+    /// Plans the reset of the scope's topic, or of all topics in which the group has an offset. Retries are left alone.
+    pub fn plan<'a>(
+        brokers: &'a dyn Brokers,
+        scope: &'a Scope,
+        group: &'a str,
+        target: &'a Target,
+    ) -> LocalBoxFuture<'a, Result<Self, Refusal>> {
+        Box::pin(async move {
+            let masters = stopped_masters(brokers, scope, group).await?;
+            let topics = topics(&masters, scope, group, target)?;
+            let pairs = masters
+                .iter()
+                .flat_map(|master| topics.iter().map(move |topic| (master, *topic)));
+            let queues = stream::iter(pairs).map(async |(master, topic)| {
+                let queues = master.queues(topic).await?.into_iter();
+                Ok::<_, Problem>(queues.map(move |(queue, held)| (master, topic, queue, held)))
+            });
+            let queues: Vec<_> = queues
+                .buffered(AT_ONCE)
+                .try_collect()
+                .await
+                .map_err(unanswered)?;
+            let queues: Vec<_> = queues.into_iter().flatten().collect();
+            if let Target::Offsets(positions) = target {
+                let fits = |it: &&Position| {
+                    queues.iter().any(|(master, topic, queue, held)| {
+                        (&master.name, *topic, *queue) == (&it.broker, &it.topic, it.queue)
+                            && it.offset <= held.end
+                    })
+                };
+                if let Some(wrong) = positions.iter().find(|it| !fits(it)) {
+                    return Err(Refusal::conflict(format!(
+                        "--offsets: {} names no queue, or is past its end; `rocketmq offsets` lists the queues",
+                        printable(wrong.to_string())
+                    )));
+                }
+            }
+            let moves = stream::iter(queues).map(async |(master, topic, queue, held)| {
+                let from = master.offset(group, topic, queue);
+                let offset = match target {
+                    Target::Start => held.start,
+                    Target::End => held.end,
+                    Target::Time(time) => {
+                        master.first_at(topic, queue, held.clone(), *time).await?
+                    }
+                    Target::Offsets(positions) => match positions.iter().find(|it| {
+                        (&it.broker, &*it.topic, it.queue) == (&master.name, topic, queue)
+                    }) {
+                        Some(named) => named.offset.max(held.start),
+                        None => return Ok(None),
+                    },
+                };
+                let to = Position {
+                    topic: topic.to_owned(),
+                    broker: master.name.clone(),
+                    queue,
+                    offset,
+                };
+                let effective = from.unwrap_or(0).min(held.end).max(held.start);
+                Ok((from != Some(offset)).then_some(Move {
+                    to,
+                    from,
+                    effective,
+                }))
+            });
+            let moves: Vec<_> = moves
+                .buffered(AT_ONCE)
+                .try_collect()
+                .await
+                .map_err(unanswered)?;
+            Ok(Self {
+                group: group.to_owned(),
+                moves: moves.into_iter().flatten().collect(),
+            })
+        })
+    }
+
+    /// The positions that undo it.
+    #[must_use]
+    pub fn undo(&self) -> Vec<Position> {
+        let before = |it: &Move| Position {
+            offset: it.effective,
+            ..it.to.clone()
+        };
+        self.moves.iter().map(before).collect()
+    }
+
+    /// What it would do. `undo` is the command that takes it back.
+    #[must_use]
+    pub fn preview(&self, undo: &str) -> Preview {
+        let again: u64 = self
+            .moves
+            .iter()
+            .map(|it| it.effective.saturating_sub(it.to.offset))
+            .sum();
+        let skipped: u64 = self
+            .moves
+            .iter()
+            .map(|it| it.to.offset.saturating_sub(it.effective))
+            .sum();
+        let summary = format!(
+            "Reset {} offsets of group {}: it reads {again} messages again, and skips {skipped} unread messages.",
+            self.moves.len(),
+            printable(&self.group)
+        );
+        let columns = [
+            Column::Text("TOPIC"),
+            Column::Text("BROKER"),
+            Column::Number("QUEUE"),
+            Column::Number("FROM"),
+            Column::Number("TO"),
+        ];
+        let row = |Move { to, from, .. }: &Move| {
+            [
+                printable(&to.topic),
+                to.broker.clone(),
+                to.queue.to_string(),
+                or_nothing(*from),
+                to.offset.to_string(),
+            ]
+        };
+        let rows: Vec<_> = self.moves.iter().map(row).collect();
+        let text = format!("{}\nTo undo it:\n  {undo}\n", table(columns, &rows));
+        let details = json!({"group": self.group, "queues": self.moves, "readAgain": again, "skipped": skipped, "undo": undo});
+        Preview::new("ResetOffsets", rows.len() as u64, summary).with(text, details)
+    }
+
+    /// Writes the offsets and reads them back. It refuses if the group has run since the plan, because the undo would be wrong.
+    pub fn apply<'a>(
+        &'a self,
+        brokers: &'a dyn Brokers,
+        scope: &'a Scope,
+    ) -> LocalBoxFuture<'a, Result<String, Refusal>> {
+        Box::pin(async move {
+            let masters = stopped_masters(brokers, scope, &self.group).await?;
+            if self.differs(&masters, |it| it.from).is_some() {
+                return Err(Refusal::conflict(
+                    "the group's offsets have changed since the preview; stop its consumers, and run this again",
+                ));
+            }
+            let puts = masters.iter().flat_map(|master| {
+                self.moves
+                    .iter()
+                    .filter(|it| it.to.broker == master.name)
+                    .map(move |it| (master, &it.to))
+            });
+            let written = stream::iter(puts).map(|(master, to)| {
+                master.call(Request::PutConsumerOffset {
+                    group: self.group.clone(),
+                    topic: to.topic.clone(),
+                    queue: to.queue,
+                    offset: to.offset,
+                })
+            });
+            let partly = |why: &dyn fmt::Display| {
+                Refusal::unusable(format!(
+                    "{why}. Some offsets may have changed; run this again, or the undo command above"
+                ))
+            };
+            written
+                .buffer_unordered(AT_ONCE)
+                .try_collect::<Vec<_>>()
+                .await
+                .map_err(|problem| partly(&problem))?;
+            let masters = all_masters(brokers, scope, &self.group)
+                .await
+                .map_err(|refusal| partly(&refusal))?;
+            match self.differs(&masters, |it| Some(it.to.offset)) {
+                Some(Move { to, .. }) => Err(partly(&format!(
+                    "the broker did not keep {to}, so a consumer is probably running"
+                ))),
+                None => Ok(format!(
+                    "Reset {} offsets, and read them back. Start the consumers.",
+                    self.moves.len()
+                )),
+            }
+        })
+    }
+
+    /// The first queue whose stored offset is not the expected one.
+    fn differs(&self, masters: &[Master<'_>], expected: fn(&Move) -> Option<u64>) -> Option<&Move> {
+        self.moves.iter().find(|it| {
+            let master = masters.iter().find(|master| master.name == it.to.broker);
+            master.is_none_or(|master| {
+                master.offset(&self.group, &it.to.topic, it.to.queue) != expected(it)
+            })
+        })
+    }
+}
+
+async fn stopped_masters<'a>(
+    brokers: &'a dyn Brokers,
+    scope: &'a Scope,
+    group: &str,
+) -> Result<Vec<Master<'a>>, Refusal> {
+    let masters = all_masters(brokers, scope, group).await?;
+    let clients = try_join_all(masters.iter().map(|master| master.clients(group)))
+        .await
+        .map_err(unanswered)?;
+    let clients: BTreeSet<_> = clients.into_iter().flatten().collect();
+    match clients.first() {
+        Some(client) => Err(Refusal::conflict(format!(
+            "group {} has {} connected consumers, such as {}, which would overwrite the new offsets; stop them first",
+            printable(group),
+            clients.len(),
+            printable(client)
+        ))),
+        None => Ok(masters),
+    }
+}
+
+fn topics<'a>(
+    masters: &'a [Master<'_>],
+    scope: &'a Scope,
+    group: &str,
+    target: &'a Target,
+) -> Result<BTreeSet<&'a str>, Refusal> {
+    let mut topics: BTreeSet<&str> = match (target, &scope.topic) {
+        (Target::Offsets(positions), _) => {
+            return Ok(positions.iter().map(|it| it.topic.as_str()).collect());
+        }
+        (_, Some(topic)) => [topic.as_str()].into(),
+        (_, None) => {
+            let consumed = masters
+                .iter()
+                .filter_map(|master| master.offsets.groups.get(group))
+                .flat_map(|topics| topics.keys());
+            consumed
+                .map(String::as_str)
+                .filter(|topic| {
+                    !topic.starts_with(RETRY_PREFIX) && !topic.starts_with(DEAD_LETTER_PREFIX)
+                })
+                .collect()
+        }
+    };
+    topics.retain(|topic| {
+        masters
+            .iter()
+            .any(|master| master.topics.contains_key(*topic))
+    });
+    match &scope.topic {
+        _ if !topics.is_empty() => Ok(topics),
+        Some(topic) => Err(Refusal::absent(format!(
+            "--topic: topic {} does not exist; `rocketmq topics` lists the topics",
+            printable(topic)
+        ))),
+        None => Err(Refusal::conflict(format!(
+            "group {} has no offsets on the brokers; name a topic with --topic. Broadcasting consumers keep their offsets themselves",
+            printable(group)
+        ))),
+    }
+}

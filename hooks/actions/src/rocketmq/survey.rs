@@ -1,0 +1,33 @@
+//! Finds the masters for a write.
+
+use midships_answers::Problem;
+use midships_client_kubernetes::Refusal;
+use midships_questions_rocketmq::Scope;
+use midships_questions_rocketmq::dead_letters::unknown_group;
+use midships_questions_rocketmq::masters::{Brokers, Master, masters};
+
+/// All masters, if each responds and one knows the group. A write to only some would be hard to notice.
+pub(super) async fn all_masters<'a>(
+    brokers: &'a dyn Brokers,
+    scope: &'a Scope,
+    group: &str,
+) -> Result<Vec<Master<'a>>, Refusal> {
+    let (masters, problems) = masters(brokers, scope).await;
+    if let Some(problem) = problems.first() {
+        return Err(Refusal::conflict(format!(
+            "{problem}; run this again when every broker group has a master, and `doctor` until then"
+        )));
+    }
+    if masters.is_empty() {
+        return Err(Refusal::conflict("no broker is registered; run `doctor`"));
+    }
+    match unknown_group(&masters, group).await {
+        Some(problem) => Err(Refusal::absent(problem.to_string())),
+        None => Ok(masters),
+    }
+}
+
+#[allow(clippy::needless_pass_by_value, reason = "for `map_err`")]
+pub(super) fn unanswered(problem: Problem) -> Refusal {
+    Refusal::unusable(problem.to_string())
+}

@@ -1,0 +1,224 @@
+//! The requests that find, read and resend stored messages. They go to brokers, and are the same from 4.5.0 to 5.5.0.
+
+use std::fmt::{self, Write};
+
+use crate::decoding::DecodeError;
+use crate::frame::Frame;
+use crate::message::{self, NAME_END, PROPERTY_END, StoredMessage};
+use crate::request::TOOLS_GROUP;
+use crate::version::ProductVersion;
+
+/// The most messages that a broker's index returns for one key (`maxMsgsNumBatch`).
+pub const MOST_BY_KEY: usize = 64;
+/// The system flags that describe the body: whether and how it is compressed.
+const BODY_FLAGS: u32 = 0x701;
+/// Brokers honor a request's retry limit only from clients of 3.4.9 or later. This is 4.9.0.
+const CLIENT_VERSION: i32 = 393;
+
+/// A request about messages.
+#[derive(Clone, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum MessageRequest {
+    /// 11: the messages of a queue from an offset on. It commits nothing, and does not wait.
+    Pull {
+        /// The topic.
+        topic: String,
+        /// The queue ID.
+        queue: u32,
+        /// The first offset.
+        offset: u64,
+        /// The most messages.
+        count: u64,
+    },
+    /// 12: the messages that the index has for a key or a message ID. Those whose key has the same hash are among them.
+    Query {
+        /// The topic.
+        topic: String,
+        /// The key.
+        key: String,
+        /// The earliest store time, in Unix milliseconds.
+        since: i64,
+        /// The latest store time.
+        until: i64,
+    },
+    /// 33: the message at an offset of the commit log.
+    View {
+        /// The offset.
+        log_offset: u64,
+    },
+    /// 29: an offset near a store time. Before 5.0.0 it is that of the nearest message, which may be earlier.
+    Search {
+        /// The topic.
+        topic: String,
+        /// The queue ID.
+        queue: u32,
+        /// The time, in Unix milliseconds.
+        time: i64,
+    },
+    /// 310: stores a copy of a message in its topic and queue, as one that has never failed.
+    Send(Box<StoredMessage>),
+    /// 307: whether a connected client consumes in order. The broker asks the client.
+    IsOrdered {
+        /// The consumer group.
+        group: String,
+        /// The client ID.
+        client: String,
+    },
+}
+
+/// The response to a [`MessageRequest`].
+#[derive(Clone, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum MessageReply {
+    /// For `Pull`, `Query` and `View`.
+    Messages(Vec<StoredMessage>),
+    /// For `Search`.
+    Offset(u64),
+    /// For `Send`.
+    Stored,
+    /// For `IsOrdered`.
+    IsOrdered(bool),
+}
+
+impl fmt::Display for MessageRequest {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Pull { topic, .. } => write!(formatter, "reading topic `{topic}`"),
+            Self::Query { topic, .. } | Self::Search { topic, .. } => {
+                write!(formatter, "searching topic `{topic}`")
+            }
+            Self::View { .. } => formatter.write_str("reading the commit log"),
+            Self::Send(message) => write!(formatter, "sending to topic `{}`", message.topic),
+            Self::IsOrdered { group, .. } => write!(formatter, "a consumer of group `{group}`"),
+        }
+    }
+}
+
+impl MessageRequest {
+    pub(crate) fn encode(&self, opaque: i32) -> Frame {
+        let frame = |code, fields: &[(&str, &dyn ToString)]| {
+            let mut frame = Frame::request(code, opaque);
+            let field =
+                |(name, value): &(&str, &dyn ToString)| ((*name).to_owned(), value.to_string());
+            frame.fields.extend(fields.iter().map(field));
+            frame
+        };
+        match self {
+            Self::Pull {
+                topic,
+                queue,
+                offset,
+                count,
+            } => frame(
+                11,
+                &[
+                    ("consumerGroup", &TOOLS_GROUP),
+                    ("topic", topic),
+                    ("queueId", queue),
+                    ("queueOffset", offset),
+                    ("maxMsgNums", count),
+                    // The request carries the subscription.
+                    ("sysFlag", &4),
+                    ("commitOffset", &0),
+                    ("suspendTimeoutMillis", &0),
+                    ("subscription", &"*"),
+                    ("subVersion", &0),
+                    ("expressionType", &"TAG"),
+                ],
+            ),
+            Self::Query {
+                topic,
+                key,
+                since,
+                until,
+            } => frame(
+                12,
+                &[
+                    ("topic", topic),
+                    ("key", key),
+                    ("maxNum", &MOST_BY_KEY),
+                    ("beginTimestamp", since),
+                    ("endTimestamp", until),
+                ],
+            ),
+            Self::View { log_offset } => frame(33, &[("offset", log_offset)]),
+            Self::Search { topic, queue, time } => frame(
+                29,
+                &[("topic", topic), ("queueId", queue), ("timestamp", time)],
+            ),
+            Self::Send(message) => {
+                let mut properties = String::new();
+                for (name, value) in &message.properties {
+                    let _ = write!(properties, "{name}{NAME_END}{value}{PROPERTY_END}");
+                }
+                // The names are those of `SendMessageRequestHeaderV2`. `j` is the number of failures, and `l` their limit.
+                let header = frame(
+                    310,
+                    &[
+                        ("a", &TOOLS_GROUP),
+                        ("b", &message.topic),
+                        ("c", &"TBW102"),
+                        ("d", &1),
+                        ("e", &message.queue),
+                        ("f", &(message.system_flag & BODY_FLAGS)),
+                        ("g", &message.born),
+                        ("h", &message.flag),
+                        ("i", &properties),
+                        ("j", &0),
+                        ("k", &false),
+                        ("l", &1),
+                        ("m", &false),
+                    ],
+                );
+                Frame {
+                    version: CLIENT_VERSION,
+                    body: message.body.clone(),
+                    ..header
+                }
+            }
+            Self::IsOrdered { group, client } => frame(
+                307,
+                &[
+                    ("consumerGroup", group),
+                    ("clientId", client),
+                    ("jstackEnable", &false),
+                ],
+            ),
+        }
+    }
+
+    /// `None` if the broker has accepted the request, but its response cannot be read.
+    pub(crate) fn decode(&self, frame: &Frame) -> Result<Option<MessageReply>, DecodeError> {
+        const ORDERED: &[u8] = br#""PROP_CONSUMEORDERLY":"true""#;
+        Ok(match (frame.code, self) {
+            (0, Self::Pull { .. } | Self::Query { .. } | Self::View { .. }) => {
+                message::read_stored(&frame.body).map(MessageReply::Messages)
+            }
+            (0, Self::Search { .. }) => {
+                let offset = frame
+                    .fields
+                    .get("offset")
+                    .and_then(|text| text.parse::<i64>().ok());
+                offset.map(|offset| MessageReply::Offset(offset.try_into().unwrap_or(0)))
+            }
+            (0, Self::Send(_)) => Some(MessageReply::Stored),
+            (0, Self::IsOrdered { .. }) => Some(MessageReply::IsOrdered(
+                frame
+                    .body
+                    .windows(ORDERED.len())
+                    .any(|part| part == ORDERED),
+            )),
+            // Nothing at the offset, nothing matched, the offset is outside the queue, and nothing in the index.
+            (19..=21, Self::Pull { .. }) | (22, Self::Query { .. }) => {
+                Some(MessageReply::Messages(Vec::new()))
+            }
+            (code, _) => {
+                return Err(DecodeError::Declined {
+                    version: ProductVersion(frame.version),
+                    code,
+                    remark: frame.remark.clone().unwrap_or_default(),
+                });
+            }
+        })
+    }
+}

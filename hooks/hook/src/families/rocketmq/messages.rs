@@ -1,0 +1,192 @@
+//! The commands that find and resend messages and reset offsets, and the Job of a resend.
+
+use std::time::Duration;
+
+use midships_actions::rocketmq::resend::Resend;
+use midships_actions::rocketmq::reset::{Reset, Target};
+use midships_client_kubernetes::{Place, Refusal, Selection};
+use midships_client_rocketmq::{Client, Timeouts};
+use midships_engine::step::Problem;
+use midships_engine::task::Task;
+use midships_model::rocketmq::Values;
+use midships_model::rocketmq::names::Names;
+use midships_questions_rocketmq::Scope;
+use midships_questions_rocketmq::dead_letters::DeadLetters;
+use midships_questions_rocketmq::masters::Brokers;
+use midships_questions_rocketmq::search::{Messages, Search};
+use serde_json::json;
+
+use super::arguments::{self, Common};
+use super::backup;
+use crate::backup::job::{Settings, mismatch};
+use crate::input::arguments::Source;
+use crate::kubernetes::job_log::{cluster_flags, quoted};
+use crate::kubernetes::lookup::Person;
+use crate::kubernetes::write::{Effect, Write};
+use crate::kubernetes::{admission, connection};
+use crate::output::exit::Exit;
+use crate::output::failure::Failure;
+use crate::output::log::{self, note};
+use crate::output::response::print;
+
+/// The release, unless the name servers are given by address.
+pub type Release<'a> = Option<(&'a Person, &'a Place)>;
+
+/// It yields, because an upgrade may be what repairs the brokers.
+const TASK: Task = Task {
+    name: "resend",
+    yields: true,
+    log: note,
+};
+/// A synchronous master may wait 5 seconds for its replicas.
+const TIMEOUTS: Timeouts = Timeouts {
+    connect: Duration::from_secs(3),
+    call: Duration::from_secs(10),
+};
+
+pub async fn find(brokers: &dyn Brokers, mut scope: Scope, find: &arguments::Find) -> Exit {
+    if find
+        .since
+        .zip(find.until)
+        .is_some_and(|(since, until)| since >= until)
+    {
+        log::complain("--until: it is not after --since; swap them");
+        return Exit::Usage;
+    }
+    scope.topic.clone_from(&find.topic);
+    let mut search = Search::default();
+    (search.id, search.key) = (find.id.clone(), find.key.clone());
+    [search.since, search.until] =
+        [find.since, find.until].map(|time| time.map(jiff::Timestamp::as_millisecond));
+    (search.limit, search.with_content) = (find.listing.limit, find.listing.body);
+    print(
+        &Messages::ask(brokers, &scope, &search).await,
+        find.common.output,
+    )
+}
+
+pub async fn dead_letters(
+    brokers: &dyn Brokers,
+    scope: &Scope,
+    list: &arguments::DeadLetters,
+) -> Exit {
+    let found = DeadLetters::ask(
+        brokers,
+        scope,
+        &list.group,
+        list.listing.limit,
+        list.listing.body,
+    );
+    print(&found.await, list.common.output)
+}
+
+pub async fn resend(
+    brokers: &dyn Brokers,
+    scope: &Scope,
+    resend: &arguments::Resend,
+    release: Release<'_>,
+) -> Exit {
+    let plan = Resend::plan(brokers, scope, &resend.group, resend.again).await;
+    let start = async {
+        let (person, place) =
+            release.ok_or_else(|| Refusal::conflict("a resend runs as a Job; name the release"))?;
+        let request = json!(plan.clone()?);
+        Ok(Effect::Job(
+            midships_actions::start_task(person, place, &request).await?,
+        ))
+    };
+    let write = Write {
+        release,
+        approval: &resend.approval,
+        output: resend.common.output,
+    };
+    write
+        .run(plan.clone().map(|plan| plan.preview()), start)
+        .await
+}
+
+pub async fn reset(
+    brokers: &dyn Brokers,
+    mut scope: Scope,
+    reset: &arguments::ResetOffset,
+    release: Release<'_>,
+) -> Exit {
+    scope.topic.clone_from(&reset.topic);
+    let target = reset
+        .to
+        .clone()
+        .unwrap_or_else(|| Target::Offsets(reset.offsets.clone()));
+    let plan = Reset::plan(brokers, &scope, &reset.group, &target).await;
+    let preview = plan.clone().map(|plan| {
+        let offsets: Vec<_> = plan.undo().iter().map(ToString::to_string).collect();
+        let (servers, group) = (same_servers(&reset.common, release), quoted(&reset.group));
+        let program = if release.is_some() {
+            "kubectl midships"
+        } else {
+            "midships-hook"
+        };
+        plan.preview(&format!(
+            "{program} rocketmq reset-offset {servers} --group {group} --offsets {}",
+            quoted(&offsets.join(","))
+        ))
+    });
+    let apply = async { Ok(Effect::Done(plan?.apply(brokers, &scope).await?)) };
+    let write = Write {
+        release,
+        approval: &reset.approval,
+        output: reset.common.output,
+    };
+    write.run(preview, apply).await
+}
+
+/// The arguments with which a printed command reaches the same brokers.
+fn same_servers(common: &Common, release: Release<'_>) -> String {
+    let mut words = match (&common.release, release) {
+        (Some(name), Some((_, place))) => vec![
+            quoted(name),
+            cluster_flags(&place.namespace, &Selection::current()),
+        ],
+        _ => vec![format!(
+            "--name-servers {}",
+            quoted(&common.name_servers.join(";"))
+        )],
+    };
+    for (flag, path) in [
+        ("credentials", &common.access.credentials),
+        ("tls", &common.access.tls),
+    ] {
+        words.extend(
+            path.iter()
+                .map(|path| format!("--{flag} {}", quoted(&path.to_string_lossy()))),
+        );
+    }
+    words.extend(
+        common
+            .cluster
+            .iter()
+            .map(|name| format!("--cluster {}", quoted(name))),
+    );
+    words.join(" ")
+}
+
+/// Runs a resend under the release's lease.
+pub fn resend_in_job(source: &Source, request: &str) -> Result<(), Failure> {
+    let resend: Resend = serde_json::from_str(request).map_err(mismatch)?;
+    let settings = Settings::read(&source.desired)?;
+    let file = settings.file.typed::<Values>()?;
+    let names = Names {
+        full_name: file.full_name.clone(),
+        namespace: file.namespace.clone(),
+        cluster_domain: file.values.cluster_domain.clone(),
+    };
+    let scope = Scope {
+        name_servers: file.values.name_server_addresses(&names),
+        ..Scope::default()
+    };
+    admission::wait(&scope.name_servers);
+    settings.release.run(&TASK, &|control| {
+        let client = backup::client(Client::reusing_connections(TIMEOUTS), &file, &source.access)?;
+        let runtime = connection::runtime().map_err(|why| Problem::new("resend", why, "retry"))?;
+        runtime.block_on(resend.run(&client, &scope, control))
+    })
+}

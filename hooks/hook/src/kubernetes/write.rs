@@ -1,0 +1,140 @@
+//! The steps of every write to messages or clients: preview, confirmation, Event, the write, and its result.
+
+use clap::Args;
+use midships_actions::write::Preview;
+use midships_client_kubernetes::{Place, Refusal};
+use serde_json::json;
+
+use crate::input::arguments::Output;
+use crate::input::confirmation;
+use crate::kubernetes::job_log;
+use crate::kubernetes::lookup::Person;
+use crate::output::clock::Clock;
+use crate::output::exit::Exit;
+use crate::output::log;
+
+/// The flags of a write.
+#[derive(Args, Debug)]
+pub struct Approval {
+    /// Proceed without asking. Without a terminal, nothing is changed unless you pass this
+    #[arg(long, short)]
+    pub yes: bool,
+    /// Only show what would be done
+    #[arg(long, conflicts_with = "yes")]
+    pub dry_run: bool,
+}
+
+/// What a write has started or done.
+pub enum Effect {
+    /// It is done; this is its result.
+    Done(String),
+    /// This Job does it.
+    Job(String),
+}
+
+/// One write.
+pub struct Write<'a> {
+    /// The release that gets the Event. There is none for servers that are named by address.
+    pub release: Option<(&'a Person, &'a Place)>,
+    pub approval: &'a Approval,
+    pub output: Output,
+}
+
+impl Write<'_> {
+    /// Shows the preview, and awaits `perform` once it is approved. With JSON output, progress goes to standard error.
+    pub async fn run(
+        &self,
+        preview: Result<Preview, Refusal>,
+        perform: impl Future<Output = Result<Effect, Refusal>>,
+    ) -> Exit {
+        self.steps(preview, Box::pin(perform)).await
+    }
+
+    async fn steps(
+        &self,
+        preview: Result<Preview, Refusal>,
+        perform: futures::future::LocalBoxFuture<'_, Result<Effect, Refusal>>,
+    ) -> Exit {
+        let (mut job, is_text) = (None, self.output == Output::Text);
+        let show = if is_text { log::say } else { log::complain };
+        let (status, message, exit) = match &preview {
+            Err(refusal) => failure(refusal),
+            Ok(preview) if preview.count == 0 => (
+                "unchanged",
+                format!("{}\nThere is nothing to do.", preview.summary),
+                Exit::Done,
+            ),
+            Ok(preview) => {
+                if is_text || !(self.approval.yes || self.approval.dry_run) {
+                    show(format!("{}\n\n{}", preview.summary, preview.text).trim_end());
+                }
+                match self.approve(preview).await {
+                    Some(declined) => declined,
+                    None => match (perform.await, self.release) {
+                        (Err(refusal), _) => failure(&refusal),
+                        (Ok(Effect::Job(name)), Some((person, _))) => {
+                            let exit = job_log::follow_to(&person.client, &name, show).await;
+                            let exit = exit
+                                .unwrap_or_else(|failure| failure.conclude(Clock::start(), None));
+                            job = Some(name);
+                            (
+                                if exit == Exit::Done { "done" } else { "failed" },
+                                String::new(),
+                                exit,
+                            )
+                        }
+                        (Ok(Effect::Done(result) | Effect::Job(result)), _) => {
+                            ("done", result, Exit::Done)
+                        }
+                    },
+                }
+            }
+        };
+        if !is_text {
+            log::say(&format!(
+                "{:#}",
+                json!({"status": status, "message": message, "job": job, "preview": preview.ok()})
+            ));
+        } else if exit != Exit::Done && !message.is_empty() {
+            log::complain(&message);
+        } else if !message.is_empty() {
+            log::say(&message);
+        }
+        exit
+    }
+
+    /// Asks, and leaves the Event. Returns the result if the write does not go ahead.
+    async fn approve(&self, preview: &Preview) -> Option<(&'static str, String, Exit)> {
+        if self.approval.dry_run {
+            return Some((
+                "previewed",
+                "Dry run: nothing was changed.".to_owned(),
+                Exit::Done,
+            ));
+        }
+        let target = self
+            .release
+            .map(|(_, place)| confirmation::release(&place.full_name, &place.namespace));
+        let question = target.map_or_else(String::new, |name| format!("This changes {name}."));
+        let is_approved = self.approval.yes
+            || (confirmation::has_terminal() && confirmation::ask(&question).is_ok());
+        if !is_approved {
+            let message = "Refused: it was not confirmed, and nothing was changed; enter y on a terminal, or pass --yes";
+            return Some(("refused", message.to_owned(), Exit::Refused));
+        }
+        let (person, place) = self.release?;
+        // An incident must not wait for the permission to create Events.
+        if let Err(refusal) = preview.record(person, place).await {
+            log::complain(&format!("WARNING: this change leaves no Event: {refusal}"));
+        }
+        None
+    }
+}
+
+fn failure(refusal: &Refusal) -> (&'static str, String, Exit) {
+    if refusal.status < 500 {
+        ("refused", format!("Refused: {refusal}"), Exit::Refused)
+    } else {
+        ("failed", format!("Failed: {refusal}"), Exit::Failed)
+    }
+}

@@ -1,0 +1,210 @@
+//! The dead letters of a consumer group.
+//!
+//! RocketMQ cannot delete a message. A resend therefore commits an offset of the tools' group in the dead-letter topic, and the dead
+//! letters before that offset count as resent.
+
+use std::ops::Range;
+
+use futures::future::LocalBoxFuture;
+use midships_answers::{Column, Problem, Told, printable, table, with_problems};
+use midships_client_rocketmq::StoredMessage;
+use midships_client_rocketmq::request::TOOLS_GROUP;
+use midships_client_rocketmq::system::{DEAD_LETTER_PREFIX, RETRY_PREFIX};
+use serde::Serialize;
+
+use crate::Scope;
+use crate::masters::{Brokers, Master, masters};
+use crate::message::{COLUMNS, Message, contents};
+
+/// The permission bit for reading a topic.
+pub const READABLE: u32 = 4;
+
+/// The dead letters in one queue of one broker.
+#[derive(Clone, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct Parked {
+    /// The queue ID.
+    pub queue: u32,
+    /// The offsets of all that are stored.
+    pub stored: Range<u64>,
+    /// The offsets of those that have not been resent.
+    pub waiting: Range<u64>,
+}
+
+/// The dead-letter topic of a group.
+#[must_use]
+pub fn topic_of(group: &str) -> String {
+    format!("{DEAD_LETTER_PREFIX}{group}")
+}
+
+/// The dead letters that a master has for a group.
+///
+/// # Errors
+/// When it does not respond.
+pub async fn parked(master: &Master<'_>, group: &str) -> Result<Vec<Parked>, Problem> {
+    let topic = topic_of(group);
+    let queues = master.queues(&topic).await?.into_iter();
+    let parked = queues.map(|(queue, stored)| {
+        // An offset beyond the end belongs to messages that the broker has lost since.
+        let resent = master
+            .offset(TOOLS_GROUP, &topic, queue)
+            .filter(|offset| *offset <= stored.end);
+        let waiting = resent.unwrap_or(0).max(stored.start)..stored.end;
+        Parked {
+            queue,
+            stored,
+            waiting,
+        }
+    });
+    Ok(parked.collect())
+}
+
+/// The topic to which a dead letter was first sent. That of a pop consumer names its retry topic instead.
+#[must_use]
+pub fn original_topic<'a>(letter: &'a StoredMessage, group: &str) -> &'a str {
+    let named = letter.property("RETRY_TOPIC");
+    let popped = named
+        .strip_prefix(RETRY_PREFIX)
+        .and_then(|rest| rest.strip_prefix(group)?.strip_prefix(['_', '+']));
+    popped.unwrap_or(named)
+}
+
+/// Why a name is not that of a consumer group, if it is not.
+pub async fn unknown_group(masters: &[Master<'_>], group: &str) -> Option<Problem> {
+    for master in masters {
+        if master.offsets.groups.contains_key(group)
+            || master.topics.contains_key(&topic_of(group))
+            || master
+                .groups()
+                .await
+                .is_ok_and(|all| all.contains_key(group))
+        {
+            return None;
+        }
+    }
+    (!masters.is_empty()).then(|| {
+        Problem::new(
+            format!("group {}", printable(group)),
+            "does not exist; `rocketmq groups` lists the groups",
+        )
+    })
+}
+
+/// The dead letters of a group.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct DeadLetters {
+    /// The consumer group.
+    pub group: String,
+    /// How many have not been resent.
+    pub waiting: u64,
+    /// How many have been resent, and are stored until they expire.
+    pub resent: u64,
+    /// The oldest of those that wait.
+    pub messages: Vec<Message>,
+    /// What could not be read.
+    pub problems: Vec<Problem>,
+}
+
+impl DeadLetters {
+    /// Counts the dead letters of a group, and reads at most `limit` of those that wait.
+    pub fn ask<'a>(
+        brokers: &'a dyn Brokers,
+        scope: &'a Scope,
+        group: &'a str,
+        limit: u64,
+        with_content: bool,
+    ) -> LocalBoxFuture<'a, Self> {
+        Box::pin(async move {
+            let (masters, problems) = masters(brokers, scope).await;
+            let mut found = Self {
+                group: group.to_owned(),
+                problems,
+                ..Self::default()
+            };
+            for master in &masters {
+                let read = found.add(master, limit, with_content).await;
+                found.problems.extend(read.err());
+            }
+            found.problems.extend(unknown_group(&masters, group).await);
+            found
+                .messages
+                .sort_by(|one, other| one.stored.cmp(&other.stored));
+            found
+                .messages
+                .truncate(limit.try_into().unwrap_or(usize::MAX));
+            found
+        })
+    }
+
+    async fn add(
+        &mut self,
+        master: &Master<'_>,
+        limit: u64,
+        with_content: bool,
+    ) -> Result<(), Problem> {
+        let topic = topic_of(&self.group);
+        for Parked {
+            queue,
+            stored,
+            waiting,
+        } in parked(master, &self.group).await?
+        {
+            self.waiting += waiting.end - waiting.start;
+            self.resent += waiting.start - stored.start;
+            if !waiting.is_empty()
+                && master
+                    .topics
+                    .get(&topic)
+                    .is_some_and(|it| it.permission & READABLE == 0)
+            {
+                let why = format!(
+                    "has a write-only {topic}, as older brokers create it; a resend makes it readable"
+                );
+                return Err(Problem::new(&master.name, why));
+            }
+            let take = |letter: StoredMessage| {
+                let topic = printable(original_topic(&letter, &self.group));
+                self.messages.push(Message {
+                    topic,
+                    ..Message::of(&master.name, &letter, with_content)
+                });
+            };
+            master.read(&topic, queue, waiting, limit, take).await?;
+        }
+        Ok(())
+    }
+}
+
+impl Told for DeadLetters {
+    fn text(&self) -> String {
+        let Self {
+            group,
+            waiting,
+            resent,
+            messages,
+            problems,
+        } = self;
+        let mut text = format!(
+            "Group {} has {waiting} dead letters waiting, and {resent} that were resent.\n",
+            printable(group)
+        );
+        if !messages.is_empty() {
+            let rows: Vec<_> = messages.iter().map(Message::cells).collect();
+            text = format!(
+                "{text}\n{}{}",
+                table(COLUMNS.map(Column::Text), &rows),
+                contents(messages.iter())
+            );
+            if *waiting > rows.len() as u64 {
+                text += "\nOnly the oldest are listed; raise --limit for more.\n";
+            }
+        }
+        with_problems(text, problems)
+    }
+
+    fn problems(&self) -> &[Problem] {
+        &self.problems
+    }
+}

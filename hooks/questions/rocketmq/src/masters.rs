@@ -1,0 +1,291 @@
+//! The master of each broker group, with the requests that the message commands share.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use futures::future::{LocalBoxFuture, join_all};
+use midships_answers::Problem;
+use midships_client_rocketmq::{
+    Answer, CallError, Client, ConsumerOffsets, MessageReply, MessageRequest, Reply, Request,
+    StoredMessage, SubscriptionGroup, TopicConfiguration,
+};
+
+use crate::Scope;
+use crate::ask::{Asking, Servers, another_kind, of_call};
+use crate::landscape::Landscape;
+
+/// Name servers and brokers, with their messages.
+pub trait Brokers {
+    /// Sends a request once.
+    fn request<'a>(
+        &'a self,
+        address: &'a str,
+        request: &'a Request,
+    ) -> LocalBoxFuture<'a, Result<Answer, CallError>>;
+
+    /// Sends a request about messages once.
+    fn request_messages<'a>(
+        &'a self,
+        address: &'a str,
+        request: &'a MessageRequest,
+    ) -> LocalBoxFuture<'a, Result<MessageReply, CallError>>;
+}
+
+impl Brokers for Client {
+    fn request<'a>(
+        &'a self,
+        address: &'a str,
+        request: &'a Request,
+    ) -> LocalBoxFuture<'a, Result<Answer, CallError>> {
+        Box::pin(self.call(address, request))
+    }
+
+    fn request_messages<'a>(
+        &'a self,
+        address: &'a str,
+        request: &'a MessageRequest,
+    ) -> LocalBoxFuture<'a, Result<MessageReply, CallError>> {
+        Box::pin(self.call_for_messages(address, request))
+    }
+}
+
+impl Servers for &dyn Brokers {
+    async fn call(&self, address: &str, request: &Request) -> Result<Answer, CallError> {
+        self.request(address, request).await
+    }
+}
+
+/// The master of a broker group, and its tables at the time when it was found.
+#[non_exhaustive]
+pub struct Master<'a> {
+    brokers: &'a dyn Brokers,
+    /// The broker name.
+    pub name: String,
+    /// Its address.
+    pub address: String,
+    /// Its topics, by name.
+    pub topics: BTreeMap<String, TopicConfiguration>,
+    /// The offsets of its consumer groups.
+    pub offsets: ConsumerOffsets,
+}
+
+/// Finds the masters in a scope. Each broker group without one that responds is a problem.
+pub fn masters<'a>(
+    brokers: &'a dyn Brokers,
+    scope: &'a Scope,
+) -> LocalBoxFuture<'a, (Vec<Master<'a>>, Vec<Problem>)> {
+    Box::pin(async move {
+        let mut landscape = Landscape::ask(&Asking::new(&brokers), scope).await;
+        // One name server that lists the brokers is enough.
+        let mut problems: Vec<_> = landscape
+            .problems
+            .iter()
+            .filter(|_| landscape.brokers.is_empty())
+            .cloned()
+            .collect();
+        let found = join_all(landscape.sources().into_iter().map(async |broker| {
+            if broker.id != 0 {
+                return Err(Problem::new(broker.name, "has no registered master"));
+            }
+            let mut master = Master {
+                brokers,
+                name: broker.name,
+                address: broker.address,
+                topics: BTreeMap::new(),
+                offsets: ConsumerOffsets::default(),
+            };
+            let tables = futures::try_join!(
+                master.call(Request::TopicConfigurations),
+                master.call(Request::ConsumerOffsets)
+            )?;
+            let (Reply::TopicConfigurations(topics), Reply::ConsumerOffsets(offsets)) = tables
+            else {
+                return Err(another_kind(&master.address));
+            };
+            (master.topics, master.offsets) = (topics.topics, offsets);
+            Ok(master)
+        }));
+        let found = found
+            .await
+            .into_iter()
+            .filter_map(|master| master.map_err(|problem| problems.push(problem)).ok());
+        (found.collect(), problems)
+    })
+}
+
+#[allow(
+    clippy::missing_errors_doc,
+    reason = "each method fails when its request does"
+)]
+impl Master<'_> {
+    /// Sends a request.
+    pub async fn call(&self, request: Request) -> Result<Reply, Problem> {
+        let answer = self.brokers.request(&self.address, &request).await;
+        answer
+            .map(|answer| answer.reply)
+            .map_err(|error| self.problem(&error))
+    }
+
+    /// Sends a request about messages.
+    pub async fn call_for_messages(
+        &self,
+        request: MessageRequest,
+    ) -> Result<MessageReply, Problem> {
+        let reply = self.brokers.request_messages(&self.address, &request).await;
+        reply.map_err(|error| self.problem(&error))
+    }
+
+    fn problem(&self, error: &CallError) -> Problem {
+        Problem::new(&self.name, of_call(&self.address, error).why)
+    }
+
+    /// The messages that a request returns.
+    pub async fn messages(&self, request: MessageRequest) -> Result<Vec<StoredMessage>, Problem> {
+        match self.call_for_messages(request).await? {
+            MessageReply::Messages(messages) => Ok(messages),
+            _ => Err(another_kind(&self.name)),
+        }
+    }
+
+    /// The offsets that each queue of a topic holds. It is empty if the broker lacks the topic.
+    pub async fn queues(&self, topic: &str) -> Result<BTreeMap<u32, Range<u64>>, Problem> {
+        if !self.topics.contains_key(topic) {
+            return Ok(BTreeMap::new());
+        }
+        let Reply::TopicStatistics(statistics) = self
+            .call(Request::TopicStatistics {
+                topic: topic.to_owned(),
+            })
+            .await?
+        else {
+            return Err(another_kind(&self.name));
+        };
+        let offset = |number: i64| number.try_into().unwrap_or(0);
+        let queues = statistics.queues.iter();
+        Ok(queues
+            .map(|queue| {
+                (
+                    queue.queue,
+                    offset(queue.minimum_offset)..offset(queue.maximum_offset),
+                )
+            })
+            .collect())
+    }
+
+    /// The configuration of its consumer groups, by name.
+    pub async fn groups(&self) -> Result<BTreeMap<String, SubscriptionGroup>, Problem> {
+        match self.call(Request::SubscriptionGroups).await? {
+            Reply::SubscriptionGroups(found) => Ok(found.groups),
+            _ => Err(another_kind(&self.name)),
+        }
+    }
+
+    /// The IDs of a group's connected clients.
+    pub async fn clients(&self, group: &str) -> Result<Vec<String>, Problem> {
+        match self
+            .call(Request::ConsumerConnections {
+                group: group.to_owned(),
+            })
+            .await?
+        {
+            Reply::ConsumerConnections(found) => Ok(found
+                .into_iter()
+                .flat_map(|found| found.clients)
+                .map(|client| client.id)
+                .collect()),
+            _ => Err(another_kind(&self.name)),
+        }
+    }
+
+    /// The offset that a group had committed when the master was found.
+    #[must_use]
+    pub fn offset(&self, group: &str, topic: &str, queue: u32) -> Option<u64> {
+        self.offsets.offset(group, topic, queue)?.try_into().ok()
+    }
+
+    /// The first messages of a range that is not empty: at least one, and at most 32.
+    pub async fn pull(
+        &self,
+        topic: &str,
+        queue: u32,
+        offsets: &Range<u64>,
+    ) -> Result<Vec<StoredMessage>, Problem> {
+        let (offset, count) = (
+            offsets.start,
+            offsets.end.saturating_sub(offsets.start).min(32),
+        );
+        let mut messages = self
+            .messages(MessageRequest::Pull {
+                topic: topic.to_owned(),
+                queue,
+                offset,
+                count,
+            })
+            .await?;
+        messages.retain(|message| offsets.contains(&message.offset));
+        if messages.is_empty() {
+            let why = format!(
+                "no longer has offset {offset} of queue {queue} of topic {topic}; it may have just expired"
+            );
+            return Err(Problem::new(&self.name, why));
+        }
+        Ok(messages)
+    }
+
+    /// The first `limit` messages of a range.
+    pub async fn read(
+        &self,
+        topic: &str,
+        queue: u32,
+        mut offsets: Range<u64>,
+        limit: u64,
+        mut take: impl FnMut(StoredMessage),
+    ) -> Result<(), Problem> {
+        offsets.end = offsets.end.min(offsets.start.saturating_add(limit));
+        while !offsets.is_empty() {
+            for message in self.pull(topic, queue, &offsets).await? {
+                offsets.start = message.offset + 1;
+                take(message);
+            }
+        }
+        Ok(())
+    }
+
+    /// The offset of the first message that was stored at `time` or later, or the end of `offsets`.
+    ///
+    /// The broker's own search only narrows it down: it may return an earlier message, or any of those of the same millisecond.
+    pub async fn first_at(
+        &self,
+        topic: &str,
+        queue: u32,
+        mut offsets: Range<u64>,
+        time: i64,
+    ) -> Result<u64, Problem> {
+        if offsets.is_empty() {
+            return Ok(offsets.end);
+        }
+        let MessageReply::Offset(near) = self
+            .call_for_messages(MessageRequest::Search {
+                topic: topic.to_owned(),
+                queue,
+                time,
+            })
+            .await?
+        else {
+            return Err(another_kind(&self.name));
+        };
+        let mut guesses = [near, near.saturating_sub(1), near.saturating_add(1)].into_iter();
+        while !offsets.is_empty() {
+            let probe = guesses
+                .find(|guess| offsets.contains(guess))
+                .unwrap_or(offsets.start.midpoint(offsets.end));
+            let found = self.pull(topic, queue, &(probe..probe + 1)).await?;
+            if found.iter().all(|message| message.stored < time) {
+                offsets.start = probe + 1;
+            } else {
+                offsets.end = probe;
+            }
+        }
+        Ok(offsets.start)
+    }
+}

@@ -1,0 +1,307 @@
+//! Finds messages by ID, key or time, and which groups have consumed them.
+
+use std::collections::BTreeMap;
+
+use futures::future::{LocalBoxFuture, join_all};
+use futures::{StreamExt, TryStreamExt, stream};
+use midships_answers::{Column, NOTHING, Problem, Told, printable, table, with_problems};
+use midships_client_rocketmq::message_requests::MOST_BY_KEY;
+use midships_client_rocketmq::request::TOOLS_GROUP;
+use midships_client_rocketmq::system::{
+    DEAD_LETTER_PREFIX, RETRY_PREFIX, is_system_group, is_system_topic,
+};
+use midships_client_rocketmq::{MessageRequest, StoredMessage};
+use serde::Serialize;
+
+use crate::Scope;
+use crate::dead_letters;
+use crate::masters::{Brokers, Master, masters};
+use crate::message::{COLUMNS, ID, Message, contents};
+
+/// How many requests are open at one broker.
+const AT_ONCE: usize = 8;
+
+/// What to look for. Without an ID and a key, the topic of the scope is read by time.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct Search {
+    /// A message ID, or an offset message ID.
+    pub id: Option<String>,
+    /// One of the message's keys.
+    pub key: Option<String>,
+    /// The earliest store time, in Unix milliseconds.
+    pub since: Option<i64>,
+    /// The store time before which the search ends.
+    pub until: Option<i64>,
+    /// The most messages to return.
+    pub limit: u64,
+    /// Whether bodies and properties are returned.
+    pub with_content: bool,
+}
+
+/// How far a group is with a message.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Consumption {
+    /// Its offset is past the message. It may also have filtered it out, or be retrying it.
+    Consumed,
+    /// Its offset has not reached the message.
+    Waiting,
+    /// The message is among its dead letters.
+    DeadLetter,
+    /// The message was a dead letter, and has been resent.
+    Resent,
+}
+
+/// A message that was found.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Found {
+    /// The message.
+    #[serde(flatten)]
+    pub message: Message,
+    /// The groups that have an offset in its topic.
+    pub groups: BTreeMap<String, Consumption>,
+}
+
+/// The result of a search.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Messages {
+    /// The messages, oldest first.
+    pub messages: Vec<Found>,
+    /// Whether more may match: the limit was reached, or a broker's index returned as many as it can.
+    pub is_cut_off: bool,
+    /// What could not be searched.
+    pub problems: Vec<Problem>,
+}
+
+impl Messages {
+    /// Searches the topic of the scope, or all application topics.
+    pub fn ask<'a>(
+        brokers: &'a dyn Brokers,
+        scope: &'a Scope,
+        search: &'a Search,
+    ) -> LocalBoxFuture<'a, Self> {
+        Box::pin(async move {
+            let (masters, problems) = masters(brokers, scope).await;
+            let mut result = Self {
+                problems,
+                ..Self::default()
+            };
+            let topic = scope.topic.as_deref();
+            if let Some(topic) = topic.filter(|topic| {
+                !masters.is_empty() && masters.iter().all(|it| !it.topics.contains_key(*topic))
+            }) {
+                result.problems.push(Problem::new(
+                    format!("topic {}", printable(topic)),
+                    "does not exist; `rocketmq topics` lists the topics",
+                ));
+            }
+            let (mut all, each) = (
+                Vec::new(),
+                masters.iter().map(|master| search.on(master, topic)),
+            );
+            for (master, found) in masters.iter().zip(join_all(each).await) {
+                match found {
+                    Ok((messages, is_cut_off)) => {
+                        result.is_cut_off |= is_cut_off;
+                        all.extend(messages.into_iter().map(|message| (master, message)));
+                    }
+                    Err(problem) => result.problems.push(problem),
+                }
+            }
+            all.sort_by_cached_key(|(_, it)| (it.stored.clone(), it.offset));
+            result.is_cut_off |= all.len() as u64 > search.limit;
+            all.truncate(search.limit.try_into().unwrap_or(usize::MAX));
+            let found = stream::iter(all).map(async |(master, message)| {
+                let groups = consumption(master, &message).await;
+                (message, groups)
+            });
+            for (message, groups) in found.buffered(AT_ONCE).collect::<Vec<_>>().await {
+                let groups = groups.unwrap_or_else(|problem| {
+                    result.problems.push(problem);
+                    BTreeMap::new()
+                });
+                result.messages.push(Found { message, groups });
+            }
+            result.problems.dedup();
+            result
+        })
+    }
+}
+
+impl Search {
+    /// The matches on one broker, and whether it may have more.
+    async fn on(
+        &self,
+        master: &Master<'_>,
+        topic: Option<&str>,
+    ) -> Result<(Vec<Message>, bool), Problem> {
+        let (since, until) = (self.since.unwrap_or(0), self.until.unwrap_or(i64::MAX));
+        let show = |message: &StoredMessage| Message::of(&master.name, message, self.with_content);
+        let (mut found, mut is_cut_off) = (Vec::new(), false);
+        let Some(key) = self.id.as_ref().or(self.key.as_ref()) else {
+            let topic = topic.unwrap_or_default();
+            for (queue, mut offsets) in master.queues(topic).await? {
+                if self.until.is_some() {
+                    offsets.end = master
+                        .first_at(topic, queue, offsets.clone(), until)
+                        .await?;
+                }
+                offsets.start = master
+                    .first_at(topic, queue, offsets.clone(), since)
+                    .await?;
+                is_cut_off |= offsets.end - offsets.start > self.limit;
+                master
+                    .read(topic, queue, offsets, self.limit, |message| {
+                        found.push(show(&message));
+                    })
+                    .await?;
+            }
+            return Ok((found, is_cut_off));
+        };
+        if let Some(log_offset) = self
+            .id
+            .as_deref()
+            .and_then(|id| log_offset(id, &master.address))
+        {
+            // Another broker on the same port has something else at that offset, or nothing.
+            let viewed = master
+                .messages(MessageRequest::View { log_offset })
+                .await
+                .unwrap_or_default();
+            found.extend(
+                viewed
+                    .iter()
+                    .filter(|it| it.offset_id.eq_ignore_ascii_case(key))
+                    .map(show),
+            );
+            return Ok((found, false));
+        }
+        let is_searched = |name: &&String| {
+            topic.map_or_else(
+                || {
+                    !is_system_topic(name, |it| it == master.name)
+                        && !name.starts_with(RETRY_PREFIX)
+                        && !name.starts_with(DEAD_LETTER_PREFIX)
+                },
+                |topic| topic == *name,
+            )
+        };
+        let queries = stream::iter(master.topics.keys().filter(is_searched)).map(async |topic| {
+            // The index has times in seconds.
+            let (since, until) = (
+                since.saturating_sub(1_000).max(0),
+                until.saturating_add(1_000),
+            );
+            Ok::<_, Problem>((
+                topic,
+                master
+                    .messages(MessageRequest::Query {
+                        topic: topic.clone(),
+                        key: key.clone(),
+                        since,
+                        until,
+                    })
+                    .await?,
+            ))
+        });
+        let mut queries = queries.buffered(AT_ONCE);
+        while let Some((topic, mut messages)) = queries.try_next().await? {
+            is_cut_off |= messages.len() >= MOST_BY_KEY;
+            // A key that a message has twice is indexed twice.
+            messages.dedup_by(|one, other| one.offset_id == other.offset_id);
+            messages.retain(|it| it.topic == *topic && (since..until).contains(&it.stored));
+            messages.retain(|it| {
+                it.property(ID) == key || it.property("KEYS").split(' ').any(|own| own == key)
+            });
+            found.extend(messages.iter().map(show));
+        }
+        Ok((found, is_cut_off))
+    }
+}
+
+/// The commit log offset in an offset message ID, which also has a broker's IP address and port. A message ID has no port there.
+fn log_offset(id: &str, address: &str) -> Option<u64> {
+    let (rest, offset) = id.split_at_checked(id.len().checked_sub(16)?)?;
+    let (ip, port) = rest.split_at_checked(rest.len().checked_sub(8)?)?;
+    let port = u32::from_str_radix(port, 16).ok()?;
+    (matches!(ip.len(), 8 | 32) && address.ends_with(&format!(":{port}")))
+        .then(|| u64::from_str_radix(offset, 16).ok())?
+}
+
+async fn consumption(
+    master: &Master<'_>,
+    message: &Message,
+) -> Result<BTreeMap<String, Consumption>, Problem> {
+    let mut groups = BTreeMap::new();
+    for (group, topics) in &master.offsets.groups {
+        if is_system_group(group) || !topics.contains_key(&message.topic) {
+            continue;
+        }
+        let mut state = match master.offset(group, &message.topic, message.queue) {
+            Some(offset) if offset > message.offset => Consumption::Consumed,
+            _ => Consumption::Waiting,
+        };
+        let topic = dead_letters::topic_of(group);
+        if master.topics.contains_key(&topic) {
+            let query = MessageRequest::Query {
+                topic: topic.clone(),
+                key: message.id.clone(),
+                since: 0,
+                until: i64::MAX,
+            };
+            let letters = master.messages(query).await?.into_iter();
+            let newest = letters
+                .filter(|it| it.topic == topic && it.property(ID) == message.id)
+                .max_by_key(|it| it.offset);
+            state = match newest {
+                Some(it) if master.offset(TOOLS_GROUP, &topic, it.queue) > Some(it.offset) => {
+                    Consumption::Resent
+                }
+                Some(_) => Consumption::DeadLetter,
+                None => state,
+            };
+        }
+        groups.insert(printable(group), state);
+    }
+    Ok(groups)
+}
+
+impl Told for Messages {
+    fn text(&self) -> String {
+        let row = |Found { message, groups }: &Found| {
+            let states = groups.iter().map(|(group, state)| match state {
+                Consumption::Consumed => format!("{group}: consumed"),
+                Consumption::Waiting => format!("{group}: waiting"),
+                Consumption::DeadLetter => format!("{group}: dead letter"),
+                Consumption::Resent => format!("{group}: resent"),
+            });
+            let states = states
+                .reduce(|all, state| format!("{all}, {state}"))
+                .unwrap_or_else(|| NOTHING.to_owned());
+            let [stored, id, topic, tag, keys, place] = message.cells();
+            [stored, id, topic, tag, keys, place, states]
+        };
+        let rows: Vec<_> = self.messages.iter().map(row).collect();
+        let columns =
+            std::array::from_fn(|index| Column::Text(COLUMNS.get(index).unwrap_or(&"GROUPS")));
+        let mut text = if rows.is_empty() {
+            "No message matches.\n".to_owned()
+        } else {
+            table(columns, &rows)
+        };
+        text += &contents(self.messages.iter().map(|found| &found.message));
+        if self.is_cut_off {
+            text += "\nMore messages may match. Narrow --since and --until, or raise --limit. A broker returns at most 64 for one key.\n";
+        }
+        with_problems(text, &self.problems)
+    }
+
+    fn problems(&self) -> &[Problem] {
+        &self.problems
+    }
+}
