@@ -56,9 +56,9 @@ def jars() -> Path:
             raise Failed("the jars cannot be downloaded; the lines above say why")
         (directory / "ready").touch()
     classes = directory / "classes"
-    command = ["nice", "javac", "-cp", directory / version() / "*", "-d", classes, HERE / "CreateTopics.java"]
+    command = ["nice", "javac", "-cp", directory / version() / "*", "-d", classes, *HERE.glob("*.java")]
     if subprocess.run(command, check=False).returncode != 0:
-        raise Failed("CreateTopics.java cannot be compiled; the lines above say why")
+        raise Failed("the Java programs cannot be compiled; the lines above say why")
     return directory
 
 
@@ -112,7 +112,8 @@ def row(work: str, program: Program, taken: Measure, ours: Measure) -> str:
 
 
 def works(hook: Path, fill: Path, directory: Path) -> dict[str, list[Program]]:
-    """What is measured, ours first."""
+    """Fills the servers, and returns what is measured, ours first."""
+    subprocess.run([fill, BROKER, "groups", str(GROUPS)], check=True)
     java = ["java", *HEAP, "-cp", f"{directory / version()}/*:{directory / 'classes'}"]
     admin, own = [*java, ADMIN], [hook, "rocketmq"]
     servers = ["--name-servers", NAME_SERVER]
@@ -152,8 +153,8 @@ def works(hook: Path, fill: Path, directory: Path) -> dict[str, list[Program]]:
     }
 
 
-def inside(runs: int, hook: Path, fill: Path, directory: Path) -> None:
-    """Measures all and prints the table, where the network holds nothing but these servers."""
+def inside(runs: int, hook: Path, directory: Path, prepared: Callable[[], dict[str, list[Program]]]) -> None:
+    """Measures all and prints the table, where the network holds nothing but these servers. `prepared` fills them."""
     servers = start(directory)
     try:
         end = time.monotonic() + START_SECONDS
@@ -161,13 +162,13 @@ def inside(runs: int, hook: Path, fill: Path, directory: Path) -> None:
             if time.monotonic() > end or servers.poll() is not None:
                 raise Failed(f"the servers did not come up within {START_SECONDS} s")
             time.sleep(1)
-        subprocess.run([fill, BROKER, "groups", str(GROUPS)], check=True)
+        measured = prepared()
         head = "| work | program | time | memory | time beside midships | memory beside midships | runs |"
         print(f"{head}\n| --- | --- | --- | --- | --- | --- | --- |", flush=True)
         with tempfile.TemporaryDirectory(prefix="midships-bench-", dir=IN_MEMORY) as name:
             empty = Path(name) / "input"
             empty.touch()
-            for work, programs in works(hook, fill, directory).items():
+            for work, programs in measured.items():
                 ours, found = None, set()
                 for program in programs:
                     output = Path(name) / "output"
@@ -185,7 +186,8 @@ def inside(runs: int, hook: Path, fill: Path, directory: Path) -> None:
 def run(runs: int) -> None:
     """Prepares all outside, and measures in a network and with processes of its own. Needs root and a JDK 17 with Maven."""
     if given := given_inside():
-        inside(runs, *given)
+        hook, fill, directory = given
+        inside(runs, hook, directory, lambda: works(hook, fill, directory))
         return
     hook = built("--bin", "midships-hook")
     fill = built("--workspace", "--example", "fill")
