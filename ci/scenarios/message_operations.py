@@ -105,9 +105,9 @@ def finds(trial: Trial, ask: Commands, ids: list[str]) -> None:
     groups = {BILLING: "dead-letter", REPORTS: "consumed"}
     until(f"the message shows as {groups}", lambda: ask("message", "--key early-7")["messages"][0]["groups"] == groups, 30, 2)
     many = ask("message", "--key early --limit 1000")
-    trial.check(many["isCutOff"] and len(many["messages"]) < COUNT, "a key with more messages than the index returns is reported as cut off")
+    trial.check(many["isCutOff"] and 0 < len(many["messages"]) < COUNT, "a result that the index has cut off says so")
     text = ask.run("message", "--key early-0 --body").stdout
-    trial.check("\\u{1b}[2J<b>early-0early-0" in text and "\x1b" not in text, "a compressed body is printed, with its escape sequence as text")
+    trial.check("\\u{1b}[2J<b>early-0early-0" in text and "\x1b" not in text, "a compressed body is printed, with its escape as text")
 
 
 def resends(trial: Trial, ask: Commands, shop: Shopkeeper) -> None:

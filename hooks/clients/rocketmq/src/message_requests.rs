@@ -40,6 +40,8 @@ pub enum MessageRequest {
         since: i64,
         /// The latest store time.
         until: i64,
+        /// The most messages, newest first. Brokers allow [`MOST_BY_KEY`].
+        count: usize,
     },
     /// 33: the message at an offset of the commit log.
     View {
@@ -131,12 +133,13 @@ impl MessageRequest {
                 key,
                 since,
                 until,
+                count,
             } => frame(
                 12,
                 &[
                     ("topic", topic),
                     ("key", key),
-                    ("maxNum", &MOST_BY_KEY),
+                    ("maxNum", count),
                     ("beginTimestamp", since),
                     ("endTimestamp", until),
                 ],

@@ -30,7 +30,7 @@ impl Servers for Client {
     }
 }
 
-pub(crate) fn of_call(address: &str, error: &CallError) -> Problem {
+fn of_call(address: &str, error: &CallError) -> Problem {
     Problem::new(address, error.after_address(address))
 }
 

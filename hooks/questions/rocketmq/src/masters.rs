@@ -5,13 +5,14 @@ use std::ops::Range;
 
 use futures::future::{LocalBoxFuture, join_all};
 use midships_answers::Problem;
+use midships_client_rocketmq::message_requests::MOST_BY_KEY;
 use midships_client_rocketmq::{
-    Answer, CallError, Client, ConsumerOffsets, MessageReply, MessageRequest, Reply, Request,
-    StoredMessage, SubscriptionGroup, TopicConfiguration,
+    Answer, CallError, Client, ConsumerOffsets, MessageReply, MessageRequest, ProductVersion,
+    Reply, Request, StoredMessage, SubscriptionGroup, TopicConfiguration,
 };
 
 use crate::Scope;
-use crate::ask::{Asking, Servers, another_kind, of_call};
+use crate::ask::{Asking, Servers, another_kind};
 use crate::landscape::Landscape;
 
 /// Name servers and brokers, with their messages.
@@ -59,6 +60,7 @@ impl Servers for &dyn Brokers {
 #[non_exhaustive]
 pub struct Master<'a> {
     brokers: &'a dyn Brokers,
+    version: ProductVersion,
     /// The broker name.
     pub name: String,
     /// Its address.
@@ -87,23 +89,28 @@ pub fn masters<'a>(
             if broker.id != 0 {
                 return Err(Problem::new(broker.name, "has no registered master"));
             }
-            let mut master = Master {
+            let call = async |request| {
+                let answer = brokers.request(&broker.address, &request).await;
+                answer.map_err(|error| problem(&broker.name, &broker.address, &error))
+            };
+            let (topics, offsets) = futures::try_join!(
+                call(Request::TopicConfigurations),
+                call(Request::ConsumerOffsets)
+            )?;
+            let version = topics.version;
+            let (Reply::TopicConfigurations(topics), Reply::ConsumerOffsets(offsets)) =
+                (topics.reply, offsets.reply)
+            else {
+                return Err(another_kind(&broker.name));
+            };
+            Ok(Master {
                 brokers,
+                version,
                 name: broker.name,
                 address: broker.address,
-                topics: BTreeMap::new(),
-                offsets: ConsumerOffsets::default(),
-            };
-            let tables = futures::try_join!(
-                master.call(Request::TopicConfigurations),
-                master.call(Request::ConsumerOffsets)
-            )?;
-            let (Reply::TopicConfigurations(topics), Reply::ConsumerOffsets(offsets)) = tables
-            else {
-                return Err(another_kind(&master.address));
-            };
-            (master.topics, master.offsets) = (topics.topics, offsets);
-            Ok(master)
+                topics: topics.topics,
+                offsets,
+            })
         }));
         let found = found
             .await
@@ -123,7 +130,7 @@ impl Master<'_> {
         let answer = self.brokers.request(&self.address, &request).await;
         answer
             .map(|answer| answer.reply)
-            .map_err(|error| self.problem(&error))
+            .map_err(|error| problem(&self.name, &self.address, &error))
     }
 
     /// Sends a request about messages.
@@ -132,11 +139,7 @@ impl Master<'_> {
         request: MessageRequest,
     ) -> Result<MessageReply, Problem> {
         let reply = self.brokers.request_messages(&self.address, &request).await;
-        reply.map_err(|error| self.problem(&error))
-    }
-
-    fn problem(&self, error: &CallError) -> Problem {
-        Problem::new(&self.name, of_call(&self.address, error).why)
+        reply.map_err(|error| problem(&self.name, &self.address, &error))
     }
 
     /// The messages that a request returns.
@@ -144,6 +147,38 @@ impl Master<'_> {
         match self.call_for_messages(request).await? {
             MessageReply::Messages(messages) => Ok(messages),
             _ => Err(another_kind(&self.name)),
+        }
+    }
+
+    /// What the index has for a key within these store times, and whether it may have more.
+    pub async fn lookup(
+        &self,
+        topic: &str,
+        key: &str,
+        times: &Range<i64>,
+    ) -> Result<(Vec<StoredMessage>, bool), Problem> {
+        let query = async |count| {
+            // The index has times in seconds.
+            let (since, until) = (
+                times.start.saturating_sub(1_000).max(0),
+                times.end.saturating_add(1_000),
+            );
+            let found = self
+                .messages(MessageRequest::Query {
+                    topic: topic.to_owned(),
+                    key: key.to_owned(),
+                    since,
+                    until,
+                    count,
+                })
+                .await?;
+            let is_cut_off = found.len() >= count;
+            Ok((found, is_cut_off))
+        };
+        match query(MOST_BY_KEY).await {
+            // With TLS, RocketMQ 4 never finishes a response with several messages (`FileRegionEncoder` miscounts the bytes).
+            Err(_) if self.version < ProductVersion::FIRST_OF_FIVE => query(1).await,
+            found => found,
         }
     }
 
@@ -288,4 +323,8 @@ impl Master<'_> {
         }
         Ok(offsets.start)
     }
+}
+
+fn problem(name: &str, address: &str, error: &CallError) -> Problem {
+    Problem::new(name, error.after_address(address))
 }

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use futures::future::{LocalBoxFuture, join_all};
 use futures::{StreamExt, TryStreamExt, stream};
 use midships_answers::{Column, NOTHING, Problem, Told, printable, table, with_problems};
-use midships_client_rocketmq::message_requests::MOST_BY_KEY;
 use midships_client_rocketmq::request::TOOLS_GROUP;
 use midships_client_rocketmq::system::{
     DEAD_LETTER_PREFIX, RETRY_PREFIX, is_system_group, is_system_topic,
@@ -192,26 +191,11 @@ impl Search {
             )
         };
         let queries = stream::iter(master.topics.keys().filter(is_searched)).map(async |topic| {
-            // The index has times in seconds.
-            let (since, until) = (
-                since.saturating_sub(1_000).max(0),
-                until.saturating_add(1_000),
-            );
-            Ok::<_, Problem>((
-                topic,
-                master
-                    .messages(MessageRequest::Query {
-                        topic: topic.clone(),
-                        key: key.clone(),
-                        since,
-                        until,
-                    })
-                    .await?,
-            ))
+            Ok::<_, Problem>((topic, master.lookup(topic, key, &(since..until)).await?))
         });
         let mut queries = queries.buffered(AT_ONCE);
-        while let Some((topic, mut messages)) = queries.try_next().await? {
-            is_cut_off |= messages.len() >= MOST_BY_KEY;
+        while let Some((topic, (mut messages, has_more))) = queries.try_next().await? {
+            is_cut_off |= has_more;
             // A key that a message has twice is indexed twice.
             messages.dedup_by(|one, other| one.offset_id == other.offset_id);
             messages.retain(|it| it.topic == *topic && (since..until).contains(&it.stored));
@@ -248,14 +232,9 @@ async fn consumption(
         };
         let topic = dead_letters::topic_of(group);
         if master.topics.contains_key(&topic) {
-            let query = MessageRequest::Query {
-                topic: topic.clone(),
-                key: message.id.clone(),
-                since: 0,
-                until: i64::MAX,
-            };
-            let letters = master.messages(query).await?.into_iter();
+            let (letters, _) = master.lookup(&topic, &message.id, &(0..i64::MAX)).await?;
             let newest = letters
+                .into_iter()
                 .filter(|it| it.topic == topic && it.property(ID) == message.id)
                 .max_by_key(|it| it.offset);
             state = match newest {
@@ -296,7 +275,7 @@ impl Told for Messages {
         };
         text += &contents(self.messages.iter().map(|found| &found.message));
         if self.is_cut_off {
-            text += "\nMore messages may match. Narrow --since and --until, or raise --limit. A broker returns at most 64 for one key.\n";
+            text += "\nMore messages may match. Narrow --since and --until, or raise --limit. A broker returns at most 64 for one key, and RocketMQ 4 with TLS only the newest.\n";
         }
         with_problems(text, &self.problems)
     }
