@@ -49,7 +49,7 @@ ROBOTS = {
     "wecom": Robot("weCom", "/cgi-bin/webhook/send?key=made-up", "msgtype", "text", "content", text_limit=2048),
 }
 VALUES = {robot.field: {"enabled": True, "secretName": "robots", "secretKey": kind} for kind, robot in ROBOTS.items()}
-LABELS = {"namespace": "shop", "release": "orders", "midships_cluster": "orders-redis", "severity": "critical"}
+LABELS = {"namespace": "shop", "release": "orders", "severity": "critical"}
 RUNBOOK = "https://wiki.example/runbook?a=1&b=2#redisdown"
 END = f"kubectl midships doctor orders -n shop\n{RUNBOOK}"
 TIMEOUT = 30
@@ -57,12 +57,13 @@ TIMEOUT = 30
 Request = tuple[str, str, bytes]
 
 
-def alert(name: str, pod: int, description: str, summary: str = "主节点 down", *, is_resolved: bool = False) -> Document:
-    """An alert in the format of Alertmanager's API."""
+def alert(name: str, pod: int, description: str, summary: str = "主节点 down", *, is_resolved: bool = False, **labels: str) -> Document:
+    """An alert in the format of Alertmanager's API. Each name is in a cluster of its own, unless `labels` say otherwise."""
     annotations = {"summary": summary, "description": description, "runbook_url": RUNBOOK}
     # Without startsAt, because an old alert is sent at once, before the rest of its group has arrived.
     times = {"endsAt": datetime.now(UTC).isoformat()} if is_resolved else {}
-    return {"labels": {**LABELS, "alertname": name, "pod": f"server-{pod:02}"}, "annotations": annotations, **times}
+    own = {"alertname": name, "pod": f"server-{pod:02}", "midships_cluster": name}
+    return {"labels": {**LABELS, **own, **labels}, "annotations": annotations, **times}
 
 
 def message(status: str, name: str, *lines: str, summary: str = "主节点 down") -> str:
@@ -95,6 +96,14 @@ def rounds() -> Iterator[tuple[list[Document], set[str]]]:
     )
     yield [alert("Quoted", 0, quoted, is_resolved=True)], {message("FIRING", "Quoted", "- [firing] second", f"- [resolved] {quoted}")}
     yield [alert("Quoted", 1, "second", is_resolved=True)], {message("RESOLVED", "Quoted", "- [resolved] second")}
+    # A node failure: the alerts of one release share a message, with the critical one first.
+    warnings = [alert(f"Warning{number:02}", 0, "w", severity="warning", midships_cluster="node") for number in range(24)]
+    lines = [f"- [firing] Warning{number:02} w" for number in range(24)]
+    yield [*warnings, alert("Worst", 0, "c", midships_cluster="node")], {message("FIRING", "25 alerts", "- [firing] Worst c", *lines)}
+    # With the manual's shared route, so do those of 30 releases.
+    names = [f"r{number:02}" for number in range(30)]
+    text = message("FIRING", "Down", *(f"- [firing] {name}" for name in names)).replace("orders -n shop", "-A")
+    yield [alert("Down", 0, name, namespace="fleet", release=name, midships_cluster=name) for name in names], {text}
 
 
 @contextmanager
@@ -132,7 +141,12 @@ def post(url: str, alerts: list[Document]) -> bool:
 @contextmanager
 def alertmanager(program: Path, directory: Path, snippets: list[Document]) -> Iterator[str]:
     """The URL of an Alertmanager with the charts' routes and receivers, whose Secrets are in `directory`."""
-    routes = [route for snippet in snippets for route in snippet["route"]["routes"]]
+    own = [route for snippet in snippets for route in snippet["route"]["routes"]]
+    if any((route["group_by"], route["group_interval"]) != (["midships_cluster"], "5m") for route in own):
+        raise Failed(f"a robot would get more than one message for a release in five minutes: {own}")
+    # Each cluster in the namespace stands for a release with a route of its own.
+    routes = [{**route, "group_interval": "1s", "matchers": route["matchers"][:1]} for route in own]
+    routes += [{**route, "group_by": [], "matchers": ['namespace="fleet"']} for route in routes]
     configuration = {
         "route": {"receiver": "default", "group_wait": "2s", "group_interval": "1s", "routes": routes},
         "receivers": [{"name": "default"}, *(entry for snippet in snippets for entry in snippet["receivers"])],

@@ -2,22 +2,33 @@
 {{/* An Alertmanager route and receiver for the webhook and for each chat robot. */}}
 {{/*
 An Alertmanager template that sets $text to a robot's message.
+- Robots accept 20 messages a minute, so one message has all alerts of a release, the worst first.
 - WeCom has the lowest limit, 2,048 bytes. Alerts that do not fit are counted in the length of $rest, as there is no arithmetic.
 - Alertmanager 0.32 and 0.33 expand each string of a payload again and parse it as YAML. So opening braces are separated, control
   characters are removed, and the first line has no colon.
 */}}
 {{- define "redis-cluster.robotText" -}}
-{{ `{{- $text := printf "midships [%s] %s (%s)" (toUpper .Status) .GroupLabels.alertname .CommonLabels.severity }}
+{{ `{{- $isMixed := not .CommonLabels.alertname }}
+{{- $severity := "" }}
+{{- range $level := stringSlice "info" "warning" "critical" }}
+{{- range or $.Alerts.Firing $.Alerts }}{{ if eq .Labels.severity $level }}{{ $severity = $level }}{{ end }}{{ end }}
+{{- end }}
+{{- $text := printf "midships [%s] %s (%s)" (toUpper .Status) (or .CommonLabels.alertname (print (len .Alerts) " alerts")) $severity }}
 {{- with .CommonAnnotations.summary }}{{ $text = printf "%s\n%.100s" $text . }}{{ end }}
 {{- $end := printf "\nkubectl midships doctor %s -n %s" .CommonLabels.release .CommonLabels.namespace }}
+{{- if not (and .CommonLabels.release .CommonLabels.namespace) }}{{ $end = "\nkubectl midships doctor -A" }}{{ end }}
 {{- with .CommonAnnotations.runbook_url }}{{ if lt (len .) 400 }}{{ $end = print $end "\n" . }}{{ end }}{{ end }}
 {{- $rest := "" }}
 {{- range $status := stringSlice "firing" "resolved" }}
+{{- range $level := stringSlice "critical" "warning" "info" }}
 {{- range $.Alerts }}
-{{- if eq .Status $status }}
-{{- $longer := printf "%s\n- [%s] %.250s" $text $status .Annotations.description }}
+{{- if and (eq .Status $status) (eq .Labels.severity $level) }}
+{{- $longer := printf "%s\n- [%s] " $text $status }}
+{{- if $isMixed }}{{ $longer = print $longer .Labels.alertname " " }}{{ end }}
+{{- $longer = printf "%s%.250s" $longer .Annotations.description }}
 {{- $whole := print $longer $end | reReplaceAll "[{]" "{ " }}
 {{- if or $rest (gt (len $whole) 2000) }}{{ $rest = print $rest "." }}{{ else }}{{ $text = $longer }}{{ end }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -51,7 +62,12 @@ metadata:
 spec:
   route:
     receiver: {{ $kind }}
+    {{- if $body }}
+    groupBy: [midships_cluster]
+    groupInterval: 5m
+    {{- else }}
     groupBy: [alertname]
+    {{- end }}
     matchers:
       - {name: namespace, matchType: "=", value: {{ quote $.Release.Namespace }}}
       - {name: midships_cluster, matchType: "=", value: {{ quote $name }}}
@@ -86,7 +102,12 @@ data:
     route:
       routes:
         - receiver: {{ $id }}
+          {{- if $body }}
+          group_by: [midships_cluster]
+          group_interval: 5m
+          {{- else }}
           group_by: [alertname]
+          {{- end }}
           continue: true
           matchers:
             - namespace={{ quote $.Release.Namespace }}
