@@ -59,7 +59,8 @@ pub(crate) fn users(values: &Values) -> Definitions {
 }
 
 /// Everything that the values declare.
-pub(crate) fn declared(values: &Values) -> Definitions {
+#[must_use]
+pub fn declared(values: &Values) -> Definitions {
     let topology = &values.topology;
     let mut all = users(values);
     all.extend(imported(values));
@@ -129,7 +130,8 @@ pub(crate) fn declared(values: &Values) -> Definitions {
 }
 
 /// Describes the first declared field that an existing definition does not have.
-pub(crate) fn difference(id: &Id, wanted: &Value, found: &Value) -> Option<String> {
+#[must_use]
+pub fn difference(id: &Id, wanted: &Value, found: &Value) -> Option<String> {
     wanted.as_object()?.iter().find_map(|(key, wanted)| {
         let mut found = match id {
             // Its identity covers all its fields.

@@ -5,6 +5,8 @@
 //! left out: it may not know a setting of the next version yet, and memory that it is given comes with the pod. Before Helm applies
 //! anything, settings that somebody has named are asked for: a server would not start with one that it does not know.
 
+use std::collections::BTreeMap;
+
 use midships_client_redis::Information;
 use midships_engine::step::{Limits, Operation, Phase, Planning, Problem, Unanswered};
 use midships_model::redis::version::Version;
@@ -17,6 +19,18 @@ use crate::steps::{RedisStep, settings};
 use crate::survey::{absent, nothing, patient_limits};
 use crate::view::{View, ask_configuration, ask_pods, ask_program, ask_stateful_sets, told};
 use crate::vocabulary::Query;
+
+/// The settings that a running server gets back if they were changed by hand.
+///
+/// The AOF is only ever turned on. Turning it off would leave a stale file, which the next start loads instead of the snapshot.
+#[must_use]
+pub fn enforced_settings(desired: &Desired) -> BTreeMap<String, String> {
+    let mut settings = desired.settings.clone();
+    if settings.contains_key("appendfsync") {
+        settings.insert("appendonly".to_owned(), "yes".to_owned());
+    }
+    settings
+}
 
 /// The operation, for one release.
 #[derive(Clone, Debug)]
@@ -187,7 +201,10 @@ impl Operation for ConfigureServers {
                 wanted.extend(asked.map(|one| ask_configuration(one, &self.desired.named)));
             }
         } else if let Ok(servers) = self.going_on(view) {
-            wanted.extend(settings::queries(servers, &self.desired.settings));
+            wanted.extend(settings::queries(
+                servers,
+                &enforced_settings(&self.desired),
+            ));
         }
         seen.unasked(wanted)
     }
@@ -208,7 +225,7 @@ impl Operation for ConfigureServers {
             Ok(servers) => servers,
             Err(unanswered) => return absent(&told(&[unanswered])),
         };
-        let wanted = &self.desired.settings;
+        let wanted = &enforced_settings(&self.desired);
         let names: Vec<String> = wanted.keys().cloned().collect();
         let mut others = Vec::new();
         for server in servers {

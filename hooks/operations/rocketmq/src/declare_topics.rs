@@ -3,8 +3,8 @@
 #[cfg(test)]
 mod tests;
 
-use midships_client_rocketmq::system;
-use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
+use midships_client_rocketmq::{Request, TopicConfiguration, system};
+use midships_engine::step::{Limits, Operation, Planning, Problem, Seen, Unanswered};
 use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopics};
 
 use crate::desired::{Desired, Phase};
@@ -13,7 +13,7 @@ use crate::steps::condition::Condition;
 use crate::steps::{Declaration, RocketmqStep};
 use crate::survey::{self, nothing};
 use crate::view::{View, ask_config_map};
-use crate::vocabulary::{Answer, Query};
+use crate::vocabulary::{Answer, Command, Query};
 use crate::{health, metadata};
 
 /// The operation, for one release and one phase.
@@ -69,6 +69,57 @@ impl DeclareTopics {
         }
     }
 
+    /// Describes the changes that the operation would make first, from an observation that it has completed.
+    ///
+    /// # Errors
+    /// When a master or a name server did not respond.
+    pub fn differences(&self, seen: &Seen<Query, Answer>) -> Result<Vec<String>, Unanswered> {
+        let view = View::new(seen);
+        let mut differences = Vec::new();
+        for command in self.declaration.commands(view)? {
+            let Command::Rocketmq { address, request } = command else {
+                continue;
+            };
+            let mut brokers = self.desired.brokers.iter();
+            let broker = brokers.find(|broker| broker.address == address);
+            let place = broker.map_or(&address, |broker| &broker.pod);
+            let topic = |wanted: &TopicConfiguration| {
+                let topics = view.topic_configurations(&address).ok();
+                let found = topics.and_then(|topics| topics.get(&wanted.name));
+                format!(
+                    "topic {} {} on {place}",
+                    wanted.name,
+                    topic_state(wanted, found)
+                )
+            };
+            match request {
+                Request::PutTopic { configuration, .. } => differences.push(topic(&configuration)),
+                Request::PutTopics { configurations } => {
+                    differences.extend(configurations.iter().map(topic));
+                }
+                Request::PutSubscriptionGroup { group } => {
+                    let state = match view.subscription_groups(&address)?.get(&group.name) {
+                        None => "is missing",
+                        Some(found) if found.consume_enabled == group.consume_enabled => {
+                            "has other settings than declared"
+                        }
+                        Some(found) if found.consume_enabled => "is not paused",
+                        Some(_) => "is paused",
+                    };
+                    differences.push(format!("consumer group {} {state} on {place}", group.name));
+                }
+                Request::PutConsumerOffset { topic, .. } => {
+                    differences.push(format!("topic {topic} lacks writable queues on {place}"));
+                }
+                Request::PutKeyValue { key, .. } => differences.push(format!(
+                    "topic {key} lacks its order configuration on name server {place}"
+                )),
+                _ => {}
+            }
+        }
+        Ok(differences)
+    }
+
     /// Refuses a new queue count for an ordered topic. Servers that are down or not created yet must not block the upgrade.
     fn remapping(&self, view: View<'_>) -> Option<Problem> {
         // A rollback cannot change its values. It leaves the queues as they are.
@@ -95,6 +146,28 @@ impl DeclareTopics {
                      and upgrade with `brokers.orderedTopics: Spread`"
                 .to_owned(),
         })
+    }
+}
+
+fn topic_state(wanted: &TopicConfiguration, found: Option<&TopicConfiguration>) -> String {
+    match found {
+        None => "is missing".to_owned(),
+        Some(found) if found.permission != wanted.permission => {
+            format!(
+                "has perm {} instead of {}",
+                found.permission, wanted.permission
+            )
+        }
+        Some(found)
+            if (found.write_queues, found.read_queues)
+                != (wanted.write_queues, wanted.read_queues) =>
+        {
+            format!(
+                "has {} writable and {} readable queues instead of {} and {}",
+                found.write_queues, found.read_queues, wanted.write_queues, wanted.read_queues
+            )
+        }
+        Some(_) => "has another message type or order than declared".to_owned(),
     }
 }
 

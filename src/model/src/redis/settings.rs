@@ -50,6 +50,7 @@ pub fn field(setting: &str) -> String {
     let field = match setting {
         "maxmemory" => "memory.percent",
         "maxmemory-policy" => "memory.policy",
+        "appendonly" => "persistence.mode",
         "save" => "persistence.savePoints",
         "appendfsync" => "persistence.flush",
         "auto-aof-rewrite-percentage" => "persistence.rewritePercent",

@@ -7,6 +7,7 @@ use midships_engine::simulation::BEGINNING;
 use midships_engine::step::Moment;
 
 use super::{Cluster, FILLED, KEYS, Keys, Known, READING, SimulatedServer, TICK, Taken};
+use crate::configure_servers::enforced_settings;
 use crate::desired::Desired;
 
 impl Cluster {
@@ -23,7 +24,7 @@ impl Cluster {
             hidden: BTreeSet::new(),
             template: 0,
             read_from: 0,
-            settings: desired.settings.clone(),
+            settings: enforced_settings(desired),
             claims: BTreeMap::new(),
             volume: desired.volume_mebibytes.unwrap_or(0),
             volume_of_sentinels: desired.sentinel_mebibytes.unwrap_or(0),

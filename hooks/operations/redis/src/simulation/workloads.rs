@@ -12,6 +12,7 @@ use super::{
     COPYING, Cluster, RESTARTING, SimulatedSentinel, SimulatedServer, Taken, USUAL_PRIORITY, host,
     named,
 };
+use crate::configure_servers::enforced_settings;
 use crate::desired::{Desired, SHARD_LABEL, Server, Shard};
 use crate::guard::Clearance;
 use crate::steps::addresses::{Announced, OF_NODE, OF_POD};
@@ -36,7 +37,7 @@ impl Cluster {
                 .or_insert(sentinel);
         }
         self.shards.clone_from(&desired.shards);
-        self.settings.clone_from(&desired.settings);
+        self.settings = enforced_settings(desired);
         for server in desired.servers() {
             let (claim, volume) = (format!("data-{}", server.pod), self.volume);
             self.claims.entry(claim).or_insert((volume, volume, 0));

@@ -42,6 +42,16 @@ fn settings_and_volumes_change_outside_of_a_cluster_too() {
 }
 
 #[test]
+fn an_aof_that_was_turned_off_by_hand_is_turned_on_again() {
+    let wanted = single();
+    let start = Cluster::standing(&wanted).with_setting("appendonly", "no");
+    let (outcome, told, cluster) = run_desired(start, &wanted, Phase::After);
+    assert_eq!(outcome, Outcome::Done { changed: true }, "{told:#?}");
+    let pod = &wanted.shards[0].servers[0].pod;
+    assert_eq!(cluster.setting_of(pod, "appendonly"), Some("yes"));
+}
+
+#[test]
 fn volumes_grow_while_their_pods_go_on() {
     let standing = Cluster::standing(&desired(2, 1));
     let mut wanted = desired(2, 1);
