@@ -55,6 +55,11 @@ def expiry(key: str, hours: int | None) -> State:
     return on("expiry-5d8f7c9b6d-x2x4k", "midships_certificate_expiry_timestamp_seconds", hours and hours * HOUR, f'key="{key}"')
 
 
+def lifetime(key: str, hours: int) -> State:
+    """The lifetime of the certificate in a key of the TLS Secret."""
+    return on("expiry-5d8f7c9b6d-x2x4k", "midships_certificate_lifetime_seconds", hours * HOUR, f'key="{key}"')
+
+
 def failed_job(name: str, started: int) -> State:
     """A failed Job."""
     return {f'kube_job_failed{{job_name="F-{name}",condition="true"}}': 1, f'kube_job_status_start_time{{job_name="F-{name}"}}': started}
@@ -75,6 +80,7 @@ def with_common(pod: str, own: Topology) -> Topology:
         **on(pod, "kube_pod_container_status_restarts_total", Rising(0)),
         **expiry("tls.crt", 14 * 24 + 2),
         **expiry("ca.crt", 9000),
+        **lifetime("tls.crt", 90 * 24),
     }
     faults: list[tuple[str, State]] = [
         ("VolumeFillingUp", {f"kubelet_volume_stats_available_bytes{claim}": 19}),
@@ -91,12 +97,14 @@ def with_common(pod: str, own: Topology) -> Topology:
         ("CertificateExpiring", expiry("ca.crt", 14 * 24)),
         ("CertificateExpiryImminent", expiry("tls.crt", 24)),
         ("CertificateExpiryImminent", expiry("tls.crt", -1)),
+        ("CertificateExpiring", expiry("tls.crt", 6) | lifetime("tls.crt", 24)),
+        ("CertificateExpiryImminent", expiry("tls.crt", 2) | lifetime("tls.crt", 24)),
         ("CertificateUnmonitored", expiry("tls.crt", None) | expiry("ca.crt", None)),
     ]
     first_day: State = {LAST_BACKUP: None, BACKUP_CREATED: 0, **dict.fromkeys(failed_job("backup-1", 0))}
     upgrading: State = {APPLIED: 9, 'kube_job_status_active{job_name="F-after"}': 1}
     backup = {"backup": BACKUP["backup"] | own.values.get("backup", {})}
-    harmless = own.harmless | first_day | upgrading
+    harmless = own.harmless | first_day | upgrading | expiry("tls.crt", 8) | lifetime("tls.crt", 24)
     return Topology(own.chart, own.product, own.values | backup | TLS, own.healthy | healthy, own.faults + faults, harmless)
 
 
@@ -282,6 +290,8 @@ def rabbitmq() -> Topology:
     pod, pods = "server-0", "server-0 server-1 server-2"
     confirmed, dropped = "rabbitmq_global_messages_confirmed_total", "rabbitmq_global_messages_unroutable_dropped_total"
     limited = "rabbitmq_global_messages_dead_lettered_delivery_limit_total"
+    acknowledged, redelivered = "rabbitmq_global_messages_acknowledged_total", "rabbitmq_global_messages_redelivered_total"
+    overflowed = "rabbitmq_global_messages_dead_lettered_maxlen_total"
 
     def members(names: str, value: int | None, identity: str = "a") -> State:
         return on(names, "rabbitmq_identity_info", value, f'rabbitmq_cluster_permanent_id="{identity}"')
@@ -296,6 +306,12 @@ def rabbitmq() -> Topology:
         | on(pods, dropped, Rising(0))
         | on(pods, limited, Rising(0), 'dead_letter_strategy="disabled"')
         | on(pods, limited, Rising(1), 'dead_letter_strategy="at_most_once"')
+        | each(pods, rabbitmq_queue_messages_unacked=34)
+        | on(pods, acknowledged, Rising())
+        | on(pods, redelivered, Rising(100))
+        | on(pods, overflowed, Rising(0), 'dead_letter_strategy="disabled"')
+        | on(pods, overflowed, Rising(1), 'dead_letter_strategy="at_most_once"')
+        | on(pod, "rabbitmq_shovel_dynamic", 1, 'status="running"')
     )
     faults = [
         ("Down", members(pods, None)),
@@ -310,11 +326,16 @@ def rabbitmq() -> Topology:
         ("ConfirmsStalled", on(pod, confirmed, Rising(0))),
         ("Backlog", each(pods, rabbitmq_queue_messages_ready=34000)),
         ("NoConsumers", each(pods, rabbitmq_consumers=0)),
+        ("ConsumersStuck", on(pods, acknowledged, Rising(0))),
+        ("RedeliveryLoop", on(pod, redelivered, Rising(600))),
+        ("QueueFull", on(pod, overflowed, Rising(1), 'dead_letter_strategy="disabled"')),
+        ("ShovelStopped", on(pod, "rabbitmq_shovel_dynamic", 1, 'status="terminated"')),
         ("UnroutableMessages", on(pod, dropped, Rising(1))),
         ("DeliveryLimitDrops", on(pod, limited, Rising(1), 'dead_letter_strategy="disabled"')),
     ]
     idle = each(pods, rabbitmq_queue_messages_ready=0, rabbitmq_consumers=0, rabbitmq_channel_messages_unconfirmed=0)
-    return with_common(pod, Topology("rabbitmq", "RabbitMQ", {"replicas": 3}, healthy, faults, idle | on(pods, confirmed, Rising(0))))
+    values = {"replicas": 3, "plugins": ["rabbitmq_shovel", "rabbitmq_shovel_prometheus"]}
+    return with_common(pod, Topology("rabbitmq", "RabbitMQ", values, healthy, faults, idle | on(pods, confirmed, Rising(0))))
 
 
 TOPOLOGIES = [standalone(), sentinel(), standby(), cluster(), rocketmq(), rocketmq_with_controllers(), rabbitmq()]

@@ -67,7 +67,7 @@ def node_faults(release: RabbitMQ, alerts: Alerting) -> None:
 
 def expiring_certificate(release: RabbitMQ, alerts: Alerting, authority: Authority) -> None:
     """A certificate with one day left fires both alerts and fails `helm test`, until it is renewed."""
-    authority.renew(new_key=False, days=1)
+    authority.issue_expiring(hours=23)
     release.put_secret("tls", authority.secret())
     faults = ("CertificateExpiring", "CertificateExpiryImminent")
     alerts.fires(*faults)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from subprocess import DEVNULL, run
 
@@ -10,6 +11,7 @@ from .publish import RSA
 
 # The keys of a Secret, and the files that they are made of.
 KEYS = {"ca.crt": "authority.crt", "tls.crt": "server.crt", "tls.key": "server.key"}
+CA_CONFIGURATION = "[ca]\ndefault_ca=own\n[own]\ndatabase=index\nserial=serial\nnew_certs_dir=.\ndefault_md=sha256\npolicy=any\n[any]\n"
 
 
 class Authority:
@@ -35,6 +37,16 @@ class Authority:
         (self.directory / "names").write_text("subjectAltName=" + ",".join(f"DNS:{name}" for name in self._names))
         issuer = ["-CA", "authority.crt", "-CAkey", "authority.key", "-CAcreateserial", "-days", str(days)]
         self._openssl("x509", "-req", "-in", "server.request", *issuer, "-extfile", "names", "-out", "server.crt")
+
+    def issue_expiring(self, hours: int) -> None:
+        """Issues another certificate for the same key, which is a month old and has some hours left."""
+        now = datetime.now(UTC)
+        start, end = (f"{time:%Y%m%d%H%M%SZ}" for time in (now - timedelta(days=30), now + timedelta(hours=hours)))
+        # Only `openssl ca` can set the start.
+        (self.directory / "index").write_text("")
+        (self.directory / "ca.conf").write_text(CA_CONFIGURATION)
+        issuer = ["-config", "ca.conf", "-cert", "authority.crt", "-keyfile", "authority.key", "-batch", "-notext", "-rand_serial", "-preserveDN"]
+        self._openssl("ca", *issuer, "-startdate", start, "-enddate", end, "-in", "server.request", "-extfile", "names", "-out", "server.crt")
 
     def in_old_form(self) -> str:
         """The private key as servers do not read it."""

@@ -99,7 +99,7 @@ def sentinel_faults(engineer: Engineer) -> None:
     engineer.kubectl("patch", "cronjob", f"{release.full_name}-backup", "--subresource=status", "--type=merge", "--patch", status)
     engineer.fixes("backup-old", health="Serving")
 
-    engineer.authority.renew(new_key=False, days=2)
+    engineer.authority.issue_expiring(hours=48)
     engineer.kubectl("patch", "secret", "certificates", "--patch", json.dumps({"stringData": engineer.authority.secret()}))
     engineer.authority.renew(new_key=False)
     for name, content in engineer.authority.secret().items():

@@ -4,6 +4,7 @@
 {{- $nodes := int .Values.replicas }}
 features:
   cluster: {{ gt $nodes 1 }}
+  shovels: {{ has "rabbitmq_shovel_prometheus" .Values.plugins }}
 sizes:
   serverCount: {{ $nodes }}
   podCount: {{ $nodes }}

@@ -1158,6 +1158,21 @@ rules:
       {{- end }}
     verbs: [delete]
   {{- end }}
+  {{- if and $.Values.tls.secretName ($.Values.selfHealing).enabled ($.Values.selfHealing).restarts }}
+  # To restart the servers that do not reload a renewed certificate.
+  {{- if $.Values.controllers.enabled }}
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames: ["{{ $name }}-controller"]
+    verbs: [patch]
+  {{- end }}
+  {{- if $.Values.proxy.enabled }}
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: ["{{ $name }}-proxy"]
+    verbs: [patch]
+  {{- end }}
+  {{- end }}
   {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
   # To replace the volumes on a node that is gone.
   - apiGroups: [""]

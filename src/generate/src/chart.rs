@@ -344,6 +344,18 @@ fn with_prepared_values(chart: &str, source: &str, text: String) -> String {
     format!("{{{{- include \"{chart}.prepare\" . -}}}}\n{text}{end}")
 }
 
+/// The templates that `applied.yaml` renders again to list their objects. The user's own manifests need not be in the release's namespace.
+fn object_templates(entry: &Entry) -> Vec<&'static str> {
+    let without_own_objects = ["applied.yaml", "extra-manifests.yaml", "refuse.yaml"];
+    let files = entry
+        .files()
+        .filter_map(|file| file.strip_prefix("templates/"));
+    files
+        .filter(|file| file.rsplit('.').next() == Some("yaml") && !file.contains('/'))
+        .filter(|file| !without_own_objects.contains(file))
+        .collect()
+}
+
 /// A file of the base chart in that of an offering. Its named templates get the offering's name, since two charts of one
 /// family may be in the same parent, where names are shared.
 fn of_offering(plan: &Plan<'_>, source: &str, text: &str) -> String {
@@ -391,6 +403,7 @@ fn context(renderer: &Renderer, plan: &Plan<'_>) -> Result<Value, Error> {
         "icon": plan.icon.clone().unwrap_or_else(
             || format!("data:image/svg+xml;base64,{}", BASE64_STANDARD.encode(plan.entry.icon))
         ),
+        "objectTemplates": object_templates(plan.entry),
         "rules": rules(renderer, plan.entry, &plan.entry.model.rules())?,
         "advisories": rules(renderer, plan.entry, &plan.entry.model.advisories())?,
         "required": required(plan),

@@ -20,7 +20,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
-pub use crate::validity::expiry;
+pub use crate::validity::{Validity, expiry};
 
 /// Why certificates cannot be used.
 #[derive(Debug, Snafu)]

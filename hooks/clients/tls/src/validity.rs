@@ -2,21 +2,87 @@
 
 use der::asn1::{AnyRef, GeneralizedTime, UtcTime};
 use der::{Decode, Reader, SliceReader, Tag, Tagged};
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use rustls::pki_types::CertificateDer;
+
+/// A certificate with more time left than this is never due for renewal.
+const LONGEST_NOTICE: SignedDuration = SignedDuration::from_hours(7 * 24);
+
+/// When a certificate is valid.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct Validity {
+    /// Its `notBefore` time.
+    pub start: Timestamp,
+    /// Its `notAfter` time.
+    pub end: Timestamp,
+}
+
+impl Validity {
+    /// Reads a certificate. Returns `None` if it is malformed.
+    #[must_use]
+    pub fn of(certificate: &CertificateDer<'_>) -> Option<Self> {
+        let signed = members(AnyRef::from_der(certificate).ok()?).next()?;
+        // The signature algorithm and the issuer are the two sequences before the validity.
+        let validity = members(signed)
+            .filter(|member| member.tag() == Tag::Sequence)
+            .nth(2)?;
+        let mut times = members(validity).map(time);
+        Some(Self {
+            // The parser rejects times before 1970.
+            start: times.next()?.unwrap_or(Timestamp::UNIX_EPOCH),
+            end: times.next()??,
+        })
+    }
+
+    /// A chain is valid until its first certificate expires.
+    #[must_use]
+    pub fn of_chain(certificates: &[CertificateDer<'_>]) -> Option<Self> {
+        Self::each(certificates)?.min_by_key(|it| it.end)
+    }
+
+    /// A CA bundle keeps the old CA during a rotation, so it is valid until its last certificate expires.
+    #[must_use]
+    pub fn of_bundle(certificates: &[CertificateDer<'_>]) -> Option<Self> {
+        Self::each(certificates)?.max_by_key(|it| it.end)
+    }
+
+    fn each(certificates: &[CertificateDer<'_>]) -> Option<std::vec::IntoIter<Self>> {
+        let all: Option<Vec<_>> = certificates.iter().map(Self::of).collect();
+        all.map(Vec::into_iter)
+    }
+
+    /// The length of the period.
+    #[must_use]
+    pub fn lifetime(self) -> SignedDuration {
+        self.end.duration_since(self.start)
+    }
+
+    /// When cert-manager renews such a certificate: after two thirds of its lifetime.
+    #[must_use]
+    pub fn renewal(self) -> Timestamp {
+        self.end
+            .saturating_sub(self.lifetime() / 3)
+            .unwrap_or(self.end)
+    }
+
+    /// Whether it should have been renewed by `now`: less than a quarter of its lifetime is left, and less than seven days.
+    #[must_use]
+    pub fn is_expiring(self, now: Timestamp) -> bool {
+        self.end.duration_since(now) < LONGEST_NOTICE.min(self.lifetime() / 4)
+    }
+}
 
 /// The certificate's `notAfter` time, or `None` if it is malformed.
 #[must_use]
 pub fn expiry(certificate: &CertificateDer<'_>) -> Option<Timestamp> {
-    let signed = members(AnyRef::from_der(certificate).ok()?).next()?;
-    // The signature algorithm and the issuer are the two sequences before the validity.
-    let validity = members(signed)
-        .filter(|member| member.tag() == Tag::Sequence)
-        .nth(2)?;
-    let end = members(validity).nth(1)?;
-    let since_epoch = match end.tag() {
-        Tag::UtcTime => UtcTime::try_from(end).ok()?.to_unix_duration(),
-        _ => GeneralizedTime::try_from(end).ok()?.to_unix_duration(),
+    Validity::of(certificate).map(|validity| validity.end)
+}
+
+fn time(field: AnyRef<'_>) -> Option<Timestamp> {
+    let since_epoch = match field.tag() {
+        Tag::UtcTime => UtcTime::try_from(field).ok()?.to_unix_duration(),
+        _ => GeneralizedTime::try_from(field).ok()?.to_unix_duration(),
     };
     // The year 9999 stands for no expiry, and exceeds the range of a timestamp.
     Some(Timestamp::from_second(since_epoch.as_secs().try_into().ok()?).unwrap_or(Timestamp::MAX))
@@ -32,6 +98,20 @@ mod tests {
     use rcgen::{CertificateParams, KeyPair, date_time_ymd};
 
     use super::*;
+
+    #[test]
+    fn the_notice_is_a_quarter_of_the_lifetime_and_at_most_seven_days() {
+        let hour = |hours: i64| Timestamp::from_second(hours * 3600).unwrap();
+        for (lifetime, last_quiet_hour) in [(24, 18), (365 * 24, 358 * 24)] {
+            let validity = Validity {
+                start: hour(0),
+                end: hour(lifetime),
+            };
+            assert!(!validity.is_expiring(hour(last_quiet_hour)));
+            assert!(validity.is_expiring(hour(last_quiet_hour + 1)));
+            assert!(!validity.is_expiring(validity.renewal()));
+        }
+    }
 
     #[test]
     fn both_time_formats_are_read() {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use clap::Subcommand;
 
 use super::registration::FamilyCommand;
-use crate::input::expiry::expiries;
+use crate::input::expiry::validities;
 use crate::kubernetes::connection::run_command;
 use crate::output::exit::Exit;
 use crate::output::log;
@@ -14,6 +14,7 @@ use crate::output::metrics::serve;
 
 /// The alert rules in the model's `monitoring/common.rs` read this metric.
 const METRIC: &str = "midships_certificate_expiry_timestamp_seconds";
+const LIFETIME: &str = "midships_certificate_lifetime_seconds";
 
 /// The subcommand of the exporter.
 #[derive(Debug, Subcommand)]
@@ -43,19 +44,23 @@ impl FamilyCommand for ExporterCommand {
 
 /// The text of a scrape. An unreadable Secret has no series, which raises the alert `CertificateUnmonitored`.
 fn metrics(directory: &Path) -> String {
-    let mut text = format!(
+    let validities = validities(directory).unwrap_or_else(|problem| {
+        log::note(&log::told(&problem));
+        Vec::new()
+    });
+    let mut expiries = format!(
         "# HELP {METRIC} When the certificates in a key of the TLS Secret expire.\n# TYPE {METRIC} gauge\n"
     );
-    match expiries(directory) {
-        Ok(expiries) => {
-            for (key, time) in expiries {
-                // Writing to a String cannot fail.
-                let _ = writeln!(text, "{METRIC}{{key=\"{key}\"}} {}", time.as_second());
-            }
-        }
-        Err(problem) => log::note(&log::told(&problem)),
+    let mut lifetimes = format!(
+        "# HELP {LIFETIME} The lifetime of the certificate that determines that time.\n# TYPE {LIFETIME} gauge\n"
+    );
+    for (key, validity) in validities {
+        let (end, lifetime) = (validity.end.as_second(), validity.lifetime().as_secs());
+        // Writing to a String cannot fail.
+        let _ = writeln!(expiries, "{METRIC}{{key=\"{key}\"}} {end}");
+        let _ = writeln!(lifetimes, "{LIFETIME}{{key=\"{key}\"}} {lifetime}");
     }
-    text
+    expiries + &lifetimes
 }
 
 #[cfg(test)]
@@ -67,7 +72,7 @@ mod tests {
     use crate::input::expiry::tests::expiring_in;
 
     #[test]
-    fn a_scrape_has_one_series_for_each_key_and_none_for_an_unreadable_secret() {
+    fn a_scrape_has_the_series_of_each_key_and_none_for_an_unreadable_secret() {
         let series = |keys: &[(&str, String)]| -> Vec<String> {
             let text = metrics(directory(keys).path());
             let lines = text.lines().filter(|line| !line.starts_with('#'));
@@ -81,6 +86,8 @@ mod tests {
             [
                 format!("{METRIC}{{key=\"tls.crt\"}} 1893456000"),
                 format!("{METRIC}{{key=\"ca.crt\"}} 2840140800"),
+                format!("{LIFETIME}{{key=\"tls.crt\"}} 1735689600"),
+                format!("{LIFETIME}{{key=\"ca.crt\"}} 2682374400"),
             ]
         );
         assert!(series(&[("tls.crt", "text".to_owned())]).is_empty());

@@ -171,6 +171,11 @@ pub trait Release {
         true
     }
 
+    /// Restarts the servers that have not loaded a renewed certificate and cannot reload it.
+    fn load_certificate(&self, _access: &Access) -> Result<(), Failure> {
+        Ok(())
+    }
+
     /// Checks the values against running servers. It runs in both phases, since the first can be skipped, but not on a schedule.
     fn preflight(&self, _values: &Value, _access: &Access) -> Result<(), Failure> {
         Ok(())

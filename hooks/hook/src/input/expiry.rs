@@ -2,53 +2,44 @@
 
 use std::path::Path;
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
+use midships_client_tls::Validity;
 use midships_engine::step::Problem;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
 
 use super::certificates::{FIELD, certificates, unusable};
 
-/// `helm test` fails when less time than this is left.
-const NOTICE_DAYS: i64 = 7;
-
-/// The expiry of `tls.crt`, and of `ca.crt` if the Secret has that key.
-///
-/// A chain is valid until its first certificate expires. A CA bundle counts until its last one does, because it keeps the old CA
-/// during a rotation.
+/// The validity of `tls.crt`, and of `ca.crt` if the Secret has that key.
 ///
 /// # Errors
 /// When `tls.crt` is missing, or a key holds something other than certificates.
-pub fn expiries(directory: &Path) -> Result<Vec<(&'static str, Timestamp)>, Problem> {
-    let expiry = |key, choose: fn(Timestamp, Timestamp) -> Timestamp| {
-        let certificates = certificates(directory, key)?;
-        let times: Option<Vec<_>> = certificates
-            .iter()
-            .map(midships_client_tls::expiry)
-            .collect();
-        let time = times.and_then(|times| times.into_iter().reduce(choose));
-        time.map(|time| (key, time))
+pub fn validities(directory: &Path) -> Result<Vec<(&'static str, Validity)>, Problem> {
+    let read = |key, of: fn(&[_]) -> Option<Validity>| {
+        of(&certificates(directory, key)?)
+            .map(|validity| (key, validity))
             .ok_or_else(|| unusable(key, "its validity period cannot be read"))
     };
-    let mut expiries = vec![expiry(CERTIFICATE_KEY, Timestamp::min)?];
+    let mut validities = vec![read(CERTIFICATE_KEY, Validity::of_chain)?];
     let authorities = directory.join(AUTHORITIES_KEY).metadata();
     if authorities.is_ok_and(|file| file.len() > 0) {
-        expiries.push(expiry(AUTHORITIES_KEY, Timestamp::max)?);
+        validities.push(read(AUTHORITIES_KEY, Validity::of_bundle)?);
     }
-    Ok(expiries)
+    Ok(validities)
 }
 
 /// Why `helm test` must fail at `now`: a certificate expires soon, has expired or is unreadable. `None` without TLS.
 pub fn problem(directory: Option<&Path>, now: Timestamp) -> Option<Problem> {
-    let (key, time) = match expiries(directory?) {
-        Ok(expiries) => expiries.into_iter().min_by_key(|(_, time)| *time)?,
+    let (key, Validity { end, .. }) = match validities(directory?) {
+        Ok(validities) => validities
+            .into_iter()
+            .filter(|(_, validity)| validity.is_expiring(now))
+            .min_by_key(|(_, validity)| validity.end)?,
         Err(problem) => return Some(problem),
     };
-    let why = if time < now {
-        format!("a certificate in `{key}` expired at {time}")
-    } else if time.duration_since(now) < SignedDuration::from_hours(NOTICE_DAYS * 24) {
-        format!("a certificate in `{key}` expires within {NOTICE_DAYS} days, at {time}")
+    let why = if end < now {
+        format!("a certificate in `{key}` expired at {end}")
     } else {
-        return None;
+        format!("a certificate in `{key}` expires within 7 days, at {end}")
     };
     Some(Problem::new(FIELD, why, "renew it in the Secret"))
 }
@@ -86,6 +77,17 @@ pub mod tests {
             "a certificate in `tls.crt` expired at 2030-01-01T00:00:00Z"
         );
         assert!(problem(None, Timestamp::MAX).is_none());
+    }
+
+    #[test]
+    fn a_certificate_for_one_day_passes_until_its_last_quarter() {
+        let mut parameters = CertificateParams::new(Vec::new()).unwrap();
+        parameters.not_before = date_time_ymd(2030, 1, 1);
+        parameters.not_after = date_time_ymd(2030, 1, 2);
+        let certificate = parameters.self_signed(&KeyPair::generate().unwrap());
+        let secret = [(CERTIFICATE_KEY, certificate.unwrap().pem())];
+        assert_eq!(why(&secret, "2030-01-01T17:00:00Z"), None);
+        assert!(why(&secret, "2030-01-01T19:00:00Z").is_some());
     }
 
     #[test]

@@ -250,10 +250,13 @@ impl<'a> Run<'a> {
                     rebuild::discard_stranded(actions).map(|pods| drop(self.rebuilt.replace(pods)))
                 })?;
             }
-            Stage::DiscardStranded => {}
             Stage::Done(why) => log::note(&format!("Done: {why}")),
             Stage::Guards(stage) => self.guard(stage)?,
             Stage::KeepOpen => backup::upgrade::keep_open(&self.file)?,
+            Stage::LoadCertificate if self.scope() == Scope::HealingRestarts => {
+                self.release.load_certificate(self.access)?;
+            }
+            Stage::DiscardStranded | Stage::LoadCertificate => {}
             Stage::Operate => self.operate()?,
             Stage::OwnHookObjects => own_hook_objects(self)?,
             Stage::Preflight => self.release.preflight(self.file.values(), self.access)?,
@@ -720,6 +723,8 @@ fn record_reconciled(run: &Run<'_>) {
     if !run.file.rendering.is_stopped() {
         run.set_mark(long_stop::STOPPED_AT, "");
     } else if run.mark(long_stop::STOPPED_AT).is_none() {
-        run.set_mark(long_stop::STOPPED_AT, &jiff::Timestamp::now().to_string());
+        let now = jiff::Timestamp::now().to_string();
+        run.set_mark(long_stop::STOPPED_AT, &now);
+        run.set_mark(long_stop::LAST_STOP, &now);
     }
 }

@@ -32,6 +32,7 @@ pub enum Stage {
     Done(&'static str),
     Guards(Guard),
     KeepOpen,
+    LoadCertificate,
     Operate,
     OwnHookObjects,
     Preflight,
@@ -166,6 +167,7 @@ const SCHEDULE: &[Stage] = &[
     Reopen,
     Operate,
     Refill,
+    LoadCertificate,
     ConnectionSecret(Secret::Pending),
 ];
 

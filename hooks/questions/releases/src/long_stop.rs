@@ -8,6 +8,8 @@ use serde_json::Value;
 
 /// The lease key with the time at which the release was stopped. It is empty while the release runs.
 pub const STOPPED_AT: &str = "stoppedAt";
+/// The lease key with the time of the last stop, which stays after the start.
+pub const LAST_STOP: &str = "lastStop";
 /// The default of `fileReservedTime`.
 const RETENTION_HOURS: u64 = 72;
 /// A starting broker skips the slots of its timer wheel that are older than this.

@@ -24,6 +24,7 @@ pub(super) const ENTRY: Entry = Entry {
     icon: include_str!("../templates/rabbitmq/icon.svg"),
     sources: sources!(
         "servers":
+        "templates/applied.yaml",
         "templates/certificate-expiry.yaml",
         "templates/certificate.yaml",
         "templates/connection.yaml",

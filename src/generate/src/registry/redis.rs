@@ -23,6 +23,7 @@ macro_rules! family_sources {
             "shared":
             "scripts/namespace.sh";
             "servers":
+            "templates/applied.yaml",
             "templates/certificate-expiry.yaml",
             "templates/certificate.yaml",
             "templates/connection.yaml",

@@ -30,6 +30,7 @@ pub(super) const ENTRY: Entry = Entry {
     sources: sources!(
         "shared": "scripts/namespace.sh";
         "servers":
+        "templates/applied.yaml",
         "templates/certificate-expiry.yaml",
         "templates/certificate.yaml",
         "templates/connection.yaml",

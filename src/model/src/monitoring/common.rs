@@ -128,13 +128,16 @@ pub(super) const ALERTS: &[Alert] = &[
         summary: "An operation failed",
         description: "Job {{ $labels.job_name }} failed. Its log gives the reason and the remedy.",
     },
+    // A threshold above a third of the lifetime would fire before every renewal, so a share of the lifetime replaces it.
     Alert {
         name: "CertificateExpiring",
         severity: Warning,
         duration: "5m",
         requires: "certificate",
         trigger: When(
-            r#"min(midships_certificate_expiry_timestamp_seconds{@scope@,pod=~"@fullName@-expiry-.+"})
+            r#"min(midships_certificate_expiry_timestamp_seconds{@scope@,pod=~"@fullName@-expiry-.+"}
+            unless midships_certificate_expiry_timestamp_seconds{@scope@,pod=~"@fullName@-expiry-.+"} - time()
+            > (midships_certificate_lifetime_seconds{@scope@,pod=~"@fullName@-expiry-.+"} < 3 * @certificateWarningHours@ * 3600) / 4)
             < time() + @certificateWarningHours@ * 3600"#,
         ),
         summary: "The TLS certificate is due for renewal",
@@ -146,7 +149,9 @@ pub(super) const ALERTS: &[Alert] = &[
         duration: "1m",
         requires: "certificate",
         trigger: When(
-            r#"min(midships_certificate_expiry_timestamp_seconds{@scope@,pod=~"@fullName@-expiry-.+"})
+            r#"min(midships_certificate_expiry_timestamp_seconds{@scope@,pod=~"@fullName@-expiry-.+"}
+            unless midships_certificate_expiry_timestamp_seconds{@scope@,pod=~"@fullName@-expiry-.+"} - time()
+            > (midships_certificate_lifetime_seconds{@scope@,pod=~"@fullName@-expiry-.+"} < 3 * @certificateCriticalHours@ * 3600) / 10)
             < time() + @certificateCriticalHours@ * 3600"#,
         ),
         summary: "The TLS certificate is about to expire or has expired",

@@ -203,6 +203,55 @@ const ALERTS: &[Alert] = &[
         description: "{{ $value | humanize }} messages wait for delivery, and the cluster has no \
                       consumer.",
     },
+    // A few unacknowledged messages are usual for long tasks.
+    Alert {
+        name: "ConsumersStuck",
+        severity: Warning,
+        duration: "10m",
+        requires: "",
+        trigger: When(
+            "sum(max by (pod) (rabbitmq_queue_messages_unacked{@servers@})) >= 100
+            unless sum(rate(rabbitmq_global_messages_acknowledged_total{@servers@}[5m])) > 0",
+        ),
+        summary: "Consumers hold messages and acknowledge none",
+        description: "Consumers hold {{ $value | humanize }} messages, and none was acknowledged.",
+    },
+    Alert {
+        name: "RedeliveryLoop",
+        severity: Warning,
+        duration: "10m",
+        requires: "",
+        trigger: When(
+            "sum(max by (pod, protocol, queue_type) (rate(rabbitmq_global_messages_redelivered_total{@servers@}[5m]))) >= 1
+            > 2 * sum(max by (pod, protocol, queue_type) (rate(rabbitmq_global_messages_acknowledged_total{@servers@}[5m])))",
+        ),
+        summary: "Messages are redelivered in a loop",
+        description: "{{ $value | humanize }} messages are redelivered each second, and few are \
+                      acknowledged.",
+    },
+    Alert {
+        name: "QueueFull",
+        severity: Warning,
+        duration: "0s",
+        requires: "",
+        trigger: When(
+            r#"sum(increase(rabbitmq_global_messages_dead_lettered_maxlen_total{@servers@,dead_letter_strategy="disabled"}[5m])) > 0"#,
+        ),
+        summary: "A full queue dropped messages",
+        description: "A queue without a dead-letter exchange dropped messages at its length limit \
+                      in the last 5 minutes.",
+    },
+    Alert {
+        name: "ShovelStopped",
+        severity: Warning,
+        duration: "5m",
+        requires: "shovels",
+        trigger: When(
+            r#"sum(max by (pod, status) (rabbitmq_shovel_dynamic{@servers@,status!~"running|flow"})) > 0"#,
+        ),
+        summary: "A shovel is not running",
+        description: "{{ $value }} shovels are starting or have terminated.",
+    },
     Alert {
         name: "UnroutableMessages",
         severity: Warning,

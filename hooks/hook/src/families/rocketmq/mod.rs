@@ -11,6 +11,7 @@ mod messages;
 mod preflight;
 mod queries;
 mod release;
+mod renewal;
 mod restore;
 mod scripts;
 mod service_address;

@@ -18,7 +18,7 @@ use super::copies::Copies;
 use super::members::RocketmqMembers;
 use super::restore::Restoring;
 use super::wanted::Wanted;
-use super::{backup, credentials, preflight, tls};
+use super::{backup, credentials, preflight, renewal, tls};
 use crate::backup::subject::Subject;
 use crate::engine::adapter::Work;
 use crate::engine::members::Servers;
@@ -101,6 +101,16 @@ impl Release for Wanted {
             copies
                 .check_removed_replicas(client, &Desired::of(file, None))
                 .await
+        })
+    }
+
+    fn load_certificate(&self, access: &Access) -> Result<(), Failure> {
+        let (Self::Rocketmq { file, .. }, Some(directory)) = (self, &access.tls) else {
+            return Ok(());
+        };
+        let (desired, has_proxy) = (Desired::of(file, None), file.values.proxy.enabled);
+        with_client(&file.namespace, async |client| {
+            renewal::restart_stale(client, &desired, has_proxy, directory).await
         })
     }
 

@@ -156,6 +156,21 @@ rules:
 << brokers("", "") >>
     verbs: [delete]
   {{- end }}
+  {{- if and $.Values.tls.secretName ($.Values.selfHealing).enabled ($.Values.selfHealing).restarts }}
+  # To restart the servers that do not reload a renewed certificate.
+  {{- if $.Values.controllers.enabled }}
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames: ["{{ $name }}-controller"]
+    verbs: [patch]
+  {{- end }}
+  {{- if $.Values.proxy.enabled }}
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: ["{{ $name }}-proxy"]
+    verbs: [patch]
+  {{- end }}
+  {{- end }}
 << node_loss_rule(brokers("data-", "-0") ~ "\n" ~ counted("data-", "name-server", mostNameServers) ~ "\n" ~ counted("data-", "controller", controller.most)) >>
 << claim_rules("nameServers", counted("data-", "name-server", mostNameServers), '(eq $.Values.nameServers.source "Own")') >>
 << claim_rules("controllers", counted("data-", "controller", controller.most), "$.Values.controllers.enabled") >>

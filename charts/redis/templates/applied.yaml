@@ -1,0 +1,30 @@
+{{- include "redis.prepare" . -}}
+{{/*
+Lists the release's objects, so that `doctor` can tell that one was deleted. With access to the cluster, Helm's own record does that.
+The name of this file sorts first, so Helm renders it last, and reports an error in the template that has it.
+*/}}
+{{- if not .midships.isLive }}
+{{- $objects := list }}
+{{- range list "egress-policy.yaml" "mesh-policy.yaml" "certificate-expiry.yaml" "certificate.yaml" "connection.yaml" "extra-services.yaml" "receivers.yaml" "backup.yaml" "recorder.yaml" "check.yaml" "configuration.yaml" "hooks.yaml" "metrics.yaml" "monitoring.yaml" "network-policy.yaml" "operations.yaml" "password.yaml" "preflight.yaml" "service-account.yaml" "standby.yaml" "haproxy.yaml" "outside.yaml" "server.yaml" }}
+{{- range include (print $.Template.BasePath "/" .) $ | splitList "\n---" }}
+{{- if and (contains "\nmetadata:\n" .) (not (contains "\n    helm.sh/hook:" .)) }}
+{{- $words := list (regexFind `(?m)^apiVersion: .+` .) (regexFind `(?m)^kind: .+` .) (regexFind `(?m)^  name: .+` .) }}
+{{- $objects = append $objects (regexReplaceAll `(apiVersion|kind| +name): |"` (join " " $words) " " | trim) }}
+{{- end }}
+{{- end }}
+{{- end }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "redis.fullName" $ }}-objects
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis.labels" $ | nindent 4 }}
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+data:
+  objects: {{ regexReplaceAll " +" (join "\n" $objects) " " | quote }}
+{{- end }}
