@@ -234,7 +234,7 @@ async fn failed_upgrade(client: &Client, release: &Desired<Value>) -> Option<u64
 
 /// The pod with this name, which may omit the release's prefix.
 fn find<'a>(pods: &'a [Pod], place: &Place, name: &str) -> Result<&'a Pod> {
-    let names = [name.to_owned(), format!("{}-{name}", place.full_name)];
+    let names = [name.to_owned(), place.pod_name(name)];
     pods.iter()
         .find(|pod| names.contains(&pod.name_any()))
         .ok_or_else(|| {

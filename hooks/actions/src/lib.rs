@@ -3,6 +3,7 @@
 
 pub mod checks;
 mod launch;
+pub mod probe;
 pub mod restart;
 pub mod rocketmq;
 pub mod write;

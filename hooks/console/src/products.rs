@@ -6,6 +6,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use midships_questions_releases::access::Access;
+use midships_questions_releases::doctor;
 use midships_questions_releases::families;
 use midships_questions_releases::family::{Family, Listing, Query};
 use midships_questions_releases::servers::{RedisPods, RocketmqPods, Servers, of_release};
@@ -106,9 +107,10 @@ pub async fn topology(
     caller: Caller,
     At(which): At<Which>,
 ) -> Result<Json<Value>> {
-    let api = shared.cluster().asked_by(&caller);
-    let (family, access) = families::access(&api, &which.place()).await?;
-    report(family.topology, access).await
+    let query = move || async move {
+        doctor::topology(&shared.cluster().asked_by(&caller), &which.place()).await
+    };
+    Ok(Json(on_own_thread(query).await??.json))
 }
 
 /// Runs one of a family's listings.

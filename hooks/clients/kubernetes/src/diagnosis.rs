@@ -82,7 +82,9 @@ impl Finding {
             }
             "NodeNotReady" => "restore the node, or remove it from the cluster",
             reason if reason.contains("Image") => "check the image repository, tag and pull Secret",
-            _ => "read the container's log with `kubectl logs --previous`, and correct the values",
+            _ => {
+                "read the container's log with `kubectl logs --previous`: correct a value that it rejects, or run `doctor` if its data is damaged"
+            }
         }
     }
 }

@@ -56,6 +56,21 @@ impl Place {
         self.resources(api).list(&labels).await
     }
 
+    /// The name of one of the release's pods, which people may give without the release's prefix.
+    #[must_use]
+    pub fn pod_name(&self, name: &str) -> String {
+        let prefix = format!("{}-", self.full_name);
+        // A release named `server` has the pod `server-server-0`.
+        let is_whole = name
+            .strip_prefix(&prefix)
+            .is_some_and(|rest| !rest.starts_with(|first: char| first.is_ascii_digit()));
+        if is_whole {
+            name.to_owned()
+        } else {
+            prefix + name
+        }
+    }
+
     /// The revision that is applied.
     pub async fn applied(&self, api: &dyn DynApi) -> Result<Input> {
         input_of(self.applied_map(&self.hook_objects(api).await?)?)

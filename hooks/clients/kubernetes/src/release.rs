@@ -54,6 +54,18 @@ impl Revision {
         self.record.pointer("/chart/metadata/name")?.as_str()
     }
 
+    /// The objects that it applied, without hooks, as YAML documents.
+    #[must_use]
+    pub fn manifest(&self) -> &str {
+        self.record["manifest"].as_str().unwrap_or_default()
+    }
+
+    /// Whether Helm 4 used server-side apply for it.
+    #[must_use]
+    pub fn is_server_side(&self) -> bool {
+        self.record["apply_method"] == "ssa"
+    }
+
     fn read(secret: core::Secret) -> Result<Self> {
         let object = format!(
             "Secret {}",
@@ -138,8 +150,16 @@ impl Client {
         let Some((number, _)) = self.revisions(release).await?.pop() else {
             return Ok(None);
         };
+        self.revision(release, number).await.map(Some)
+    }
+
+    /// One revision of a Helm release.
+    ///
+    /// # Errors
+    /// When Helm does not keep it, or the record cannot be read.
+    pub async fn revision(&self, release: &str, number: u64) -> Result<Revision> {
         let name = format!("sh.helm.release.v1.{release}.v{number}");
-        Revision::read(self.resources().get(&name).await?).map(Some)
+        Revision::read(self.resources().get(&name).await?)
     }
 
     /// The number and the status of each revision that Helm keeps, oldest first.

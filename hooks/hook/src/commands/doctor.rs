@@ -5,11 +5,15 @@ use std::sync::{Mutex, PoisonError};
 
 use clap::Args;
 use futures::{StreamExt, stream};
+use midships_actions::probe;
 use midships_answers::{Column, Problem, Told, table, with_problems};
+use midships_client_kubernetes::Client;
+use midships_model::desired::Desired;
 use midships_questions_releases::doctor::sites::{self, Group, Role, Site, Survey};
-use midships_questions_releases::doctor::{Diagnosis, Severity, examine};
+use midships_questions_releases::doctor::{Diagnosis, Severity, examine, examine_probed};
 use midships_questions_releases::{Place, details, families, releases};
 use serde::Serialize;
+use serde_json::Value;
 
 use super::contexts::{self, Found, Response, cluster_table};
 use super::releases::{Releases, found, problem};
@@ -30,6 +34,9 @@ const WORST: usize = 2;
 pub struct Doctor {
     #[command(flatten)]
     releases: Releases,
+    /// Also write to each master and read it back, from a pod, as `helm test` does
+    #[arg(long, requires = "release", conflicts_with_all = ["all_namespaces", "all_contexts"])]
+    probe: bool,
 }
 
 /// The groups of sites that have one of the examined releases.
@@ -155,7 +162,13 @@ fn exit_of<'a>(mut diagnoses: impl Iterator<Item = &'a Diagnosis>, exit: Exit) -
 }
 
 /// Examines the selected releases.
-pub fn doctor(Doctor { releases: selected }: &Doctor, named: &[String]) -> Exit {
+pub fn doctor(
+    Doctor {
+        releases: selected,
+        probe,
+    }: &Doctor,
+    named: &[String],
+) -> Exit {
     let Releases {
         release,
         whole,
@@ -163,9 +176,12 @@ pub fn doctor(Doctor { releases: selected }: &Doctor, named: &[String]) -> Exit 
     } = selected;
     match (contexts::select(named, whole.all_contexts), release) {
         (Err(why), _) => contexts::unusable(&why),
+        (Ok(Some(_)), _) if *probe => contexts::unusable(
+            "--probe: found several contexts, but it writes to one release; pass one --context",
+        ),
         (Ok(Some(contexts)), _) => examine_fleet(selected, &contexts),
         (Ok(None), Some(release)) if !whole.all_namespaces => {
-            examine_one(whole.namespace.as_deref(), release, *output)
+            examine_one(whole.namespace.as_deref(), release, *probe, *output)
         }
         (Ok(None), _) => run_command(async {
             let (found, all) = Box::pin(examine_cluster(selected, None)).await?;
@@ -184,10 +200,31 @@ pub fn doctor(Doctor { releases: selected }: &Doctor, named: &[String]) -> Exit 
     }
 }
 
-fn examine_one(namespace: Option<&str>, release: &str, output: Output) -> Exit {
+/// Runs the check of `helm test`, and returns what it has printed if it fails.
+async fn probe_failures(client: &Client, desired: &Desired<Value>) -> Vec<String> {
+    match Box::pin(probe::run(client, &desired.full_name, &desired.chart)).await {
+        Ok(probe) if probe.has_passed => {
+            for line in &probe.lines {
+                log::complain(&format!("probe: {line}"));
+            }
+            Vec::new()
+        }
+        Ok(probe) if probe.lines.is_empty() => vec!["the check ended without a message".to_owned()],
+        // One line, because a finding shows only its first few, and the failures may be the last.
+        Ok(probe) => vec![probe.lines.join("; ")],
+        Err(refusal) => vec![format!("the check could not run: {refusal}")],
+    }
+}
+
+fn examine_one(namespace: Option<&str>, release: &str, probes: bool, output: Output) -> Exit {
     with_release(namespace, release, async |person, place| {
+        let failures = if probes {
+            probe_failures(&person.client, &details::desired(person, place).await?).await
+        } else {
+            Vec::new()
+        };
         let (found, desired) = futures::join!(
-            Box::pin(examine(person, place)),
+            Box::pin(examine_probed(person, place, &failures)),
             details::desired(person, place)
         );
         let mut result = WithSites {

@@ -31,7 +31,7 @@ pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
 pub struct Logs {
     #[command(flatten)]
     named: Named,
-    /// Pod name [default: all pods of the release]
+    /// Pod name, with or without the release's prefix [default: all pods of the release]
     #[arg(value_name = "POD")]
     pod: Option<String>,
     /// Container name [default: all containers]
@@ -83,9 +83,14 @@ pub fn logs(arguments: &Logs) -> Exit {
 type Problems = Result<Vec<String>, Refusal>;
 
 impl Logs {
-    fn selects(&self, pod: &str, container: &str) -> bool {
-        self.pod.as_ref().is_none_or(|name| name == pod)
-            && self.container.as_ref().is_none_or(|name| name == container)
+    fn selects_pod(&self, place: &Place, pod: &str) -> bool {
+        self.pod
+            .as_ref()
+            .is_none_or(|name| name == pod || place.pod_name(name) == pod)
+    }
+
+    fn selects(&self, place: &Place, pod: &str, container: &str) -> bool {
+        self.selects_pod(place, pod) && self.container.as_ref().is_none_or(|name| name == container)
     }
 
     async fn pods(&self, api: &Person, place: &Place) -> Result<Vec<Pod>, Refusal> {
@@ -93,7 +98,10 @@ impl Logs {
         let Some(name) = &self.pod else {
             return Ok(pods);
         };
-        if let Some(pod) = pods.iter().find(|pod| pod_name(pod) == name) {
+        if let Some(pod) = pods
+            .iter()
+            .find(|pod| self.selects_pod(place, pod_name(pod)))
+        {
             return Ok(vec![pod.clone()]);
         }
         let names: Vec<_> = pods.iter().map(pod_name).collect();
@@ -108,7 +116,7 @@ impl Logs {
         let pods = self.pods(api, place).await?;
         let mut logs: Vec<_> = pods.iter().flat_map(ContainerLog::of).collect();
         logs.retain(|log| {
-            log.is_previous == self.previous && self.selects(&log.pod, &log.container)
+            log.is_previous == self.previous && self.selects(place, &log.pod, &log.container)
         });
         if logs.is_empty() {
             let verb = if self.previous {
@@ -146,7 +154,7 @@ impl Logs {
     async fn print_saved(&self, api: &Person, place: &Place) -> Problems {
         let saved = SavedLogs::read(api, place).await?;
         let mut logs = saved.list();
-        logs.retain(|log| self.selects(&log.pod, &log.container));
+        logs.retain(|log| self.selects(place, &log.pod, &log.container));
         let container = |name: &str, is_previous| {
             format!("{name}{}", if is_previous { " (previous)" } else { "" })
         };
@@ -175,7 +183,10 @@ impl Logs {
         for log in logs {
             let container = container(&log.container, log.is_previous);
             match saved.text(&log.id, &redactor) {
-                Ok(text) => print(&format!("{pod}/{container}, saved {}", log.time), &text),
+                Ok(text) => print(
+                    &format!("{}/{container}, saved {}", log.pod, log.time),
+                    &text,
+                ),
                 Err(refusal) => problems.push(refusal.detail),
             }
         }

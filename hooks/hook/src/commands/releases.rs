@@ -13,8 +13,7 @@ use serde::Serialize;
 use super::contexts::{self, Found, Response, cluster_table};
 use crate::input::arguments::{Drawing, Output};
 use crate::kubernetes::connection::run_command;
-use crate::kubernetes::lookup::Person;
-use crate::kubernetes::lookup::query;
+use crate::kubernetes::lookup::{Person, with_release};
 use crate::output::exit::Exit;
 use crate::output::log;
 use crate::output::response::{draw, print};
@@ -342,8 +341,8 @@ pub fn operations(arguments: &Releases, contexts: &[String]) -> Exit {
 /// Asks the servers of a release who serves.
 pub fn topology(arguments: &TopologyOf) -> Exit {
     let namespace = arguments.namespace.as_deref();
-    query(namespace, &arguments.release, async |family, access| {
-        let report = (family.topology)(access).await?;
+    with_release(namespace, &arguments.release, async |person, place| {
+        let report = questions::doctor::topology(person, place).await?;
         Ok(match (arguments.output, &report.graph) {
             (Drawing::Text, _) => print(&report, Output::Text),
             (Drawing::Json, _) => print(&report, Output::Json),

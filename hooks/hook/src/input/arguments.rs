@@ -26,7 +26,7 @@ pub struct Access {
 }
 
 /// Selects a release.
-#[derive(Args, Debug)]
+#[derive(Args, Clone, Debug)]
 pub struct Named {
     /// Helm release name
     #[arg(value_name = "RELEASE")]

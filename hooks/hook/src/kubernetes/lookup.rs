@@ -1,11 +1,12 @@
 //! Finds the clusters of a Helm release by their journals, and reads what queries need of them.
 
+use std::collections::BTreeSet;
+
 use midships_client_kubernetes::{Client, Error, Selection, Store};
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::world::{LeaseRecord, StoreFault, Stored};
 use midships_questions_releases::access::Access;
 use midships_questions_releases::details::TRANSFER;
-use midships_questions_releases::family::Family;
 use midships_questions_releases::{Api, Place, Refusal, families};
 use serde::de::DeserializeOwned;
 
@@ -42,12 +43,17 @@ pub async fn of_release(client: &Client, release: &str) -> Result<Vec<String>, E
     if maps.is_empty() {
         maps = client.config_maps_of_cluster(release).await?;
     }
-    Ok(maps
+    // A release whose journal was deleted is found by its lease, so that `doctor` can say so.
+    let names: BTreeSet<_> = maps
         .iter()
-        .filter_map(|map| map.name.strip_suffix(JOURNAL))
+        .filter_map(|map| {
+            map.name
+                .strip_suffix(JOURNAL)
+                .or(map.name.strip_suffix("-operations"))
+        })
         .filter(|name| selected.is_empty() || *name == selected)
-        .map(str::to_owned)
-        .collect())
+        .collect();
+    Ok(names.into_iter().map(str::to_owned).collect())
 }
 
 /// The clusters among them, without what a person asks for beside them: that has a journal of its own and goes on whatever Helm does.
@@ -188,19 +194,7 @@ pub fn with_release(
     })
 }
 
-/// Finds a release and runs a query against its servers.
-pub fn query(
-    namespace: Option<&str>,
-    release: &str,
-    run: impl AsyncFnOnce(&Family, &Access) -> Result<Exit, Refusal>,
-) -> Exit {
-    with_release(namespace, release, async |person, place| {
-        let (family, access) = Box::pin(families::access(person, place)).await?;
-        run(family, &access).await
-    })
-}
-
-/// Like [`query`], for a query of the family that has `chart`.
+/// Finds a release of the family that has `chart`, and runs a query against its servers.
 pub fn query_family(
     chart: &str,
     namespace: Option<&str>,

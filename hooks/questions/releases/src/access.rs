@@ -113,6 +113,11 @@ pub(crate) fn text<'a>(values: &'a Value, pointer: &str) -> &'a str {
         .unwrap_or_default()
 }
 
+/// The items of a list. Anything else has none.
+pub(crate) fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
 /// The text under a key of a Secret.
 fn key(secret: &Secret, name: &str, key: &str) -> Result<String> {
     let content = secret.data.as_ref().and_then(|data| data.get(key));

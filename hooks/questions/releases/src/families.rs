@@ -42,7 +42,7 @@ pub async fn access(api: &impl Api, place: &Place) -> Result<(&'static Family, A
     read(api, place).await
 }
 
-fn read<'a>(
+pub(crate) fn read<'a>(
     api: &'a dyn DynApi,
     place: &'a Place,
 ) -> BoxFuture<'a, Result<(&'static Family, Access)>> {

@@ -1,10 +1,10 @@
 //! What a product family provides to the console and to the release queries.
 
 use futures::future::LocalBoxFuture;
-use midships_answers::{Problem, Told};
+use midships_answers::{Problem, Told, with_problems};
 use midships_model::desired::Desired;
 use serde::{Serialize, Serializer};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::access::Access;
 use crate::api::{Place, Refusal, Result};
@@ -70,6 +70,21 @@ impl Report {
             text: result.text(),
             problems: result.problems().to_vec(),
         })
+    }
+
+    /// Puts findings in place of the query's own problems. With `keeps_details`, those follow the findings.
+    pub(crate) fn judged(mut self, mut findings: Vec<Problem>, keeps_details: bool) -> Self {
+        let table = self
+            .text
+            .strip_suffix(&with_problems(String::new(), &self.problems));
+        let table = format!("{}\n", table.unwrap_or(&self.text).trim_end());
+        if keeps_details {
+            findings.append(&mut self.problems);
+        }
+        self.text = with_problems(table, &findings);
+        self.json["problems"] = json!(findings);
+        self.problems = findings;
+        self
     }
 }
 

@@ -9,6 +9,7 @@ use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::{Resource, ResourceExt};
 use midships_client_kubernetes::place::input_of;
+use midships_client_tls::Validity;
 use midships_model::desired::Desired;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
 use rustls::pki_types::CertificateDer;
@@ -188,23 +189,31 @@ async fn expiry(api: &dyn DynApi, namespace: &str, name: &str) -> Option<Timesta
         return None;
     }
     let secret: Secret = resources(api, Some(namespace)).get(name).await.ok()?;
-    expiries(&secret)
+    validities(&secret)
         .into_iter()
-        .filter_map(|(_, end)| end)
+        .filter_map(|(_, validity)| Some(validity?.end))
         .min()
 }
 
-/// When the certificate and the CA in a Secret expire, by key.
-pub(crate) fn expiries(secret: &Secret) -> [(&'static str, Option<Timestamp>); 2] {
-    let times = |key| {
-        let pem = secret.data.as_ref().and_then(|data| data.get(key));
-        CertificateDer::pem_slice_iter(pem.map_or(&[][..], |pem| &pem.0))
-            .filter_map(|certificate| midships_client_tls::expiry(&certificate.ok()?))
-    };
-    // A bundle keeps the old CA during a rotation, so it lasts as long as its newest certificate.
+/// The certificates under a key of a Secret.
+pub(crate) fn certificates(secret: &Secret, key: &str) -> Vec<CertificateDer<'static>> {
+    let pem = secret.data.as_ref().and_then(|data| data.get(key));
+    CertificateDer::pem_slice_iter(pem.map_or(&[][..], |pem| &pem.0))
+        .flatten()
+        .collect()
+}
+
+/// When the certificate and the CA in a Secret are valid, by key.
+pub(crate) fn validities(secret: &Secret) -> [(&'static str, Option<Validity>); 2] {
     [
-        (CERTIFICATE_KEY, times(CERTIFICATE_KEY).min()),
-        (AUTHORITIES_KEY, times(AUTHORITIES_KEY).max()),
+        (
+            CERTIFICATE_KEY,
+            Validity::of_chain(&certificates(secret, CERTIFICATE_KEY)),
+        ),
+        (
+            AUTHORITIES_KEY,
+            Validity::of_bundle(&certificates(secret, AUTHORITIES_KEY)),
+        ),
     ]
 }
 

@@ -12,6 +12,7 @@ pub mod details;
 pub mod doctor;
 pub mod families;
 pub mod family;
+mod health;
 pub mod inventory;
 pub mod logs;
 pub mod long_stop;

@@ -19,7 +19,9 @@ use crate::api::{Api, DynApi, Place, Result, labelled, resources};
 use crate::backup_jobs::BackupAction;
 pub use crate::details::Ready;
 use crate::details::{CLUSTER, JobState, OF_HOOKS, PLAN, TRANSFER, state_of};
+use crate::doctor::catalog::Kind;
 use crate::families::is_operation_chart;
+pub use crate::health::Health;
 use crate::operations::{self, Operations};
 pub use crate::partial::Unknown;
 use crate::partial::known;
@@ -30,27 +32,6 @@ const AS_TABLE: &str = "application/json;as=Table;v=v1;g=meta.k8s.io";
 
 /// How many journals are read at a time.
 const CONCURRENT_JOURNALS: usize = 8;
-
-/// Release health, derived from its pods and hook Jobs.
-#[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Health {
-    /// All pods are ready and no operation is running.
-    Serving,
-    /// An operation is running. Scheduled self-healing Jobs and backups do not count.
-    Operating,
-    /// Pods are missing or not ready, or a standby is not replicating.
-    Degraded,
-    /// The last operation failed. See the Job log or the journal.
-    Failed,
-    /// The release's workloads or Jobs could not be read.
-    Unknown,
-    /// The operation of an operation chart, such as a topic transfer, has finished.
-    Completed,
-    /// The operation of an operation chart was rolled back on request.
-    RolledBack,
-    /// The operation of an operation chart has not started, or had nothing to do.
-    Idle,
-}
 
 /// A release summary.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
@@ -188,16 +169,17 @@ fn list<'a>(api: &'a dyn DynApi, namespace: Option<&'a str>) -> BoxFuture<'a, Re
                 .map(|pods| pods.get(&key).copied().unwrap_or_default());
             let job = jobs.as_ref().and_then(|jobs| jobs.get(&key).copied());
             let chart = label("app.kubernetes.io/name")?;
-            // One that has lost its workloads has no pod that could be missing.
-            let is_gone = !is_operation_chart(&chart) && pods == Some(Ready::default());
+            let found = [
+                job,
+                pods.and_then(pod_finding)
+                    .filter(|_| !is_operation_chart(&chart)),
+                degraded.contains(&key).then_some(Kind::StandbyDisconnected),
+            ];
             Some(Release {
                 namespace,
                 full_name,
                 name: label("app.kubernetes.io/instance")?,
-                health: match health(pods, jobs.is_some(), job) {
-                    Health::Serving if is_gone || degraded.contains(&key) => Health::Degraded,
-                    health => health,
-                },
+                health: health(pods.filter(|_| jobs.is_some()), found),
                 chart,
                 pods,
             })
@@ -298,7 +280,7 @@ fn counted(tables: impl Iterator<Item = Table>) -> BTreeMap<Key, Ready> {
 }
 
 /// What the Jobs of each release tell: one that runs counts more than one that has failed.
-fn worst(jobs: &[Job]) -> BTreeMap<Key, Health> {
+fn worst(jobs: &[Job]) -> BTreeMap<Key, Kind> {
     let mut by_release: BTreeMap<Key, Vec<&Job>> = BTreeMap::new();
     for job in jobs.iter().filter(|job| !job_name(job).ends_with(PLAN)) {
         let full_name = labelled(&job.metadata, CLUSTER).map(str::to_owned);
@@ -310,15 +292,15 @@ fn worst(jobs: &[Job]) -> BTreeMap<Key, Health> {
     }
     by_release
         .into_iter()
-        .filter_map(|(key, jobs)| job_health(&key.1, &jobs).map(|health| (key, health)))
+        .filter_map(|(key, jobs)| job_finding(&key.1, &jobs).map(|kind| (key, kind)))
         .collect()
 }
 
-/// The health that one release's Jobs imply, if any.
+/// The finding that one release's Jobs imply, if any.
 ///
 /// Self-healing Jobs also run on healthy releases, so a running one is ignored. Kubernetes keeps a failed one after later runs succeed,
 /// so it counts only while it is the latest result.
-pub(crate) fn job_health(full_name: &str, jobs: &[&Job]) -> Option<Health> {
+pub(crate) fn job_finding(full_name: &str, jobs: &[&Job]) -> Option<Kind> {
     let action = |job: &Job| {
         let containers = job
             .spec
@@ -342,7 +324,7 @@ pub(crate) fn job_health(full_name: &str, jobs: &[&Job]) -> Option<Health> {
         })
     };
     if unscheduled(JobState::Running).next().is_some() {
-        return Some(Health::Operating);
+        return Some(Kind::OperationRunning);
     }
     let latest_failed = jobs
         .iter()
@@ -351,20 +333,27 @@ pub(crate) fn job_health(full_name: &str, jobs: &[&Job]) -> Option<Health> {
         .is_some_and(|job| state_of(job) == JobState::Failed);
     // Nothing replaces the Job of a failed action, so a later success supersedes it.
     (latest_failed || unscheduled(JobState::Failed).any(|job| action(job).is_none()))
-        .then_some(Health::Failed)
+        .then_some(Kind::OperationFailed)
 }
 
 fn job_name(job: &Job) -> &str {
     job.metadata.name.as_deref().unwrap_or_default()
 }
 
-/// How a release is: by the worst of its Jobs, if they are known, and by its pods, if those are.
-fn health(pods: Option<Ready>, are_jobs_known: bool, job: Option<Health>) -> Health {
-    match (job, pods) {
-        (Some(health), _) => health,
-        (None, Some(pods)) if are_jobs_known && pods.ready < pods.wanted => Health::Degraded,
-        (None, Some(_)) if are_jobs_known => Health::Serving,
-        (None, _) => Health::Unknown,
+/// The finding that the pod counts of a release show.
+pub(crate) fn pod_finding(pods: Ready) -> Option<Kind> {
+    match pods {
+        Ready { wanted: 0, .. } => Some(Kind::WorkloadMissing),
+        Ready { ready, wanted } => (ready < wanted).then_some(Kind::PodNotReady),
+    }
+}
+
+/// The health according to the findings that lists of objects show. `pods` is `None` if a list could not be read.
+fn health(pods: Option<Ready>, found: [Option<Kind>; 3]) -> Health {
+    let found = found.into_iter().flatten();
+    match Health::of(found.map(|kind| (kind, kind.definition().severity))) {
+        Health::Serving | Health::Degraded if pods.is_none() => Health::Unknown,
+        health => health,
     }
 }
 
@@ -385,13 +374,13 @@ mod tests {
         };
         for action in ["reconcile", "restart"] {
             let failed = job(1, action, "Failed");
-            assert_eq!(job_health("r", &[&failed]), Some(Health::Failed));
+            assert_eq!(job_finding("r", &[&failed]), Some(Kind::OperationFailed));
             assert_eq!(
-                job_health("r", &[&failed, &job(2, "reconcile", "Complete")]),
+                job_finding("r", &[&failed, &job(2, "reconcile", "Complete")]),
                 None
             );
         }
-        assert_eq!(job_health("r", &[&job(1, "rebuild", "Failed")]), None);
+        assert_eq!(job_finding("r", &[&job(1, "rebuild", "Failed")]), None);
     }
 
     #[test]
@@ -464,12 +453,13 @@ mod tests {
         for (pods, are_jobs_known, job, expected) in [
             (all, true, None, Health::Serving),
             (some, true, None, Health::Degraded),
-            (some, true, Some(Health::Operating), Health::Operating),
-            (all, true, Some(Health::Failed), Health::Failed),
+            (some, true, Some(Kind::OperationRunning), Health::Operating),
+            (all, true, Some(Kind::OperationFailed), Health::Failed),
             (all, false, None, Health::Unknown),
             (None, true, None, Health::Unknown),
         ] {
-            let found = health(pods, are_jobs_known, job);
+            let found = [job, pods.and_then(pod_finding), None];
+            let found = health(pods.filter(|_| are_jobs_known), found);
             assert_eq!(found, expected, "{pods:?} {job:?}");
         }
     }
@@ -492,12 +482,12 @@ mod tests {
         };
         assert_eq!(health(&[("after-29974070", "Running")]), None);
         for (next, expected) in [
-            (("after-29974075", "Running"), Some(Health::Failed)),
+            (("after-29974075", "Running"), Some(Kind::OperationFailed)),
             (("after-29974075", "Complete"), None),
             (("after", "Complete"), None),
-            (("after", "Running"), Some(Health::Operating)),
-            (("after-plan", "Complete"), Some(Health::Failed)),
-            (("transfer", "Complete"), Some(Health::Failed)),
+            (("after", "Running"), Some(Kind::OperationRunning)),
+            (("after-plan", "Complete"), Some(Kind::OperationFailed)),
+            (("transfer", "Complete"), Some(Kind::OperationFailed)),
         ] {
             assert_eq!(
                 health(&[("after-29974070", "Failed"), next]),
@@ -511,7 +501,7 @@ mod tests {
         );
         // A repair does not finish a failed upgrade.
         let jobs = [("after", "Failed"), ("after-29974070", "Complete")];
-        assert_eq!(health(&jobs), Some(Health::Failed));
+        assert_eq!(health(&jobs), Some(Kind::OperationFailed));
     }
 
     #[test]
@@ -527,10 +517,10 @@ mod tests {
             [job("a", failed.clone()), job("b", json!({"active": 1}))],
             [job("b", json!({"active": 1})), job("a", failed.clone())],
         ] {
-            assert_eq!(worst(&jobs).get(&key), Some(&Health::Operating));
+            assert_eq!(worst(&jobs).get(&key), Some(&Kind::OperationRunning));
         }
         let one = [job("a", failed.clone())];
-        assert_eq!(worst(&one).get(&key), Some(&Health::Failed));
+        assert_eq!(worst(&one).get(&key), Some(&Kind::OperationFailed));
         // Nothing would have been done.
         assert!(worst(&[job("a-plan", failed)]).is_empty());
         let complete = json!({"conditions": [{"type": "Complete", "status": "True"}]});

@@ -8,9 +8,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::api::{Api, DynApi, Place};
-use crate::doctor::{Depth, Diagnosis, Severity, diagnose};
+use crate::doctor::catalog::Kind;
+use crate::doctor::{Depth, Diagnosis, Finding, diagnose};
 use crate::families;
-use crate::releases::{Health, Ready, Release, Releases, Unknown};
+use crate::releases::{Health, Ready, Release, Releases, Unknown, pod_finding};
 
 /// The longest list whose servers are queried by default.
 const SHORT_LIST: usize = 16;
@@ -100,26 +101,22 @@ pub struct Summaries {
 impl Summary {
     fn of(mut release: Release, diagnosis: Option<&Diagnosis>) -> Self {
         let findings = diagnosis.map_or(&[][..], |diagnosis| &diagnosis.findings);
-        if release.health == Health::Serving
-            && findings
-                .first()
-                .is_some_and(|worst| worst.severity == Severity::Critical)
-        {
-            release.health = Health::Degraded;
+        let effect = |finding: &Finding| Health::effect(finding.classified());
+        if diagnosis.is_some() && release.health != Health::Unknown {
+            release.health = Health::of(findings.iter().map(Finding::classified));
         }
-        let from_objects = match (release.health, release.pods) {
-            (Health::Degraded, Some(pods)) if pods.ready < pods.wanted => {
-                Some("Pods are not ready")
+        let cause = match release.health {
+            Health::Degraded | Health::Failed if diagnosis.is_some() => findings
+                .iter()
+                .find(|finding| effect(finding) != Health::Serving)
+                .map(|finding| finding.title),
+            Health::Degraded => {
+                let kind = release.pods.and_then(pod_finding);
+                Some(kind.unwrap_or(Kind::StandbyDisconnected).definition().title)
             }
-            (Health::Degraded, Some(pods)) if pods.wanted == 0 => Some("No workload has pods"),
-            (Health::Degraded, _) => Some("The standby is not replicating"),
-            (Health::Failed, _) => Some("An operation failed"),
+            Health::Failed => Some(Kind::OperationFailed.definition().title),
             _ => None,
         };
-        let worst = findings
-            .first()
-            .filter(|worst| worst.severity != Severity::Notice)
-            .map(|worst| worst.title);
         Self {
             namespace: release.namespace,
             name: release.name,
@@ -132,7 +129,7 @@ impl Summary {
             } else {
                 Source::Kubernetes
             },
-            cause: from_objects.map(|cause| worst.unwrap_or(cause).to_owned()),
+            cause: cause.map(str::to_owned),
             pending: findings
                 .iter()
                 .filter(|finding| finding.is_pending())
@@ -178,7 +175,7 @@ fn complete(api: &dyn DynApi, listed: Releases, check: Check) -> LocalBoxFuture<
                     Duration::from_mins(1)
                 };
                 let examined =
-                    tokio::time::timeout(limit, diagnose(api, &place, Depth::Servers)).await;
+                    tokio::time::timeout(limit, diagnose(api, &place, Depth::Servers, &[])).await;
                 diagnosis = examined.ok().and_then(Result::ok);
             }
             Summary::of(release, diagnosis.as_ref())

@@ -18,9 +18,11 @@ pub enum Severity {
 
 /// How a finding relates to the others.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Nature {
+pub(crate) enum Nature {
     /// It takes servers away, so it is as severe as the outage that follows.
     Cause,
+    /// Something differs from the values. It is the likely cause of a critical finding, and then critical too.
+    Drift,
     /// Missing servers can explain it.
     Outage,
     /// Work that has not been carried out yet.
@@ -30,7 +32,7 @@ pub(super) enum Nature {
 }
 
 /// What all findings of one kind share.
-pub(super) struct Definition {
+pub(crate) struct Definition {
     pub id: &'static str,
     pub severity: Severity,
     pub nature: Nature,
@@ -42,7 +44,7 @@ macro_rules! kinds {
     ($($kind:ident, $id:literal, $severity:ident, $nature:ident, $title:literal, $zh:literal;)*) => {
         /// The kinds of findings. At equal severity, an earlier one ranks first, so causes precede their symptoms.
         #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-        pub(super) enum Kind { $($kind),* }
+        pub(crate) enum Kind { $($kind),* }
 
         impl Kind {
             #[cfg(test)]
@@ -64,12 +66,19 @@ kinds! {
     VolumeStranded,      "volume-stranded",      Warning,  Cause,   "A volume is on a lost node",           "存储卷位于已丢失的节点";
     WorkloadMissing,     "workload-missing",     Warning,  Cause,   "A StatefulSet is missing",             "缺少 StatefulSet";
     WorkloadScaled,      "workload-scaled",      Warning,  Cause,   "A StatefulSet was scaled by hand",     "StatefulSet 被手动缩容";
+    ObjectMissing,       "object-missing",       Warning,  Drift,   "An object was deleted",                "对象已被删除";
+    ObjectChanged,       "object-changed",       Warning,  Drift,   "An object was changed by hand",        "对象被手动修改";
+    SecretMissing,       "secret-missing",       Warning,  Drift,   "A Secret is missing",                  "缺少 Secret";
     CertificateInvalid,  "certificate-invalid",  Critical, Other,   "The TLS certificate is not valid",     "TLS 证书无效";
     DiskFull,            "disk-full",            Critical, Other,   "A disk is full",                       "磁盘已满";
+    DataDamaged,         "data-damaged",         Warning,  Cause,   "A server's data is damaged",           "服务器的数据已损坏";
     PodNotStarting,      "pod-not-starting",     Warning,  Cause,   "A pod cannot start",                   "Pod 无法启动";
     VolumeLost,          "volume-lost",          Warning,  Cause,   "A server has lost its volume",         "服务器丢失了存储卷";
     Maintenance,         "maintenance-mode",     Warning,  Cause,   "A node is in maintenance mode",        "节点处于维护模式";
     CredentialsRejected, "credentials-rejected", Critical, Other,   "Servers reject the Secret",            "服务器拒绝 Secret 中的凭据";
+    ScriptBusy,          "script-busy",          Critical, Other,   "A script blocks a server",             "脚本阻塞了服务器";
+    WritesPaused,        "writes-paused",        Critical, Other,   "Writes are paused",                    "写入已暂停";
+    ServerDrift,         "server-drift",         Warning,  Drift,   "Servers differ from the values",       "服务器与 values 不一致";
     MemoryFull,          "memory-full",          Critical, Other,   "Memory is full",                       "内存已满";
     PersistenceFailing,  "persistence-failing",  Critical, Other,   "Persistence is failing",               "持久化失败";
     BrokerReadOnly,      "broker-read-only",     Warning,  Cause,   "A master is read-only",                "主节点为只读";
@@ -83,12 +92,15 @@ kinds! {
     SiteLinkDown,        "site-link-down",       Warning,  Other,   "A link between sites is down",         "站点间的链路已中断";
     PodNotReady,         "pod-not-ready",        Warning,  Cause,   "A pod is not ready",                   "Pod 未就绪";
     ServerUnresponsive,  "server-unresponsive",  Warning,  Cause,   "A server does not respond",            "服务器无响应";
+    ServiceUnreachable,  "service-unreachable",  Critical, Outage,  "Clients cannot connect",               "客户端无法连接";
     QuorumLost,          "quorum-lost",          Critical, Outage,  "The quorum is lost",                   "失去多数派";
     NoMaster,            "no-master",            Critical, Outage,  "Data has no master",                   "数据没有主节点";
     WritesRejected,      "writes-rejected",      Critical, Outage,  "Writes are rejected",                  "写入被拒绝";
     QueueUnavailable,    "queue-unavailable",    Critical, Outage,  "Queues are unavailable",               "队列不可用";
+    TopicUnavailable,    "topic-unavailable",    Critical, Other,   "A topic cannot be used",               "Topic 不可用";
     ComponentDown,       "component-down",       Critical, Outage,  "A component is down",                  "组件不可用";
     ConnectionsFull,     "connections-full",     Critical, Other,   "The connection limit is reached",      "连接数已达上限";
+    ProbeFailed,         "probe-failed",         Critical, Outage,  "A test write failed",                  "测试写入失败";
     HelmPending,         "helm-pending",         Warning,  Other,   "The Helm release is pending",          "Helm Release 处于挂起状态";
     OperationFailed,     "operation-failed",     Warning,  Other,   "An operation failed",                  "操作失败";
     HelmFailed,          "helm-failed",          Warning,  Other,   "The last Helm revision failed",        "最近的 Helm 修订版本失败";
@@ -96,13 +108,24 @@ kinds! {
     HooksSkipped,        "hooks-skipped",        Warning,  Pending, "The hooks were skipped",               "Hook 被跳过";
     RestartPending,      "restart-pending",      Warning,  Pending, "A restart is pending",                 "有待执行的重启";
     TopologyProblem,     "topology-problem",     Warning,  Other,   "The servers report a problem",         "服务器报告了问题";
+    PodCrashed,          "pod-crashed",          Warning,  Other,   "A container crashed recently",         "容器最近发生过崩溃";
+    QueueFull,           "queue-full",           Warning,  Other,   "A queue is full",                      "队列已满";
+    MessagesUnroutable,  "messages-unroutable",  Warning,  Other,   "Unroutable messages are dropped",      "无法路由的消息被丢弃";
+    ShovelStopped,       "shovel-stopped",       Warning,  Other,   "A shovel is not running",              "Shovel 未在运行";
     DiskFilling,         "disk-filling",         Warning,  Other,   "A disk is filling up",                 "磁盘即将写满";
     MemoryHigh,          "memory-high",          Warning,  Other,   "Memory use is high",                   "内存使用率高";
+    ConnectionsHigh,     "connections-high",     Warning,  Other,   "Connections are near their limit",     "连接数接近上限";
+    FlushBehind,         "flush-behind",         Warning,  Other,   "A broker flushes too slowly",          "Broker 刷盘过慢";
     ReplicationLag,      "replication-lag",      Warning,  Other,   "A replica is lagging",                 "副本存在延迟";
+    GroupPaused,         "group-paused",         Warning,  Other,   "A consumer group is paused",           "消费组已暂停";
+    RedeliveryLoop,      "redelivery-loop",      Warning,  Other,   "Messages are redelivered in a loop",   "消息被反复重新投递";
     ConsumersStuck,      "consumers-stuck",      Warning,  Other,   "Consumers are stuck",                  "消费者停滞";
     ConsumersMissing,    "consumers-missing",    Warning,  Other,   "Messages wait without a consumer",     "消息积压且没有消费者";
     Backlog,             "backlog",              Warning,  Other,   "Consumers are falling behind",         "消费者处理落后";
+    DeadLetters,         "dead-letters",         Warning,  Other,   "There are dead letters",               "存在死信";
     CertificateExpiring, "certificate-expiring", Warning,  Other,   "The TLS certificate expires soon",     "TLS 证书即将过期";
+    CaExpiresFirst,      "ca-expires-first",     Warning,  Other,   "The CA will not outlast the renewal",  "CA 无法持续到证书续期之后";
+    CertificateStale,    "certificate-stale",    Warning,  Other,   "Servers use an old certificate",       "服务器仍在使用旧证书";
     BackupFailed,        "backup-failed",        Warning,  Other,   "The last backup failed",               "最近一次备份失败";
     BackupSuspended,     "backup-suspended",     Warning,  Other,   "Backups are suspended",                "备份已暂停";
     BackupOld,           "backup-old",           Warning,  Other,   "There is no recent backup",            "没有近期备份";

@@ -117,13 +117,73 @@ impl Observation {
     }
 
     /// Whether the Helm client deploys the release. Argo CD keeps no Helm record, and Flux would undo a manual change.
-    fn is_from_helm(&self) -> bool {
+    pub fn is_from_helm(&self) -> bool {
         !self.helm.revisions.is_empty()
+            && self.list().is_none()
             && self
                 .sets
                 .iter()
                 .flatten()
                 .all(|set| !set.labels().contains_key("helm.toolkit.fluxcd.io/name"))
+    }
+
+    /// Runs a command in a container.
+    pub fn exec(&self, pod: &str, container: &str, words: &str) -> String {
+        self.kubectl(&format!(
+            "exec {} -c {} -- {words}",
+            quote(pod),
+            quote(container)
+        ))
+    }
+
+    /// Runs the product's own client in a container, logged in as the release does.
+    pub fn client(&self, pod: &str, container: &str, words: &[&str]) -> String {
+        let words: Vec<_> = words.iter().map(|word| quote(word)).collect();
+        self.exec(
+            pod,
+            container,
+            &format!("sh /scripts/cli.sh {}", words.join(" ")),
+        )
+    }
+
+    /// Applies the current manifests again. The hooks follow the apply unless `needs_hooks`, because a pre-upgrade Job may need the
+    /// very object that is broken.
+    pub fn reapply(&self, advice: &str, needs_hooks: bool) -> Remedy {
+        let tracked = self
+            .maps
+            .iter()
+            .find_map(|map| map.annotations().get("argocd.argoproj.io/tracking-id"));
+        match (
+            &self.helm.applied,
+            tracked.and_then(|id| id.split_once(':')),
+        ) {
+            (Some((number, _)), _) if self.is_from_helm() => {
+                // Server-side apply refuses to take a field back from whoever has changed it.
+                let force = if self.helm.is_server_side {
+                    " --force-conflicts"
+                } else {
+                    ""
+                };
+                if needs_hooks {
+                    Remedy::fix(
+                        advice,
+                        self.helm_command("rollback", &format!("{number}{force} --timeout 30m")),
+                    )
+                } else {
+                    self.reconcile(advice).after(
+                        &self.helm_command("rollback", &format!("{number} --no-hooks{force}")),
+                    )
+                }
+            }
+            (_, Some((application, _))) => Remedy::fix(
+                format!("{advice} If its PreSync hook fails, sync only these objects."),
+                format!("argocd app sync {}", quote(&application.replace('_', "/"))),
+            ),
+            _ => Remedy::inspect(
+                format!("{advice} Use the tool that deploys the release."),
+                self.cli("status", ""),
+            ),
+        }
     }
 
     /// Applies a revision with its hooks.

@@ -39,6 +39,25 @@ pub struct Finding {
 }
 
 impl Finding {
+    /// What determines its effect on the health.
+    pub(crate) fn classified(&self) -> (Kind, Severity) {
+        (self.kind, self.severity)
+    }
+
+    /// Whether it is about the servers' roles or their ability to serve, which is what `topology` shows.
+    pub(crate) fn is_about_servers(&self) -> bool {
+        self.severity == Severity::Critical
+            || self.kind.definition().nature == Nature::Cause
+            || matches!(
+                self.kind,
+                Kind::TopologyProblem
+                    | Kind::MemoryHigh
+                    | Kind::PersistenceFailing
+                    | Kind::ReplicaDiverged
+                    | Kind::CredentialsRejected
+            )
+    }
+
     /// Whether it describes work that has not been carried out yet, such as a restart.
     #[must_use]
     pub fn is_pending(&self) -> bool {
@@ -66,6 +85,12 @@ pub(super) struct Remedy {
 }
 
 impl Remedy {
+    /// The same remedy after another command.
+    pub fn after(mut self, command: &str) -> Self {
+        self.command = format!("{command} && {}", self.command);
+        self
+    }
+
     /// A command that fixes the fault.
     pub fn fix(advice: impl Into<String>, command: String) -> Self {
         Self {
@@ -140,6 +165,49 @@ impl Diagnosis {
         finding
     }
 
+    /// Adds evidence that has a fix of its own, such as a command in one pod. The finding's command then runs each fix.
+    pub(super) fn add_fix(&mut self, kind: Kind, evidence: impl Display, remedy: Remedy) {
+        let (command, is_fix) = (remedy.command.clone(), remedy.is_fix);
+        let finding = self.add(kind, evidence, remedy);
+        if is_fix
+            && finding.is_fix
+            && finding.evidence.len() <= MAX_EVIDENCE + 1
+            && !finding.command.contains(&command)
+        {
+            let _ = write!(finding.command, " && {command}");
+        }
+    }
+
+    /// Adds evidence with a severity of its own. A finding has the severity and the remedy of its worst evidence.
+    pub(super) fn add_as(
+        &mut self,
+        (kind, severity): (Kind, Severity),
+        evidence: impl Display,
+        remedy: Remedy,
+    ) {
+        let mut findings = self.findings.iter();
+        let known = findings.find(|it| it.kind == kind).map(|it| it.severity);
+        if known.is_some_and(|known| known < severity) {
+            return;
+        }
+        if known != Some(severity) {
+            self.remove(kind);
+        }
+        self.add_fix(kind, evidence, remedy);
+        self.set_severity(kind, severity);
+    }
+
+    /// Overrides the severity that the catalog gives a finding.
+    pub(super) fn set_severity(&mut self, kind: Kind, severity: Severity) {
+        let own = self.findings.iter_mut().filter(|it| it.kind == kind);
+        own.for_each(|finding| finding.severity = severity);
+    }
+
+    /// Drops a finding that another one explains better.
+    pub(super) fn remove(&mut self, kind: Kind) {
+        self.findings.retain(|finding| finding.kind != kind);
+    }
+
     /// The answer, or a note that this check could not be made.
     pub(super) fn known<T>(&mut self, part: &str, answer: Result<T>) -> Option<T> {
         known(part, answer, &mut self.unknown)
@@ -164,8 +232,12 @@ impl Diagnosis {
             .findings
             .iter()
             .any(|finding| finding.kind.definition().nature == Nature::Outage);
+        let mut severities = self.findings.iter().map(|finding| finding.severity);
+        let has_critical = severities.any(|severity| severity == Severity::Critical);
         for finding in &mut self.findings {
-            if has_outage && finding.kind.definition().nature == Nature::Cause {
+            let nature = finding.kind.definition().nature;
+            if (has_outage && nature == Nature::Cause) || (has_critical && nature == Nature::Drift)
+            {
                 finding.severity = Severity::Critical;
             }
             if let Some(more @ 2..) = finding.evidence.len().checked_sub(MAX_EVIDENCE) {
@@ -193,6 +265,9 @@ impl Diagnosis {
         self
     }
 }
+
+/// The advice for drift.
+pub(super) const UNDO: &str = "Undo the change. To keep it, put it in the values.";
 
 /// The name of the check without which a release cannot be called healthy.
 pub(super) const SERVERS: &str = "servers";

@@ -1,23 +1,30 @@
 //! Reads the Kubernetes objects that a diagnosis is based on.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use futures::future::join_all;
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Secret};
+use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::ResourceExt;
+use midships_client_kubernetes::logs::ContainerLog;
 use midships_client_kubernetes::nodes::{self, Stranded};
 use midships_client_kubernetes::place::input_of;
+use midships_client_kubernetes::release::Revision;
 use midships_client_kubernetes::{Client, diagnosis};
 use midships_engine::journal::hash;
 use midships_model::desired::Desired;
-use serde_json::Value;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
 
 use super::finding::Diagnosis;
-use crate::access::{TLS_SECRET, text};
-use crate::api::{DynApi, Place, Result, labelled, resources};
+use super::mounts::{self, Mount};
+use super::rendered::{self, Object};
+use crate::access::{TLS_SECRET, items, text};
+use crate::api::{DynApi, Place, Refusal, Result, labelled, resources};
 use crate::details::{component_of, has_condition, running_containers};
 
 /// The annotation in which the scheduler names the node for a new volume.
@@ -31,6 +38,20 @@ const LOST_VOLUME: [&str; 3] = [
     "has lost its data",
 ];
 
+/// What a server logs when it cannot load its files: the start script of Redis, Redis itself, and RocketMQ.
+const DAMAGED: [&str; 8] = [
+    " is corrupt at byte ",
+    "Bad file format reading the append only file",
+    "Short read or OOM loading DB",
+    "Wrong RDB checksum",
+    "Internal error in RDB reading",
+    "RDB CRC error",
+    "length not matched message store config",
+    "checkSelf error",
+];
+/// How many Secrets of declared users are read.
+const MAX_USERS: usize = 32;
+
 /// Helm's record of a release.
 #[derive(Debug, Default)]
 pub(super) struct Helm {
@@ -40,15 +61,21 @@ pub(super) struct Helm {
     pub description: String,
     /// The top-level chart of the newest revision.
     pub chart: String,
+    /// The number and the manifest of the revision that is in the cluster.
+    pub applied: Option<(u64, String)>,
+    /// Whether Helm 4 applies the release server-side.
+    pub is_server_side: bool,
 }
 
-/// Why a running pod is not ready.
+/// Why a pod that has started is not ready.
 #[derive(Debug, Default)]
 pub(super) struct Unready {
     /// The output of its last failed probe.
     pub probe: Option<String>,
     /// Whether it waits for a hook to replace its lost data.
     pub has_lost_volume: bool,
+    /// The line of its log which says that its files are damaged.
+    pub damage: Option<String>,
 }
 
 /// The Kubernetes objects of a release. What could not be read is empty.
@@ -79,6 +106,14 @@ pub(super) struct Observation {
     pub stranded: Vec<Stranded>,
     pub blockers: Vec<diagnosis::Finding>,
     pub unready: BTreeMap<String, Unready>,
+    /// Whether the values ask for the connection Secret.
+    pub has_connection: bool,
+    /// What [`Self::read_rendered`] adds.
+    pub objects: Vec<Object>,
+    pub endpoints: Option<Vec<EndpointSlice>>,
+    pub mounts: Vec<Mount>,
+    /// The Secrets that could be read, or that do not exist.
+    pub secrets: BTreeMap<String, Option<Secret>>,
 }
 
 impl Observation {
@@ -92,7 +127,7 @@ impl Observation {
                 .find(&name)
                 .await
         };
-        let (maps, pods, sets, claims, deployments, jobs, cron_jobs, journal, lease) = futures::join!(
+        let (maps, pods, sets, claims, deployments, jobs, cron_jobs, journal, lease, list) = futures::join!(
             place.hook_objects::<ConfigMap>(api),
             place.objects::<Pod>(api),
             place.objects(api),
@@ -102,13 +137,19 @@ impl Observation {
             place.objects(api),
             map("journal"),
             map("operations"),
+            map("objects"),
         );
         let (mut maps, mut pods) = (maps?, pods?);
         pods.retain(|pod| component_of(&pod.metadata).as_deref() != Some("hook"));
+        if place.applied_map(&maps).and_then(input_of).is_err()
+            && let Some(rendered) = applied_map_from_helm(api, place, &pods).await
+        {
+            maps.insert(0, rendered);
+        }
         let applied = input_of(place.applied_map(&maps)?)?;
         let desired = applied.desired;
         maps.extend(
-            [journal, lease]
+            [journal, lease, list]
                 .into_iter()
                 .filter_map(|map| found.known("journal", map).flatten()),
         );
@@ -119,8 +160,13 @@ impl Observation {
                 name => place.resources(api).about(name).find(name).await,
             }
         };
-        let (helm, tls) =
-            Box::pin(async { futures::join!(helm(client.as_ref(), &desired.release), tls) }).await;
+        let (helm, tls) = Box::pin(async {
+            futures::join!(
+                helm(client.as_ref(), &desired.release, applied.revision),
+                tls
+            )
+        })
+        .await;
         let mut seen = Self {
             now: Timestamp::now(),
             context: api.context().map(str::to_owned),
@@ -141,6 +187,11 @@ impl Observation {
             stranded: Vec::new(),
             blockers: Vec::new(),
             unready: BTreeMap::new(),
+            has_connection: applied.rendering.connection.is_some(),
+            objects: Vec::new(),
+            endpoints: None,
+            mounts: Vec::new(),
+            secrets: BTreeMap::new(),
         };
         if let Some(client) = client.filter(|_| !seen.is_complete()) {
             Box::pin(seen.read_reasons(api, &client)).await;
@@ -151,8 +202,119 @@ impl Observation {
         Ok(seen)
     }
 
+    /// Reads what the release rendered, and the endpoints and Secrets that its objects lead to.
+    pub async fn read_rendered(&mut self, api: &dyn DynApi, place: &Place, found: &mut Diagnosis) {
+        let manifests = match (&self.helm.applied, self.list()) {
+            (Some((_, manifest)), None) => rendered::of_manifest(manifest, &place.full_name),
+            (_, Some(list)) => Ok(rendered::of_list(list)),
+            (None, None) => Err(Refusal::absent(
+                "there is neither a readable Helm revision nor the list of objects of chart version 0.4.0",
+            )),
+        };
+        let manifests = match found.known("drift", manifests) {
+            Some(manifests) => manifests,
+            // The client's path can be followed without a record.
+            None => rendered::of_live(&place.objects(api).await.unwrap_or_default()),
+        };
+        self.mounts = self.pods.iter().flat_map(mounts::of).collect();
+        let users = items(&self.desired.values["topology"]["users"]);
+        let users = users
+            .filter_map(|user| user["secretName"].as_str())
+            .take(MAX_USERS);
+        let connection = self.object("connection");
+        let names = self
+            .mounts
+            .iter()
+            .map(|mount| mount.secret.as_str())
+            .chain(users);
+        let mut names: BTreeSet<_> = names
+            .chain(self.has_connection.then_some(&*connection))
+            .collect();
+        names.remove("");
+        let secrets = names.into_iter().map(async |name| {
+            Ok((
+                name.to_owned(),
+                place.resources::<Secret>(api).find(name).await?,
+            ))
+        });
+        let (kinds, endpoints, secrets) = futures::join!(
+            rendered::read(api, place, manifests),
+            place.objects(api),
+            join_all(secrets)
+        );
+        for (kind, objects) in kinds {
+            self.objects
+                .extend(found.known(&kind, objects).into_iter().flatten());
+        }
+        self.endpoints = found.known("endpoints", endpoints);
+        self.secrets = found
+            .known("Secrets", secrets.into_iter().collect())
+            .unwrap_or_default();
+    }
+
+    /// The chart's own list of objects, unless Helm has applied the release last. Either tool may have taken over from the other.
+    pub fn list(&self) -> Option<&ConfigMap> {
+        let list = self.map("objects")?;
+        let applied = self.map("after").and_then(|map| input_of(map).ok());
+        // Helm renders the list too if it creates the namespace.
+        let is_helms = self.helm.applied.as_ref().is_some_and(|(_, manifest)| {
+            manifest.contains(&format!("name: {}\n", list.name_any()))
+                && list
+                    .managed_fields()
+                    .iter()
+                    .all(|entry| entry.manager.as_deref() != Some("argocd-controller"))
+        });
+        (!is_helms && applied.is_none_or(|it| it.rendering.git_ops)).then_some(list)
+    }
+
+    /// The `KEY = VALUE` lines of a file in the ConfigMap `FULLNAME-SUFFIX`, as it was rendered.
+    pub fn settings(&self, suffix: &str, file: &str) -> BTreeMap<&str, &str> {
+        let name = self.object(suffix);
+        let map = self
+            .objects
+            .iter()
+            .find(|it| it.kind == "ConfigMap" && it.name == name);
+        let text = map.and_then(|map| {
+            map.wanted["data"][file]
+                .as_str()
+                .or(map.live["data"][file].as_str())
+        });
+        let lines = text
+            .unwrap_or_default()
+            .lines()
+            .filter(|line| !line.starts_with('#'));
+        let pairs = lines.filter_map(|line| line.split_once('='));
+        pairs
+            .map(|(key, value)| (key.trim(), value.trim()))
+            .collect()
+    }
+
+    /// The text under a key of a Secret, without the trailing newline that servers ignore.
+    pub fn secret(&self, name: &str, key: &str) -> Option<&str> {
+        let content = self.secrets.get(name)?.as_ref()?.data.as_ref()?.get(key)?;
+        Some(std::str::from_utf8(&content.0).ok()?.trim_end_matches('\n'))
+    }
+
+    /// The values as the chart's struct.
+    pub fn typed<V: DeserializeOwned>(&self) -> Result<Desired<V>> {
+        serde_json::from_value(json!(self.desired)).map_err(|error| {
+            Refusal::unusable(format!(
+                "the values are not those of this version of midships: {error}"
+            ))
+        })
+    }
+
+    /// Whether a pod is ready, and has the current template. Any other pod may rightly differ from the values.
+    pub fn is_current(&self, name: &str) -> bool {
+        self.is_ready(name)
+            && self.sets.iter().flatten().all(|set| {
+                let mut own = self.members(set).filter(|pod| pod.name_any() == name);
+                own.all(|pod| !is_outdated(set, pod))
+            })
+    }
+
     /// Whether every pod exists and is ready.
-    fn is_complete(&self) -> bool {
+    pub fn is_complete(&self) -> bool {
         let wanted = self
             .sets
             .iter()
@@ -164,7 +326,7 @@ impl Observation {
 
     async fn read_reasons(&mut self, api: &dyn DynApi, client: &Client) {
         let running = self.pods.iter().filter(|pod| {
-            !has_condition(pod, "ContainersReady") && !running_containers(pod).is_empty()
+            !has_condition(pod, "ContainersReady") && !ContainerLog::of(pod).is_empty()
         });
         let unready = join_all(
             running
@@ -269,23 +431,78 @@ impl Observation {
     }
 }
 
+/// Whether a pod has an older template than its StatefulSet.
+pub(super) fn is_outdated(set: &StatefulSet, pod: &Pod) -> bool {
+    midships_client_kubernetes::StatefulSet::from(set.clone()).is_newer_than(&pod.clone().into())
+        == Ok(true)
+}
+
 /// The name of a pod's StatefulSet.
 pub(super) fn set_of(pod: &Pod) -> &str {
     let name = pod.metadata.name.as_deref().unwrap_or_default();
     name.rsplit_once('-').map_or(name, |(set, _)| set)
 }
 
-async fn helm(client: Option<&Client>, release: &str) -> Result<Helm> {
+async fn helm(client: Option<&Client>, release: &str, rendered: Option<u64>) -> Result<Helm> {
     let Some(client) = client else {
         return Ok(Helm::default());
     };
-    let (revisions, newest) =
-        futures::try_join!(client.revisions(release), client.newest_revision(release))?;
-    Ok(newest.map_or_else(Helm::default, |newest| Helm {
+    let revisions = client.revisions(release).await?;
+    let Some((number, _)) = revisions.last() else {
+        return Ok(Helm::default());
+    };
+    let newest = client.revision(release, *number).await?;
+    // A revision that failed before its apply has changed no object. A rollback repeats the manifest of an older one.
+    let mut candidates = revisions.iter().rev();
+    let applied =
+        candidates.find(|(number, status)| status == "deployed" || Some(*number) == rendered);
+    let applied = match applied {
+        Some((number, _)) if *number == newest.number => Some(newest.clone()),
+        Some((number, _)) => Some(client.revision(release, *number).await?),
+        None => None,
+    };
+    Ok(Helm {
         revisions,
         chart: newest.chart().unwrap_or_default().to_owned(),
+        is_server_side: applied.as_ref().is_some_and(Revision::is_server_side),
+        applied: applied.map(|it| (it.number, it.manifest().to_owned())),
         description: newest.description,
-    }))
+    })
+}
+
+/// The ConfigMap with the applied values as Helm has rendered it, for a release in which it was deleted or damaged.
+async fn applied_map_from_helm(api: &dyn DynApi, place: &Place, pods: &[Pod]) -> Option<ConfigMap> {
+    let release = labelled(&pods.first()?.metadata, "app.kubernetes.io/instance")?;
+    let (_, manifest) = helm(api.client(&place.namespace).as_ref(), release, None)
+        .await
+        .ok()?
+        .applied?;
+    let name = format!("{}-after", place.full_name);
+    let mut objects = rendered::of_manifest(&manifest, &place.full_name)
+        .ok()?
+        .into_iter();
+    serde_json::from_value(
+        objects.find(|it| it["kind"] == "ConfigMap" && it["metadata"]["name"] == name)?,
+    )
+    .ok()
+}
+
+/// The line in which the main container says that its files are damaged.
+async fn damage(client: &Client, pod: &Pod) -> Option<String> {
+    let main = &pod.spec.as_ref()?.containers.first()?.name;
+    let mut logs = ContainerLog::of(pod);
+    logs.retain(|log| log.container == *main);
+    let texts = logs
+        .iter()
+        .map(|log| client.log(log, 200, 1 << 18, Duration::from_secs(3)));
+    let texts: Vec<_> = join_all(texts).await.into_iter().flatten().collect();
+    // The current log comes last, and a later line says more.
+    let mut lines = texts.iter().flat_map(|text| text.lines()).rev();
+    let line = lines.find(|line| {
+        line.ends_with(" is valid now") || DAMAGED.iter().any(|phrase| line.contains(phrase))
+    })?;
+    let (_timestamp, line) = line.split_once(' ')?;
+    (!line.ends_with(" is valid now")).then(|| line.to_owned())
 }
 
 async fn unready(client: &Client, pod: &Pod) -> Unready {
@@ -295,9 +512,10 @@ async fn unready(client: &Client, pod: &Pod) -> Unready {
             .iter()
             .map(|container| client.log_mentions(&name, container, &LOST_VOLUME)),
     );
-    let (events, logs) = futures::join!(
+    let (events, logs, damage) = futures::join!(
         client.events(pod.metadata.uid.as_deref().unwrap_or_default()),
-        logs
+        logs,
+        damage(client, pod)
     );
     let failed = events
         .unwrap_or_default()
@@ -307,6 +525,7 @@ async fn unready(client: &Client, pod: &Pod) -> Unready {
         .max_by_key(|event| event.last_timestamp.as_ref().map(|time| time.0))
         .and_then(|event| event.message);
     Unready {
+        damage,
         has_lost_volume: logs.contains(&true)
             || probe
                 .as_ref()

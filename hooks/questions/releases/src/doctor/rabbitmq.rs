@@ -1,12 +1,12 @@
 //! Findings from the nodes and queues of a RabbitMQ release.
 
-use futures::future::join_all;
-use midships_client_rabbitmq::QueueType;
+use std::collections::BTreeMap;
+
+use midships_client_rabbitmq::Client;
 use midships_model::monitoring::rabbitmq::Thresholds;
-use midships_questions_rabbitmq::queues::{Filter, Queue};
+use midships_questions_rabbitmq::queues::Filter;
 use midships_questions_rabbitmq::status::Member;
 use midships_questions_rabbitmq::{Queues, Status};
-use serde_json::Value;
 
 use super::catalog::{Kind, Severity};
 use super::commands::quote;
@@ -15,9 +15,6 @@ use super::observation::Observation;
 use crate::access::Access;
 use crate::api::Result;
 use crate::families::rabbitmq::{MAX_QUEUES, connect};
-
-/// How many queues are checked for stuck consumers, longest first. Each costs a request.
-const MAX_SUSPECTS: usize = 8;
 
 pub(super) async fn query(access: &Access) -> Result<Status> {
     let (client, scope) = connect(access)?;
@@ -86,7 +83,7 @@ pub(super) fn examine(seen: &Observation, status: &Status, found: &mut Diagnosis
 }
 
 fn member(seen: &Observation, node: &Member, found: &mut Diagnosis) {
-    let pod = node.name.split(['@', '.']).nth(1).unwrap_or_default();
+    let pod = pod_of(&node.name);
     let mebibytes = |bytes: Option<u64>| bytes.unwrap_or(0) >> 20;
     let (used, limit) = (
         mebibytes(node.used_memory_bytes),
@@ -140,61 +137,36 @@ fn member(seen: &Observation, node: &Member, found: &mut Diagnosis) {
     }
 }
 
-/// The queues, and those whose consumers hold messages but have acknowledged none in the last minute.
-pub(super) async fn query_queues(access: &Access) -> Result<(Queues, Vec<Queue>)> {
+pub(super) async fn query_queues(access: &Access) -> Result<Queues> {
     let (client, scope) = connect(access)?;
-    let queues = Queues::ask(
-        &client,
-        &scope,
-        &Filter {
-            limit: Some(MAX_QUEUES),
-            ..Filter::default()
-        },
-    )
-    .await;
-    let is_suspect = |queue: &&Queue| waiting(queue) > 0 && queue.messages_unacknowledged > Some(0);
-    let mut suspects: Vec<_> = queues.queues.iter().filter(is_suspect).collect();
-    suspects.sort_by_key(|queue| std::cmp::Reverse(waiting(queue)));
-    let checks = suspects.into_iter().take(MAX_SUSPECTS).map(async |queue| {
-        let leader = scope.endpoints.iter().find(|endpoint| {
-            queue.leader.split(['@', '.']).nth(1) == endpoint.name.split(':').next()
-        })?;
-        let query = [
-            ("msg_rates_age", "60"),
-            ("msg_rates_incr", "5"),
-            ("columns", "message_stats"),
-        ];
-        let details: Value = client
-            .get(
-                &leader.address,
-                &["queues", &queue.vhost, &queue.name],
-                &query,
-            )
-            .await
-            .ok()?;
-        let rate = details["message_stats"]["ack_details"]["avg_rate"].as_f64()?;
-        (rate <= 0.0).then(|| queue.clone())
-    });
-    let stuck = join_all(checks).await.into_iter().flatten().collect();
-    Ok((queues, stuck))
+    let filter = Filter {
+        limit: Some(MAX_QUEUES),
+        ..Filter::default()
+    };
+    Ok(Queues::ask(&client, &scope, &filter).await)
 }
 
-/// The messages that wait for delivery. A stream keeps them all.
-fn waiting(queue: &Queue) -> u64 {
-    queue
-        .messages_ready
-        .filter(|_| queue.kind != QueueType::Stream)
-        .unwrap_or(0)
-}
-
-pub(super) fn examine_queues(
+/// A client, and the address of each ready node by its pod.
+pub(super) fn ready_nodes(
     seen: &Observation,
-    queues: &Queues,
-    stuck: &[Queue],
-    found: &mut Diagnosis,
-) {
+    access: &Access,
+) -> Result<(Client, BTreeMap<String, String>)> {
+    let (client, scope) = connect(access)?;
+    let nodes = scope.endpoints.into_iter().filter_map(|endpoint| {
+        let (pod, _) = endpoint.name.split_once(':')?;
+        seen.is_ready(pod)
+            .then(|| (pod.to_owned(), endpoint.address.clone()))
+    });
+    Ok((client, nodes.collect()))
+}
+
+/// The pod of an Erlang node.
+pub(super) fn pod_of(node: &str) -> &str {
+    node.split(['@', '.']).nth(1).unwrap_or_default()
+}
+
+pub(super) fn examine_queues(seen: &Observation, queues: &Queues, found: &mut Diagnosis) {
     let inspect = |advice| Remedy::inspect(advice, seen.cli("rabbitmq queues", ""));
-    let name = |queue: &Queue| format!("queue {} in vhost {}", queue.name, queue.vhost);
     let is_explained = found.has_cause() || found.has(Kind::OperationRunning);
     for problem in queues
         .problems
@@ -213,41 +185,6 @@ pub(super) fn examine_queues(
                 problem,
                 inspect("Read the logs of the named nodes."),
             );
-        }
-    }
-    for queue in stuck {
-        let evidence = format!(
-            "{} messages wait in {}, whose consumers have acknowledged none for a minute",
-            waiting(queue),
-            name(queue)
-        );
-        found.add(
-            Kind::ConsumersStuck,
-            evidence,
-            inspect("Look for a blocked consumer, and restart it."),
-        );
-    }
-    let limit = seen.threshold("backlogMessages", Thresholds::default().backlog_messages);
-    let has_consumers = queues.queues.iter().any(|queue| queue.consumers > Some(0));
-    for queue in queues.queues.iter().filter(|queue| waiting(queue) > 0) {
-        let evidence = format!("{} messages wait in {}", waiting(queue), name(queue));
-        if waiting(queue) > limit {
-            found.add(Kind::Backlog, &evidence, inspect("Add consumers."));
-        }
-        if queue.consumers == Some(0) {
-            // Dead-letter and delay queues have no consumers by design.
-            let severity = if has_consumers {
-                Severity::Notice
-            } else {
-                Severity::Warning
-            };
-            found
-                .add(
-                    Kind::ConsumersMissing,
-                    evidence,
-                    inspect("Start the consumers."),
-                )
-                .severity = severity;
         }
     }
 }

@@ -6,63 +6,47 @@ use futures::{StreamExt, stream};
 use midships_answers::Problem;
 use midships_client_redis::{CallError, Information, SLOTS};
 use midships_model::monitoring::redis::Thresholds;
-use midships_model::redis_sentinel::{SENTINEL_PORT, SENTINEL_TLS_PORT};
 use midships_questions_redis::topology::{Part, Server};
 use midships_questions_redis::{Query, Servers, Topology};
 
 use super::catalog::{Kind, Severity};
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
-use crate::access::{Access, TLS_SECRET};
+use super::redis_inspection::{self, Inspection, Write};
+use crate::access::Access;
 use crate::api::Result;
-use crate::families::redis::connect;
+use crate::families::redis::{connect, sentinels, with_sentinels};
 
 const AT_ONCE: usize = 16;
 
 /// What the servers have reported. Addresses of the release's pods are replaced by pod names.
 pub(super) struct Reports {
     pub topology: Topology,
-    /// The `INFO` of each pod.
-    pub information: BTreeMap<String, std::result::Result<Information, CallError>>,
+    /// By pod.
+    pub servers: BTreeMap<String, std::result::Result<Inspection, CallError>>,
     /// What the Sentinels say if none of them could authorize a failover.
     pub without_quorum: Option<String>,
 }
 
-pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Reports> {
+/// Queries the servers, with these settings, and the Sentinels.
+pub(super) async fn query(
+    seen: &Observation,
+    access: &Access,
+    settings: &[String],
+) -> Result<Reports> {
     let ((pods, scope), places) = (connect(access)?, access.places());
-    let ask = async |address: &String, query| {
-        pods.ask(address, &[query])
-            .await
-            .map(|mut answers| answers.pop())
-    };
-    let information = stream::iter(&scope.servers).map(async |address| {
-        let text = ask(address, Query::Information)
-            .await
-            .map(|answer| match answer {
-                Some(Ok(::redis::Value::BulkString(text))) => {
-                    String::from_utf8_lossy(&text).into_owned()
-                }
-                _ => String::new(),
-            });
+    let servers = stream::iter(&scope.servers).map(async |address| {
         let pod = address.rsplit_once(':').unwrap_or_default().0.to_owned();
-        (pod, text.map(|text| Information::of(&text)))
+        (pod, redis_inspection::query(&pods, address, settings).await)
     });
-    let port = if seen.text(TLS_SECRET).is_empty() {
-        SENTINEL_PORT
-    } else {
-        SENTINEL_TLS_PORT
-    };
-    // The Sentinels of a standby monitor nothing.
-    let sentinels = access
-        .addresses("sentinel", port)
-        .ok()
-        .filter(|_| !is_standby(seen))
-        .unwrap_or_default();
-    let quorums = stream::iter(&sentinels)
-        .map(|address| ask(address, Query::Quorum(seen.text("/masterName").to_owned())));
-    let (mut topology, information, quorums) = futures::join!(
-        Topology::ask(&pods, &scope),
-        information.buffered(AT_ONCE).collect(),
+    let (sentinels, master) = (sentinels(access), seen.text("/masterName"));
+    let quorums = stream::iter(&sentinels).map(async |address| {
+        let answers = pods.ask(address, &[Query::Quorum(master.to_owned())]).await;
+        answers.map(|mut answers| answers.pop())
+    });
+    let (mut topology, servers, quorums) = futures::join!(
+        with_sentinels(access, &pods, scope.clone()),
+        servers.buffered(AT_ONCE).collect(),
         quorums.buffered(AT_ONCE).collect::<Vec<_>>()
     );
     let name = |address: &mut String| places.pod_of(address).map(|pod| *address = pod).is_some();
@@ -71,8 +55,11 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Reports
         name(&mut server.address)
     });
     topology
-        .problems
-        .retain_mut(|problem| name(&mut problem.object) || problem.object == "the cluster");
+        .sentinels
+        .retain_mut(|sentinel| name(&mut sentinel.address));
+    topology.problems.retain_mut(|problem| {
+        name(&mut problem.object) || ["the cluster", master].contains(&problem.object.as_str())
+    });
     let verdicts: Vec<_> = quorums.into_iter().flatten().flatten().collect();
     let refusal = verdicts
         .first()
@@ -80,19 +67,20 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Reports
         .filter(|_| verdicts.iter().all(std::result::Result::is_err));
     Ok(Reports {
         topology,
-        information,
+        servers,
         without_quorum: refusal.map(ToString::to_string),
     })
 }
 
-fn is_standby(seen: &Observation) -> bool {
+pub(super) fn is_standby(seen: &Observation) -> bool {
     seen.text("/replication/role") == "Standby"
 }
 
 pub(super) fn examine(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
-    for (pod, information) in &reports.information {
-        match information {
-            Ok(information) => {
+    for (pod, inspection) in &reports.servers {
+        match inspection {
+            Ok(Inspection { information, .. }) => {
+                connections(seen, pod, information, found);
                 memory(seen, pod, information, found);
                 writes(seen, pod, information, found);
             }
@@ -115,8 +103,21 @@ pub(super) fn examine(seen: &Observation, reports: &Reports, found: &mut Diagnos
             remedy,
         );
     }
-    if !found.has(Kind::CredentialsRejected) && !found.has(Kind::ConnectionsFull) {
+    let hides_masters = [
+        Kind::CredentialsRejected,
+        Kind::ConnectionsFull,
+        Kind::ScriptBusy,
+    ];
+    if !hides_masters.into_iter().any(|kind| found.has(kind)) {
         masters(seen, reports, found);
+    }
+    // Operations stop writes on purpose.
+    if !found.has(Kind::OperationRunning) && !is_standby(seen) {
+        for (pod, inspection) in &reports.servers {
+            if let Some(inspection) = inspection.as_ref().ok().filter(|_| seen.is_ready(pod)) {
+                write(seen, pod, &inspection.write, found);
+            }
+        }
     }
     if !found.has_cause()
         && !found.has(Kind::OperationRunning)
@@ -134,8 +135,77 @@ pub(super) fn examine(seen: &Observation, reports: &Reports, found: &mut Diagnos
     }
 }
 
+fn write(seen: &Observation, pod: &str, write: &Write, found: &mut Diagnosis) {
+    match write {
+        Write::Fine => {}
+        Write::Paused => found.add_fix(
+            Kind::WritesPaused,
+            format!("a write to master {pod} waits, as after CLIENT PAUSE"),
+            Remedy::fix(
+                "If nobody is performing a failover, end the pause.",
+                seen.client(pod, "server", &["--local", "CLIENT", "UNPAUSE"]),
+            ),
+        ),
+        Write::Refused(refusal) => {
+            let causes: &[_] = match refusal.code.as_str() {
+                "OOM" => &[Kind::MemoryFull],
+                "MISCONF" => &[Kind::PersistenceFailing],
+                "CLUSTERDOWN" => &[Kind::NoMaster, Kind::QuorumLost],
+                _ => &[],
+            };
+            if !causes.iter().any(|kind| found.has(*kind)) {
+                let evidence = format!("master {pod} answers a write with {refusal}");
+                found.add(
+                    Kind::WritesRejected,
+                    evidence,
+                    seen.read_log("Read its log.", pod),
+                );
+            }
+        }
+    }
+}
+
+fn connections(seen: &Observation, pod: &str, information: &Information, found: &mut Diagnosis) {
+    let limit = information
+        .value::<u64>("maxclients")
+        .or(seen.number("/tuning/maxClients"));
+    let percent = seen.threshold(
+        "connectionsPercent",
+        Thresholds::default().connections_percent,
+    );
+    if let Some((used, limit)) = information.value::<u64>("connected_clients").zip(limit)
+        && used * 100 > limit * percent
+    {
+        found.add(
+            Kind::ConnectionsHigh,
+            format!("pod {pod} has {used} of {limit} connections"),
+            Remedy::inspect(
+                "Close leaked connections, or raise tuning.maxClients.",
+                seen.cli("redis clients", ""),
+            ),
+        );
+    }
+}
+
 fn unresponsive(seen: &Observation, pod: &str, error: &CallError, found: &mut Diagnosis) {
-    if error.to_string().contains("max number of clients") {
+    if let CallError::Refused { refusal, .. } | CallError::NotLetIn { refusal, .. } = error
+        && refusal.code == "BUSY"
+    {
+        let kind = if refusal.text.contains("FUNCTION KILL") {
+            "FUNCTION"
+        } else {
+            "SCRIPT"
+        };
+        let remedy = Remedy::fix(
+            "End it. If it has already written, that is refused: delete the pod, which loses the script's writes.",
+            seen.client(pod, "server", &["--local", kind, "KILL"]),
+        );
+        found.add_fix(
+            Kind::ScriptBusy,
+            format!("pod {pod} answers every command with {refusal}"),
+            remedy,
+        );
+    } else if error.to_string().contains("max number of clients") {
         let limit = seen.number("/tuning/maxClients").unwrap_or_default();
         found.add(
             Kind::ConnectionsFull,
@@ -288,9 +358,9 @@ fn replica(seen: &Observation, server: &Server, found: &mut Diagnosis) {
 
 fn masters(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
     let answers = reports
-        .information
+        .servers
         .iter()
-        .filter_map(|(pod, information)| Some((pod.as_str(), information.as_ref().ok()?)));
+        .filter_map(|(pod, server)| Some((pod.as_str(), &server.as_ref().ok()?.information)));
     let masters: Vec<_> = answers
         .filter(|(_, information)| information.text("role") == Some("master"))
         .map(|(pod, _)| pod)
@@ -299,10 +369,16 @@ fn masters(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
     let restore = "Restore the missing servers with their volumes.";
     match reports.topology.slots_served {
         Some(served) if served < SLOTS => {
+            let remedy =
+                if seen.is_complete() && reports.servers.values().all(std::result::Result::is_ok) {
+                    seen.reconcile("All servers run, so let the post-upgrade Job assign the slots.")
+                } else {
+                    inspect(restore)
+                };
             found.add(
                 Kind::NoMaster,
                 format!("{served} of {SLOTS} slots are served"),
-                inspect(restore),
+                remedy,
             );
         }
         Some(_) => {

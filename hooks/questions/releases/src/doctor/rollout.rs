@@ -4,16 +4,16 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::PodSpec;
 use kube::ResourceExt;
 use midships_actions::ACTION_JOURNAL;
-use midships_client_kubernetes::{self as kubernetes, degradation};
+use midships_client_kubernetes::degradation;
 
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
+use super::observation::{Observation, is_outdated};
 use crate::backup_jobs::BackupAction;
 use crate::details::{JobState, PLAN, state_of};
 use crate::families;
 use crate::operations::{self, Operations};
-use crate::releases::{Health, job_health};
+use crate::releases::job_finding;
 
 /// The guards leave this on a pod whose restart a chart update has skipped.
 const SKIPPED_TEMPLATE: &str = "midships/skipped-template";
@@ -34,10 +34,10 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
         .map("journal")
         .map(|map| operations::told(&operations::stored(map.clone()), None))
         .unwrap_or_default();
-    let health = job_health(full_name, &jobs);
+    let implied = job_finding(full_name, &jobs);
     // A repair on a schedule does not count as an operation, but its plan is not abandoned.
     if let Some(job) = newest(JobState::Running)
-        .filter(|_| health == Some(Health::Operating) || journal.open.is_some())
+        .filter(|_| implied == Some(Kind::OperationRunning) || journal.open.is_some())
     {
         let step = journal
             .open
@@ -55,7 +55,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
         );
         return true;
     }
-    if let Some(job) = newest(JobState::Failed).filter(|_| health == Some(Health::Failed)) {
+    if let Some(job) = newest(JobState::Failed).filter(|_| implied == Some(Kind::OperationFailed)) {
         let remedy = Remedy::inspect(
             "Read the reason and the fix at the end of its log.",
             seen.kubectl(&format!("logs job/{} --tail 20", job.name_any())),
@@ -79,6 +79,15 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
     }
     restarts(seen, found);
     false
+}
+
+/// Whether the servers should match the values: a Job has applied them, and none is changing the servers.
+pub(super) fn is_settled(seen: &Observation, found: &Diagnosis) -> bool {
+    // A restore raises limits while it runs.
+    let is_restoring = seen.jobs.iter().any(|job| {
+        state_of(job) == JobState::Running && job.name_any().starts_with(&seen.object("restore"))
+    });
+    !found.has(Kind::OperationRunning) && !is_restoring && is_reconciled(seen) != Some(false)
 }
 
 /// Whether a post-upgrade Job has succeeded with the applied values. Hooks before 0.3.0 do not record that.
@@ -199,14 +208,13 @@ fn helm(seen: &Observation, found: &mut Diagnosis) {
 
 fn restarts(seen: &Observation, found: &mut Diagnosis) {
     for set in seen.sets.iter().flatten() {
-        let current = kubernetes::StatefulSet::from(set.clone());
         let template = set
             .spec
             .as_ref()
             .and_then(|spec| spec.template.spec.as_ref());
         for pod in seen.members(set) {
             let name = pod.name_any();
-            if current.is_newer_than(&pod.clone().into()) == Ok(true) {
+            if is_outdated(set, pod) {
                 let evidence = format!("pod {name} is outdated, so the next upgrade restarts it");
                 found.add(
                     Kind::RestartPending,

@@ -1,7 +1,5 @@
 //! Judges constructed observations. The scenario `on-call` covers real faults.
 
-use std::collections::BTreeMap;
-
 use midships_answers::Told;
 use midships_client_kubernetes::diagnosis;
 use midships_client_redis::Information;
@@ -10,89 +8,19 @@ use midships_questions_rabbitmq::status::Member;
 use midships_questions_redis::Topology;
 use midships_questions_rocketmq::clusters::BrokerState;
 use midships_questions_rocketmq::{Clusters, NameServer};
-use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::catalog::Kind;
-use super::observation::{Helm, Observation};
+use super::fixtures::{healthy, ids, sentinel, typed};
+use super::observation::{Helm, Observation, Unready};
+use super::redis_inspection::Inspection;
 use super::*;
-
-fn typed<T: DeserializeOwned>(value: Value) -> T {
-    serde_json::from_value(value).unwrap()
-}
-
-/// A healthy release at revision 2, with one StatefulSet for each `(suffix, component, replicas)`.
-fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) -> Observation {
-    let (mut pods, mut objects) = (Vec::new(), Vec::new());
-    for (suffix, component, replicas) in sets {
-        let mut labels = json!({"midships/component": component, "controller-revision-hash": "a", "statefulset.kubernetes.io/pod-name": ""});
-        if *component == "broker" {
-            labels["midships/group"] = json!("0");
-        }
-        let name = format!("r-{chart}-{suffix}");
-        for ordinal in 0..*replicas {
-            pods.push(typed(json!({
-                "metadata": {"name": format!("{name}-{ordinal}"), "labels": labels},
-                "spec": {"nodeName": format!("node{}", pods.len() % 3), "containers": []},
-                "status": {"conditions": [{"type": "Ready", "status": "True"}, {"type": "ContainersReady", "status": "True"}]}
-            })));
-        }
-        objects.push(typed(json!({"metadata": {"name": name, "labels": labels}, "spec": {"replicas": replicas}, "status": {"updateRevision": "a"}})));
-    }
-    let mut desired = json!({
-        "format": 1, "chart": chart, "chartVersion": "0.3.0", "release": "r", "namespace": "shop", "fullName": format!("r-{chart}"), "templates": {}
-    });
-    desired["values"] = values;
-    Observation {
-        now: "2030-01-10T00:00:00Z".parse().unwrap(),
-        context: None,
-        desired: typed(desired),
-        digest: "new".to_owned(),
-        is_stopped: false,
-        revision: Some(2),
-        maps: vec![typed(
-            json!({"metadata": {"name": format!("r-{chart}-operations")}, "data": {"epoch": "1", "reconciled": "new"}}),
-        )],
-        pods,
-        sets: Some(objects),
-        claims: Vec::new(),
-        deployments: Vec::new(),
-        jobs: Vec::new(),
-        cron_jobs: Vec::new(),
-        helm: Helm {
-            revisions: vec![(1, "superseded".to_owned()), (2, "deployed".to_owned())],
-            chart: chart.to_owned(),
-            ..Helm::default()
-        },
-        tls: None,
-        nodes: Vec::new(),
-        stranded: Vec::new(),
-        blockers: Vec::new(),
-        unready: BTreeMap::new(),
-    }
-}
-
-fn sentinel() -> Observation {
-    let values = json!({
-        "version": "Redis 8.8", "servers": {"replicas": 1, "minReplicas": 1}, "sentinels": {"count": 3},
-        "server": {"resources": {"limits": {"memory": "512Mi"}}}, "backup": {"schedule": "0 2 * * *"}
-    });
-    healthy(
-        "redis-sentinel",
-        values,
-        &[("server", "server", 2), ("sentinel", "sentinel", 3)],
-    )
-}
 
 fn judged(seen: &Observation, servers: impl FnOnce(&mut Diagnosis)) -> Diagnosis {
     let mut found = Diagnosis::default();
     examine_objects(seen, &mut found);
     servers(&mut found);
     found.ranked()
-}
-
-fn ids(found: &Diagnosis) -> Vec<&str> {
-    found.findings.iter().map(|finding| finding.id).collect()
 }
 
 fn set_conditions(seen: &mut Observation, pod: usize, containers: &str) {
@@ -109,11 +37,14 @@ fn with_master(seen: &Observation, information: &str) -> Diagnosis {
             slots_served: None,
             problems: Vec::new(),
         },
-        information: [(
+        servers: [(
             "server-0".to_owned(),
-            Ok(Information::of(
-                &format!("role:master {information}").replace(' ', "\r\n"),
-            )),
+            Ok(Inspection {
+                information: Information::of(
+                    &format!("role:master {information}").replace(' ', "\r\n"),
+                ),
+                ..Inspection::default()
+            }),
         )]
         .into(),
         without_quorum: None,
@@ -549,4 +480,114 @@ fn a_terminating_pvc_under_a_serving_pod_leads_to_its_rebuild() {
             .command
             .contains("rebuild r r-redis-sentinel-server-1 ")
     );
+}
+
+/// A Secret with a certificate and a CA that are valid between these days of January 2030.
+fn with_certificates(own: (u8, u8), authority: (u8, u8)) -> Diagnosis {
+    let pem = |(start, end)| {
+        let mut parameters = rcgen::CertificateParams::new(Vec::new()).unwrap();
+        parameters.not_before = rcgen::date_time_ymd(2030, 1, start);
+        parameters.not_after = rcgen::date_time_ymd(2030, 1, end);
+        let certificate = parameters.self_signed(&rcgen::KeyPair::generate().unwrap());
+        k8s_openapi::ByteString(certificate.unwrap().pem().into_bytes())
+    };
+    let mut seen = sentinel();
+    seen.tls.insert(<_>::default()).data = Some(
+        [
+            ("tls.crt".to_owned(), pem(own)),
+            ("ca.crt".to_owned(), pem(authority)),
+        ]
+        .into(),
+    );
+    judged(&seen, |_| ())
+}
+
+#[test]
+fn a_certificate_is_judged_by_its_lifetime_and_its_ca() {
+    assert!(with_certificates((10, 11), (1, 31)).findings.is_empty());
+    assert!(with_certificates((10, 31), (1, 25)).findings.is_empty());
+    assert_eq!(
+        ids(&with_certificates((10, 31), (1, 23))),
+        ["ca-expires-first"]
+    );
+}
+
+#[test]
+fn a_crash_remains_a_finding_for_an_hour() {
+    for (time, code, expected) in [
+        ("23:01", 137, &["pod-crashed"][..]),
+        ("22:59", 137, &[]),
+        ("23:30", 0, &[]),
+    ] {
+        let mut seen = sentinel();
+        let end = json!({"exitCode": code, "reason": "OOMKilled", "finishedAt": format!("2030-01-09T{time}:00Z")});
+        seen.pods[0].status.as_mut().unwrap().container_statuses =
+            typed(json!([{"name": "server", "lastState": {"terminated": end}}]));
+        assert_eq!(ids(&judged(&seen, |_| ())), expected);
+    }
+}
+
+#[test]
+fn damaged_data_leads_to_a_rebuild_or_to_the_repair_of_the_only_copy() {
+    let damaged = |mut seen: Observation, file: &str| {
+        set_conditions(&mut seen, 0, "False");
+        let unready = Unready {
+            damage: Some(format!(
+                "{file} is corrupt at byte 9 of 99, and valid writes follow. The file is unchanged."
+            )),
+            ..Unready::default()
+        };
+        seen.unready
+            .insert(seen.pods[0].metadata.name.clone().unwrap(), unready);
+        let finding = judged(&seen, |_| ()).findings.remove(0);
+        assert_eq!(finding.id, "data-damaged");
+        finding.command
+    };
+    let single = || healthy("redis", json!({}), &[("server", "server", 1)]);
+    assert!(damaged(sentinel(), "/data/a.aof").contains("rebuild r r-redis-sentinel-server-0"));
+    assert!(damaged(single(), "/data/a.aof").contains("--fix /data/a.aof"));
+    assert!(damaged(single(), "/data/';reboot;'").contains(" logs "));
+}
+
+#[test]
+fn the_gap_of_a_stop_is_a_notice() {
+    let mut seen = sentinel();
+    let data = json!({"recoverable": "2030-01-09T23:59:55Z", "gap-from": "2030-01-09T10:00:00Z", "gap-to": "2030-01-09T20:00:00Z", "gap-cause": "x"});
+    seen.maps.push(typed(
+        json!({"metadata": {"name": "r-redis-sentinel-recorder"}, "data": data}),
+    ));
+    for (stop, severity) in [
+        ("10:01", Severity::Notice),
+        ("15:00", Severity::Warning),
+        ("09:55", Severity::Notice),
+    ] {
+        let lease = seen.maps[0].data.as_mut().unwrap();
+        lease.insert("lastStop".to_owned(), format!("2030-01-09T{stop}:00Z"));
+        assert_eq!(
+            judged(&seen, |_| ()).findings[0].severity,
+            severity,
+            "{stop}"
+        );
+    }
+}
+
+#[test]
+fn the_health_follows_from_the_findings() {
+    use crate::health::Health;
+    let health = |found: Diagnosis| Health::of(found.findings.iter().map(Finding::classified));
+    let mut seen = sentinel();
+    assert_eq!(
+        health(with_master(&seen, "maxmemory:100 used_memory:95")),
+        Health::Serving
+    );
+    assert_eq!(
+        health(with_master(&seen, "min_slaves_good_slaves:0")),
+        Health::Degraded
+    );
+    seen.pods.pop();
+    assert_eq!(health(judged(&seen, |_| ())), Health::Degraded);
+    seen.jobs.push(typed(
+        json!({"metadata": {"name": "r-redis-sentinel-after"}}),
+    ));
+    assert_eq!(health(judged(&seen, |_| ())), Health::Operating);
 }

@@ -1,27 +1,28 @@
 //! Findings about backups, certificates, the standby and the version.
 
 use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
 use midships_client_kubernetes::degradation;
-use midships_model::fields::certificates::CERTIFICATE_KEY;
+use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
 use midships_model::monitoring::common::CommonThresholds;
 use midships_model::{rabbitmq, redis};
 
-use super::catalog::Kind;
+use super::catalog::{Kind, Severity};
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use crate::access::TLS_SECRET;
 use crate::backup_jobs::BackupAction;
 use crate::details::{JobState, state_of};
-use crate::inventory::{expiries, last_backup};
-use crate::recorder;
+use crate::inventory::{self, last_backup, validities};
+use crate::{long_stop, recorder};
 
-/// As in `helm test`.
-const CERTIFICATE_NOTICE: SignedDuration = SignedDuration::from_hours(7 * 24);
 /// Three missed updates of the recorder's status.
 const RECORDER_LAG: SignedDuration = SignedDuration::from_secs(100);
 const GAP_NOTICE: SignedDuration = SignedDuration::from_hours(24);
+/// How long before the end of a stop its recorder may have ended.
+const STOPPING: SignedDuration = SignedDuration::from_mins(15);
 
 pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     backups(seen, found);
@@ -144,13 +145,24 @@ fn recording(observed: &Observation, found: &mut Diagnosis) {
     if let Some((from, cause)) = time(recorder::GAP_FROM).zip(text(recorder::GAP_CAUSE))
         && end.is_none_or(|end| observed.now.duration_since(end) < GAP_NOTICE)
     {
+        let stop = observed
+            .lease(long_stop::LAST_STOP)
+            .and_then(|time| time.parse::<Timestamp>().ok());
+        let is_stop = stop.is_some_and(|stop| {
+            stop.duration_since(from).abs() < STOPPING && end.is_none_or(|end| stop <= end)
+        });
+        let (severity, cause) = if is_stop {
+            (Severity::Notice, "the release was stopped")
+        } else {
+            (Severity::Warning, cause.as_str())
+        };
         let end = end.map_or("now".to_owned(), |end| format!("{end:.0}"));
         let remedy = Remedy::inspect(
             "See which times can be restored.",
             observed.cli("backup list", ""),
         );
-        found.add(
-            Kind::RecordingGap,
+        found.add_as(
+            (Kind::RecordingGap, severity),
             format!("no time from {from:.0} to {end} can be restored: {cause}"),
             remedy,
         );
@@ -179,15 +191,17 @@ fn certificates(seen: &Observation, found: &mut Diagnosis) {
                 command,
             )
         };
-    for (key, end) in expiries(secret) {
-        let (kind, state) = match end {
+    for (key, validity) in validities(secret) {
+        let (kind, state) = match validity {
             None if key == CERTIFICATE_KEY => (
                 Kind::CertificateInvalid,
                 "has no PEM certificate".to_owned(),
             ),
-            Some(end) if end <= seen.now => (Kind::CertificateInvalid, format!("expired at {end}")),
-            Some(end) if end.duration_since(seen.now) < CERTIFICATE_NOTICE => {
-                (Kind::CertificateExpiring, format!("expires at {end}"))
+            Some(it) if it.end <= seen.now => {
+                (Kind::CertificateInvalid, format!("expired at {}", it.end))
+            }
+            Some(it) if it.is_expiring(seen.now) => {
+                (Kind::CertificateExpiring, format!("expires at {}", it.end))
             }
             _ => continue,
         };
@@ -197,6 +211,44 @@ fn certificates(seen: &Observation, found: &mut Diagnosis) {
             remedy.clone(),
         );
     }
+    authority(seen, secret, found);
+}
+
+/// Finds a CA that breaks TLS although the certificate is renewed in time. A renewed CA does not reach the Secret before that.
+fn authority(seen: &Observation, secret: &Secret, found: &mut Diagnosis) {
+    let [(_, Some(own)), (_, Some(authority))] = validities(secret) else {
+        return;
+    };
+    let name = seen.text(TLS_SECRET);
+    let [chain, authorities] =
+        [CERTIFICATE_KEY, AUTHORITIES_KEY].map(|key| inventory::certificates(secret, key));
+    let evidence = if authority.end < own.renewal() {
+        format!(
+            "the CA in Secret {name} expires at {}, but the certificate is not due for renewal until {:.0}",
+            authority.end,
+            own.renewal()
+        )
+    } else if chain == authorities
+        && secret
+            .annotations()
+            .contains_key("cert-manager.io/certificate-name")
+    {
+        format!(
+            "the certificate in Secret {name} is its own CA, so every renewal replaces the CA in one step"
+        )
+    } else {
+        return;
+    };
+    let advice =
+        "Use a CA issuer whose CA lasts for years and keeps its key, then renew the certificate.";
+    let command = seen.kubectl(&format!(
+        r"get secret {name} -o 'jsonpath={{.data.ca\.crt}}' | base64 -d | openssl x509 -noout -subject -enddate"
+    ));
+    found.add(
+        Kind::CaExpiresFirst,
+        evidence,
+        Remedy::inspect(advice, command),
+    );
 }
 
 fn unmaintained(seen: &Observation) -> Option<String> {

@@ -9,14 +9,15 @@ use midships_client_kubernetes::diagnosis;
 
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
-use super::nodes;
 use super::observation::{Observation, set_of};
+use super::{crashes, nodes};
 use crate::api::labelled;
 use crate::details::{component_of, has_condition};
 
 /// Examines the pods. While an operation runs, it replaces pods and changes their number on purpose.
 pub(super) fn examine(seen: &Observation, is_operating: bool, found: &mut Diagnosis) {
-    let explained = nodes::examine(seen, found);
+    let mut explained = nodes::examine(seen, found);
+    explained.extend(crashes::examine(seen, found));
     let is_explained = |blocker: &&diagnosis::Finding| {
         blocker.reason == "NodeNotReady"
             || explained
@@ -36,6 +37,7 @@ pub(super) fn examine(seen: &Observation, is_operating: bool, found: &mut Diagno
         }
     }
     if !is_operating {
+        absent_pods(seen, found);
         sizes(seen, found);
         placement(seen, found);
     }
@@ -73,7 +75,7 @@ fn unblock(seen: &Observation, blocker: &diagnosis::Finding) -> Remedy {
     } else if blocker.reason == "OOMKilled" && blocker.message.starts_with("container server ") {
         seen.double(&advice, "server.resources.limits.memory")
     } else if ["CrashLoopBackOff", "Error"].contains(&blocker.reason.as_str()) {
-        seen.read_log("Read the log, and correct the values. If its volume is damaged, `rebuild` replaces that from its peers.", name)
+        seen.read_log("Its log gives the cause. Undo the last change of the values, or if its volume is damaged, use `rebuild`.", name)
     } else {
         Remedy::inspect(
             advice,
@@ -164,6 +166,23 @@ fn replicas(set: &StatefulSet) -> u64 {
         .as_ref()
         .and_then(|spec| spec.replicas?.try_into().ok())
         .unwrap_or(1)
+}
+
+/// Finds the StatefulSets that lack pods for no known reason.
+fn absent_pods(seen: &Observation, found: &mut Diagnosis) {
+    for set in seen.sets.iter().flatten() {
+        let (name, count) = (set.name_any(), seen.members(set).count() as u64);
+        if count < replicas(set) && !found.has(Kind::PodNotStarting) {
+            found.add(
+                Kind::PodNotReady,
+                format!("StatefulSet {name} has {count} of {} pods", replicas(set)),
+                Remedy::inspect(
+                    "Read its Events.",
+                    seen.kubectl(&format!("describe statefulset {name}")),
+                ),
+            );
+        }
+    }
 }
 
 fn sizes(seen: &Observation, found: &mut Diagnosis) {

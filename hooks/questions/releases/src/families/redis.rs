@@ -45,10 +45,23 @@ pub(crate) const FAMILY: Family = Family {
 #[derive(Debug)]
 pub struct RedisPods {
     network: of_redis::Network,
+    client: redis::Client,
     places: Places,
 }
 
 impl RedisPods {
+    /// Runs a call on a connection of its own, which may be left with a command that has not returned.
+    pub(crate) async fn on_connection<T>(
+        &self,
+        address: &str,
+        call: impl AsyncFnOnce(&redis::Connection) -> std::result::Result<T, redis::CallError>,
+    ) -> std::result::Result<T, redis::CallError> {
+        self.at(address, async |place| {
+            call(&self.client.connect(place).await?).await
+        })
+        .await
+    }
+
     /// Runs a call at the pod behind an address. Errors name that address, not the route to it.
     async fn at<T>(
         &self,
@@ -162,15 +175,47 @@ pub fn connect_with(
     };
     (client.credentials, client.encryption) = (credentials, encryption);
     let pods = RedisPods {
-        network: of_redis::Network::new(client, None),
+        network: of_redis::Network::new(client.clone(), None),
+        client,
         places: access.places(),
     };
     Ok((pods, scope))
 }
 
+/// `POD:PORT` of each Sentinel. Those of a standby monitor nothing, and are left out.
+pub(crate) fn sentinels(access: &Access) -> Vec<String> {
+    let values = &access.desired.values;
+    let port = if text(values, TLS_SECRET).is_empty() {
+        redis_sentinel::SENTINEL_PORT
+    } else {
+        redis_sentinel::SENTINEL_TLS_PORT
+    };
+    let addresses = access.addresses("sentinel", port).ok();
+    addresses
+        .filter(|_| text(values, "/replication/role") != "Standby")
+        .unwrap_or_default()
+}
+
+/// The topology of the servers and the Sentinels, which no server lists.
+pub(crate) async fn with_sentinels(
+    access: &Access,
+    pods: &RedisPods,
+    mut scope: of_redis::Scope,
+) -> of_redis::Topology {
+    // Sentinels list the closed address that a standby announces as a replica.
+    const STANDBY: &str = "127.0.0.1:1";
+    scope.servers.extend(sentinels(access));
+    let mut topology = of_redis::Topology::ask(pods, &scope).await;
+    topology.servers.retain(|server| server.address != STANDBY);
+    topology
+        .problems
+        .retain(|problem| problem.object != STANDBY);
+    topology
+}
+
 async fn topology(access: &Access) -> Result<Report> {
     let (pods, scope) = connect(access)?;
-    let topology = of_redis::Topology::ask(&pods, &scope).await;
+    let topology = with_sentinels(access, &pods, scope).await;
     let mut report = Report::of(&topology)?;
     report.graph = Some(topology.graph());
     Ok(report)

@@ -9,6 +9,7 @@ use midships_model::rocketmq::{CHART, NAME_SERVER_PORT};
 use midships_model::rocketmq_topic_transfer;
 use midships_questions_rocketmq as of_rocketmq;
 use midships_questions_rocketmq::masters::Brokers;
+use rustls::pki_types::CertificateDer;
 use serde_json::Value;
 
 use crate::access::{Access, TLS_SECRET, text};
@@ -42,6 +43,14 @@ pub struct RocketmqPods {
 }
 
 impl RocketmqPods {
+    /// The certificate that a server presents, if it can be reached and is trusted.
+    pub(crate) async fn certificate(&self, address: &str) -> Option<CertificateDer<'static>> {
+        self.client
+            .certificate(&self.places.find(address).ok()?)
+            .await
+            .ok()
+    }
+
     /// Runs a call on the route to an advertised address.
     async fn routed<T>(
         &self,

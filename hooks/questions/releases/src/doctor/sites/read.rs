@@ -265,12 +265,17 @@ async fn query(api: &dyn DynApi, site: &mut Site, nodes: &mut Vec<String>) -> Re
         rocketmq::CHART => site.followers = Some(registered_brokers(&access).await?),
         rabbitmq::CHART => query_rabbitmq(&access, site).await?,
         _ => {
-            let reports = doctor::redis::query(&observed, &access).await?;
+            let reports = doctor::redis::query(&observed, &access, &[]).await?;
             let is_operating = rollout::examine(&observed, &mut found);
             workloads::examine(&observed, is_operating, &mut found);
             doctor::redis::examine(&observed, &reports, &mut found);
             add_obstacles(&found.ranked(), site);
-            let servers: Vec<_> = reports.information.values().flatten().collect();
+            let servers: Vec<_> = reports
+                .servers
+                .values()
+                .flatten()
+                .map(|it| &it.information)
+                .collect();
             add_replication(&servers, site);
         }
     }
@@ -281,7 +286,7 @@ fn add_obstacles(found: &Diagnosis, site: &mut Site) {
     let findings = found.findings.iter().filter(|finding| match finding.kind {
         Kind::OperationRunning => true,
         // Moving to the other site does not make these worse, and may be the remedy.
-        Kind::SingleNode | Kind::MemoryHigh => false,
+        Kind::SingleNode | Kind::MemoryHigh | Kind::ConnectionsHigh | Kind::PodCrashed => false,
         _ => finding.severity != Severity::Notice,
     });
     site.obstacles

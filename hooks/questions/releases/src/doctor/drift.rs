@@ -1,0 +1,119 @@
+//! Findings about objects that were deleted or changed after the release was applied.
+
+use serde_json::Value;
+
+use super::catalog::Kind;
+use super::commands::quote;
+use super::difference::{Difference, differences};
+use super::finding::{Diagnosis, Remedy, UNDO};
+use super::observation::Observation;
+use super::rendered::Object;
+use super::services;
+
+/// A longer patch is not worth pasting.
+const MAX_PATCH: usize = 2000;
+
+pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
+    let (mut changed, is_from_helm) = (Vec::new(), seen.is_from_helm());
+    for object in &seen.objects {
+        if !object.live.is_null() {
+            changed.push((object, changes(seen, object, is_from_helm)));
+        } else if object.kind != "StatefulSet" || !found.has(Kind::WorkloadMissing) {
+            let remedy = seen.reapply("Apply the release again.", false);
+            let evidence = format!("{} {} does not exist", object.kind, object.name);
+            if services::is_for_clients(object) {
+                found.add(Kind::ServiceUnreachable, &evidence, remedy.clone());
+            }
+            found.add(Kind::ObjectMissing, evidence, remedy);
+        }
+    }
+    changed.retain(|(_, changes)| !changes.is_empty());
+    let remedy = undo(seen, &changed);
+    for (object, changes) in &changed {
+        for change in changes {
+            let evidence = format!("{} {}: {change}", object.kind, object.name);
+            found.add(Kind::ObjectChanged, evidence, remedy.clone());
+            // The restart would roll the change out.
+            if change.pointer.starts_with("/spec/template") {
+                found.remove(Kind::RestartPending);
+            }
+        }
+        if let Some(evidence) = services::obstacle(object, changes) {
+            found.add(Kind::ServiceUnreachable, evidence, remedy.clone());
+        }
+    }
+    services::examine(seen, (!changed.is_empty()).then_some(&remedy), found);
+}
+
+/// The differences that no other finding reports.
+fn changes(seen: &Observation, object: &Object, is_from_helm: bool) -> Vec<Difference> {
+    let mut changes = differences(&object.wanted, &object.live, is_from_helm);
+    changes.retain(
+        |change| match (object.kind.as_str(), change.pointer.as_str()) {
+            ("StatefulSet", "/spec/replicas") => !change.is_lower() && !object.wanted.is_null(),
+            ("Deployment", "/spec/replicas") => change.live != 0,
+            ("CronJob", "/spec/suspend") => {
+                object.name != seen.object("backup") || change.live != true
+            }
+            // Volumes are expanded by hand and by autoscalers.
+            (kind, _) => kind != "PersistentVolumeClaim",
+        },
+    );
+    changes
+}
+
+fn undo(seen: &Observation, changed: &[(&Object, Vec<Difference>)]) -> Remedy {
+    let all = || changed.iter().flat_map(|(_, changes)| changes);
+    // Only the hooks can remove a server safely.
+    let needs_hooks = changed.iter().any(|(object, changes)| {
+        object.kind == "StatefulSet"
+            && changes
+                .iter()
+                .any(|change| change.pointer == "/spec/replicas")
+    });
+    if !seen.is_from_helm()
+        && !needs_hooks
+        && changed.iter().all(|(object, _)| !object.wanted.is_null())
+        && all()
+            .map(|change| change.undo().to_string().len())
+            .sum::<usize>()
+            <= MAX_PATCH
+    {
+        return patches(seen, changed, |_| true)
+            .fold(seen.reconcile(UNDO), |remedy, patch| remedy.after(&patch));
+    }
+    let before = patches(seen, changed, Difference::survives_apply);
+    before.fold(seen.reapply(UNDO, needs_hooks), |remedy, patch| {
+        remedy.after(&patch)
+    })
+}
+
+/// One `kubectl patch` for each object that has selected changes and a known manifest.
+fn patches(
+    seen: &Observation,
+    changed: &[(&Object, Vec<Difference>)],
+    select: fn(&Difference) -> bool,
+) -> impl Iterator<Item = String> {
+    let known = changed
+        .iter()
+        .filter(|(object, _)| !object.wanted.is_null());
+    known.filter_map(move |(object, changes)| {
+        let (added, others): (Vec<_>, Vec<_>) = changes
+            .iter()
+            .filter(|change| select(change))
+            .partition(|change| change.is_addition());
+        // Removing an item shifts the later ones.
+        let operations: Vec<_> = others
+            .into_iter()
+            .chain(added.into_iter().rev())
+            .map(Difference::undo)
+            .collect();
+        (!operations.is_empty()).then(|| {
+            let (kind, name) = (quote(&object.kind.to_lowercase()), quote(&object.name));
+            seen.kubectl(&format!(
+                "patch {kind} {name} --type json -p {}",
+                quote(&Value::from(operations).to_string())
+            ))
+        })
+    })
+}

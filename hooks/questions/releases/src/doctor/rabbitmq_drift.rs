@@ -1,0 +1,220 @@
+//! Findings about RabbitMQ definitions and limits that differ from the values.
+
+use midships_client_rabbitmq::definitions::{Definitions, Id};
+use midships_client_rabbitmq::passwords;
+use midships_model::monitoring::rabbitmq::Thresholds;
+use midships_model::rabbitmq::Values;
+use midships_operations_rabbitmq::topology::{self, MATCHES_SECRET};
+use serde_json::Value;
+
+use super::catalog::{Kind, Severity};
+use super::commands::quote;
+use super::finding::{Diagnosis, Remedy, UNDO};
+use super::observation::Observation;
+use super::rabbitmq::{pod_of, ready_nodes};
+use crate::access::{Access, items, text};
+use crate::api::{Refusal, Result};
+
+/// Limits that a running node takes: the key in `rabbitmq.conf`, the node's field, and the command.
+const LIMITS: [(&str, &str, &str); 2] = [
+    (
+        "vm_memory_high_watermark",
+        "mem_limit",
+        "set_vm_memory_high_watermark absolute",
+    ),
+    ("disk_free_limit", "disk_free_limit", "set_disk_free_limit"),
+];
+
+/// What one node has reported.
+#[derive(Debug, Default)]
+pub(super) struct Survey {
+    pub declared: Definitions,
+    /// Those of the declared definitions that exist.
+    pub live: Definitions,
+    pub nodes: Value,
+    /// The limits of virtual hosts and of users.
+    pub limits: Vec<Value>,
+}
+
+pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey> {
+    let (client, nodes) = ready_nodes(seen, access)?;
+    let address = nodes
+        .values()
+        .next()
+        .ok_or_else(|| Refusal::conflict("no node is ready"))?;
+    let declared = topology::declared(&seen.typed::<Values>()?.values);
+    let ids = declared.keys().cloned().collect();
+    let (live, nodes, vhosts, users) = futures::try_join!(
+        client.objects(address, &ids),
+        client.get(
+            address,
+            &["nodes"],
+            &[("columns", "name,mem_limit,disk_free_limit,fd_used,fd_total")]
+        ),
+        client.get::<Vec<Value>>(address, &["vhost-limits"], &[]),
+        client.get::<Vec<Value>>(address, &["user-limits"], &[]),
+    )
+    .map_err(|error| Refusal::unusable(error.to_string()))?;
+    Ok(Survey {
+        declared,
+        live,
+        nodes,
+        limits: [vhosts, users].concat(),
+    })
+}
+
+pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+    for (id, wanted) in &survey.declared {
+        definition(seen, id, wanted, survey.live.get(id), found);
+    }
+    for node in items(&survey.nodes) {
+        limits(seen, node, found);
+    }
+    let ready = items(&survey.nodes)
+        .map(|node| pod_of(text(node, "/name")))
+        .find(|pod| seen.is_ready(pod));
+    for (limit, pod) in survey
+        .limits
+        .iter()
+        .filter(|it| it["value"]["max-connections"] == 0)
+        .zip(ready.into_iter().cycle())
+    {
+        let (owner, command) = if let Some(user) = limit["user"].as_str() {
+            (
+                format!("user {user}"),
+                format!("clear_user_limits {} max-connections", quote(user)),
+            )
+        } else {
+            let (vhost, mut rest) = (text(limit, "/vhost"), limit["value"].clone());
+            rest["max-connections"] = (-1).into();
+            (
+                format!("vhost {vhost}"),
+                format!(
+                    "set_vhost_limits -p {} {}",
+                    quote(vhost),
+                    quote(&rest.to_string())
+                ),
+            )
+        };
+        let remedy = Remedy::fix(
+            "If that is not intended, lift the limit.",
+            seen.exec(pod, "rabbitmq", &format!("rabbitmqctl {command}")),
+        );
+        found.add_fix(
+            Kind::ConnectionsFull,
+            format!("{owner} has max-connections 0"),
+            remedy,
+        );
+    }
+}
+
+fn definition(
+    seen: &Observation,
+    id: &Id,
+    wanted: &Value,
+    live: Option<&Value>,
+    found: &mut Diagnosis,
+) {
+    let mut add = |evidence: String, remedy: Remedy| {
+        found.add_fix(Kind::ServerDrift, evidence, remedy);
+        // Applications depend on these at once.
+        let is_vital = match id {
+            Id::Vhost(_) | Id::Exchange(..) | Id::Queue(..) | Id::Binding(_) => live.is_none(),
+            Id::User(_) | Id::Permission(..) => true,
+            _ => false,
+        };
+        if is_vital {
+            found.set_severity(Kind::ServerDrift, Severity::Critical);
+        }
+    };
+    let Some(live) = live else {
+        return add(format!("{id} is missing"), seen.reconcile(UNDO));
+    };
+    if let Id::User(name) = id
+        && password(seen, name).is_some_and(|password| !passwords::matches(live, &password.into()))
+    {
+        add(
+            format!("{id} has another password than its Secret"),
+            seen.reconcile(UNDO),
+        );
+    }
+    // Only the Job compares URIs and files with their Secrets, and a finding must not show them.
+    let mut live = live.clone();
+    if let Some(fields) = live.as_object_mut() {
+        fields.insert(MATCHES_SECRET.to_owned(), true.into());
+        if let Some(settings) = fields.get_mut("value").and_then(Value::as_object_mut) {
+            settings.retain(|key, _| !key.ends_with("uri"));
+        }
+    }
+    if let Some(why) = topology::difference(id, wanted, &live) {
+        let remedy = match id {
+            Id::Queue(..) | Id::Exchange(..) => Remedy::inspect(
+                "It is immutable, and upgrades are refused. Declare it as it is, or drain and delete it, and run `reconcile`.",
+                seen.cli("rabbitmq queues", ""),
+            ),
+            _ => seen.reconcile(UNDO),
+        };
+        add(format!("{id}: {why}"), remedy);
+    }
+}
+
+/// The password in the Secret of the administrator or of a declared user.
+fn password<'a>(seen: &'a Observation, user: &str) -> Option<&'a str> {
+    let administrator = &seen.desired.values["authentication"];
+    if administrator["username"] == user && administrator["source"] == "Generated" {
+        return seen.secret(&seen.object("password"), "password");
+    }
+    let mut users = items(&seen.desired.values["topology"]["users"]);
+    let own = users
+        .find(|own| own["name"] == user)
+        .or((administrator["username"] == user).then_some(administrator))?;
+    seen.secret(
+        text(own, "/secretName"),
+        own["secretKey"].as_str().unwrap_or("password"),
+    )
+}
+
+fn limits(seen: &Observation, node: &Value, found: &mut Diagnosis) {
+    let (pod, settings) = (
+        pod_of(text(node, "/name")),
+        seen.settings("server", "rabbitmq.conf"),
+    );
+    for (key, field, command) in LIMITS {
+        let wanted = settings
+            .get(&*format!("{key}.absolute"))
+            .and_then(|bytes| bytes.parse::<u64>().ok());
+        if let Some((wanted, live)) = wanted.zip(node[field].as_u64())
+            && wanted != live
+            && !settings.contains_key(&*format!("{key}.relative"))
+            && seen.is_current(pod)
+        {
+            let remedy = Remedy::fix(
+                UNDO,
+                seen.exec(pod, "rabbitmq", &format!("rabbitmqctl {command} {wanted}")),
+            );
+            found.add_fix(
+                Kind::ServerDrift,
+                format!("pod {pod} has a {key} of {live} bytes instead of {wanted}"),
+                remedy,
+            );
+        }
+    }
+    let percent = seen.threshold(
+        "fileDescriptorsPercent",
+        Thresholds::default().file_descriptors_percent,
+    );
+    if let Some((used, limit)) = node["fd_used"].as_u64().zip(node["fd_total"].as_u64())
+        && used * 100 > limit.saturating_mul(percent)
+    {
+        let command = seen.exec(
+            pod,
+            "rabbitmq",
+            "rabbitmqctl list_connections peer_host user",
+        );
+        found.add(
+            Kind::ConnectionsHigh,
+            format!("pod {pod} uses {used} of {limit} file descriptors"),
+            Remedy::inspect("Close leaked connections.", command),
+        );
+    }
+}

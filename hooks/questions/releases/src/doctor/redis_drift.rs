@@ -1,0 +1,264 @@
+//! Findings about Redis settings, roles and users that differ from the values.
+
+use std::collections::BTreeMap;
+
+use midships_model::redis::settings::field;
+use midships_model::{redis, redis_cluster};
+use midships_operations_redis::configure_servers::enforced_settings;
+use midships_operations_redis::{Desired, spelling};
+
+use super::catalog::Kind;
+use super::finding::{Diagnosis, Remedy, UNDO};
+use super::observation::Observation;
+use super::redis::{Reports, is_standby};
+use super::redis_inspection::Inspection;
+use crate::access::{items, text};
+use crate::api::Result;
+
+/// Operations also use this setting to stop writes, so no Job resets it without knowing why it is set.
+const MIN_REPLICAS: &str = "min-replicas-to-write";
+
+/// The settings that servers should have.
+pub(super) struct Wanted {
+    /// Those that `reconcile` restores.
+    enforced: BTreeMap<String, String>,
+    /// Those that only a start or a person sets.
+    others: BTreeMap<String, String>,
+}
+
+impl Wanted {
+    pub fn of(seen: &Observation) -> Result<Self> {
+        let desired = match seen.desired.chart.as_str() {
+            redis::CHART => Desired::of_single(&seen.typed()?, None),
+            redis_cluster::CHART => Desired::of(&seen.typed()?, None),
+            _ => Desired::of_watched(&seen.typed()?, None),
+        };
+        let configured = &seen.desired.values["tuning"]["configuration"];
+        // Servers rewrite other kinds of values, and the recorder sizes the backlog.
+        let named = desired
+            .named
+            .iter()
+            .filter(|name| *name != "repl-backlog-size")
+            .filter_map(|name| {
+                let value = serde_json::from_value(configured[name].clone()).ok()?;
+                let word = redis::settings::word(&value);
+                (spelling::bytes(&word).is_some() || ["yes", "no"].contains(&word.as_str()))
+                    .then(|| (name.clone(), word))
+            });
+        let mut others: BTreeMap<_, _> = named.collect();
+        let enforced = enforced_settings(&desired);
+        if !enforced.contains_key(MIN_REPLICAS)
+            && ["", "None"].contains(&seen.text("/replication/role"))
+        {
+            others
+                .entry(MIN_REPLICAS.to_owned())
+                .or_insert_with(|| "0".to_owned());
+        }
+        Ok(Self { enforced, others })
+    }
+
+    pub fn names(&self) -> Vec<String> {
+        self.enforced
+            .keys()
+            .chain(self.others.keys())
+            .cloned()
+            .collect()
+    }
+}
+
+pub(super) fn examine(
+    seen: &Observation,
+    wanted: &Wanted,
+    reports: &Reports,
+    found: &mut Diagnosis,
+) {
+    for (pod, inspection) in reports
+        .servers
+        .iter()
+        .filter(|(pod, _)| seen.is_current(pod))
+    {
+        let Ok(inspection) = inspection else { continue };
+        users(seen, pod, inspection, found);
+        role(seen, pod, inspection, found);
+        for (name, value) in wanted.enforced.iter().chain(&wanted.others) {
+            let live = inspection.settings.get(name);
+            let Some(live) = live.filter(|live| !spelling::is_same(name, value, live)) else {
+                continue;
+            };
+            let (source, remedy) = if wanted.enforced.contains_key(name) {
+                (format!(" ({})", field(name)), seen.reconcile(UNDO))
+            } else {
+                (
+                    String::new(),
+                    command(seen, pod, &["CONFIG", "SET", name, value]),
+                )
+            };
+            let evidence = format!("pod {pod} has {name} {live:?} instead of {value:?}{source}");
+            found.add_fix(Kind::ServerDrift, evidence, remedy);
+        }
+    }
+    quorum(seen, reports, found);
+}
+
+fn command(seen: &Observation, pod: &str, words: &[&str]) -> Remedy {
+    Remedy::fix(
+        UNDO,
+        seen.client(pod, "server", &[&["--local"], words].concat()),
+    )
+}
+
+/// Sentinels and clusters correct a role themselves.
+fn role(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Diagnosis) {
+    if let Some(master) = inspection.information.text("master_host")
+        && seen.desired.chart == redis::CHART
+        && !is_standby(seen)
+        && seen.desired.values["takeover"]["enabled"] != true
+    {
+        let evidence =
+            format!("pod {pod} is a replica of {master}, but the values make it a master");
+        found.add_fix(
+            Kind::ServerDrift,
+            evidence,
+            command(seen, pod, &["REPLICAOF", "NO", "ONE"]),
+        );
+    }
+}
+
+fn users(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Diagnosis) {
+    let Some(live) = &inspection.users else {
+        return;
+    };
+    let is_open = live
+        .get("default")
+        .is_some_and(|rules| rules.split(' ').any(|rule| rule == "nopass"));
+    if is_open && ["Generated", "Secret"].contains(&seen.text("/authentication/source")) {
+        found.add_fix(
+            Kind::ServerDrift,
+            format!("pod {pod} requires no password"),
+            seen.reconcile(UNDO),
+        );
+    }
+    let declared = items(&seen.desired.values["authentication"]["users"])
+        .map(|user| (text(user, "/name"), text(user, "/rules")));
+    for (name, rules) in declared.chain([("default", "~* +@all")]) {
+        let Some(own) = live.get(name) else {
+            let remedy = Remedy::fix(
+                "Restart the pod, which creates the declared users.",
+                seen.cli("restart", pod),
+            );
+            found.add_fix(
+                Kind::ServerDrift,
+                format!("pod {pod} has no ACL user {name}"),
+                remedy,
+            );
+            continue;
+        };
+        if let Some(lack) = lack(rules, own) {
+            // Neither word resets the passwords.
+            let words = ["ACL", "SETUSER", name, "on", "resetkeys", "-@all"];
+            let words: Vec<_> = words.into_iter().chain(rules.split_whitespace()).collect();
+            found.add_fix(
+                Kind::ServerDrift,
+                format!("ACL user {name} on pod {pod} {lack}"),
+                command(seen, pod, &words),
+            );
+        }
+    }
+}
+
+/// What a user has lost of the declared rules. Servers rewrite the rules for commands, so only clear cases count.
+fn lack(declared: &str, live: &str) -> Option<String> {
+    let [declared, live] =
+        [declared, live].map(|rules| rules.split_whitespace().collect::<Vec<_>>());
+    let has_any = |rules: &[&str], start| rules.iter().any(|rule| rule.starts_with(start));
+    let is_plain = !declared
+        .iter()
+        .any(|rule| rule.starts_with("reset") || rule.contains('('));
+    let lost_keys = declared
+        .iter()
+        .find(|rule| rule.starts_with('~') && !live.contains(rule) && !live.contains(&"~*"));
+    let is_restricted = declared.contains(&"+@all")
+        && !has_any(&declared, "-")
+        && (has_any(&live, "-") || !live.contains(&"+@all"));
+    if live.contains(&"off") && !declared.contains(&"off") {
+        Some("is off".to_owned())
+    } else if let Some(pattern) = lost_keys.filter(|_| is_plain) {
+        Some(format!("lacks the key pattern {pattern}"))
+    } else if is_plain
+        && (is_restricted
+            || (declared.last().is_some_and(|rule| *rule != "-@all")
+                && has_any(&declared, "+")
+                && !has_any(&live, "+")))
+    {
+        Some("has lost commands".to_owned())
+    } else {
+        None
+    }
+}
+
+fn quorum(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
+    let majority = seen.number("/sentinels/count").unwrap_or(0) / 2 + 1;
+    let wanted = seen
+        .number("/sentinels/quorum")
+        .filter(|quorum| *quorum > 0)
+        .unwrap_or(majority);
+    let master = seen.text("/masterName");
+    for sentinel in reports
+        .topology
+        .sentinels
+        .iter()
+        .filter(|it| seen.is_current(&it.address))
+    {
+        let (pod, set) = (
+            &sentinel.address,
+            sentinel.sets.iter().find(|set| set.name == master),
+        );
+        if let Some(live) = set
+            .and_then(|set| set.quorum)
+            .filter(|live| *live != wanted)
+        {
+            let command = seen.client(
+                pod,
+                "sentinel",
+                &["SENTINEL", "SET", master, "quorum", &wanted.to_string()],
+            );
+            let evidence =
+                format!("Sentinel {pod} has quorum {live} instead of {wanted} (sentinels.quorum)");
+            found.add_fix(Kind::ServerDrift, evidence, Remedy::fix(UNDO, command));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_user_differs_only_if_it_has_clearly_lost_something() {
+        for (declared, live, expected) in [
+            (
+                "~a:* +@all -@dangerous",
+                "on #1 ~a:* resetchannels +@all -@admin -keys",
+                None,
+            ),
+            ("allkeys +get", "on #1 ~* -@all +get", None),
+            ("off ~a +get", "off #1 ~a -@all +get", None),
+            ("~a +get", "off #1 ~a -@all +get", Some("is off")),
+            (
+                "~a +get",
+                "on #1 ~b -@all +get",
+                Some("lacks the key pattern ~a"),
+            ),
+            ("~a +get", "on #1 ~a -@all", Some("has lost commands")),
+            (
+                "~* +@all",
+                "on #1 ~* &* +@all -set",
+                Some("has lost commands"),
+            ),
+        ] {
+            assert_eq!(
+                super::lack(declared, live).as_deref(),
+                expected,
+                "{declared}: {live}"
+            );
+        }
+    }
+}

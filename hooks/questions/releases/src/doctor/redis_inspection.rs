@@ -1,0 +1,144 @@
+//! Reads the state of one Redis server, and finds out whether it would accept a write.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use midships_client_redis::connection::{Answer, add};
+use midships_client_redis::{CallError, Connection, Information, Nodes, Refusal, SLOTS, slot_of};
+use midships_questions_redis::{Query, Servers};
+use redis::{Pipeline, Value};
+use tokio::time::timeout;
+
+use crate::families::redis::RedisPods;
+
+/// How long a write may wait. A switchover pauses writes for less.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+/// What a server has reported.
+#[derive(Debug, Default)]
+pub(super) struct Inspection {
+    pub information: Information,
+    /// The settings that were asked for and that it knows.
+    pub settings: BTreeMap<String, String>,
+    /// The rules of each ACL user; `None` before version 6.
+    pub users: Option<BTreeMap<String, String>>,
+    pub write: Write,
+}
+
+/// What happens to a write.
+#[derive(Debug, Default)]
+pub(super) enum Write {
+    /// It is accepted, or the server is not meant to accept one.
+    #[default]
+    Fine,
+    Refused(Refusal),
+    /// It waits, although the server answers other commands.
+    Paused,
+}
+
+pub(super) async fn query(
+    pods: &RedisPods,
+    address: &str,
+    settings: &[String],
+) -> Result<Inspection, CallError> {
+    let mut commands = Pipeline::new();
+    for words in [&["INFO"][..], &["CLUSTER", "NODES"], &["ACL", "LIST"]] {
+        add(&mut commands, words);
+    }
+    for name in settings {
+        add(&mut commands, &["CONFIG", "GET", name]);
+    }
+    let inspect = async |connection: &Connection| {
+        let mut answers = connection.send(&commands).await?.into_iter();
+        let mut next = || answers.next().unwrap_or(Ok(Value::Nil));
+        let information = next().map_err(|refusal| CallError::Refused {
+            address: address.to_owned(),
+            refusal,
+        })?;
+        let information = Information::of(&texts(Ok(information)).concat());
+        let nodes = texts(next()).concat().parse::<Nodes>().ok();
+        let users = next().ok().map(|list| {
+            let lines = texts(Ok(list));
+            let users = lines
+                .iter()
+                .filter_map(|line| line.strip_prefix("user ")?.split_once(' '));
+            users
+                .map(|(name, rules)| (name.to_owned(), rules.to_owned()))
+                .collect()
+        });
+        let found = settings
+            .iter()
+            .filter_map(|name| Some((name.clone(), texts(next()).into_iter().nth(1)?)));
+        let settings = found.collect();
+        let key = own_key(nodes.as_ref()).filter(|_| information.text("role") == Some("master"));
+        let write = match key {
+            Some(key) => try_write(pods, address, connection, &key).await?,
+            None => Write::Fine,
+        };
+        Ok(Inspection {
+            information,
+            settings,
+            users,
+            write,
+        })
+    };
+    pods.on_connection(address, inspect).await
+}
+
+fn texts(answer: Answer) -> Vec<String> {
+    match answer {
+        Ok(Value::Array(values)) => values
+            .into_iter()
+            .flat_map(|value| texts(Ok(value)))
+            .collect(),
+        Ok(Value::BulkString(text)) => vec![String::from_utf8_lossy(&text).into_owned()],
+        _ => Vec::new(),
+    }
+}
+
+/// A key that this server would hold. A master without slots has none.
+fn own_key(nodes: Option<&Nodes>) -> Option<String> {
+    if nodes.is_some_and(|nodes| nodes.myself.slots.is_empty()) {
+        return None;
+    }
+    let mut keys = (0..16 * u32::from(SLOTS)).map(|number| format!("midships:doctor:{number}"));
+    keys.find(|key| nodes.is_none_or(|nodes| nodes.myself.slots.contains(slot_of(key.as_bytes()))))
+}
+
+/// Queues a write in a transaction, and discards it. A server applies all its checks when it queues a command.
+///
+/// If MULTI is not permitted, the command runs, but `XX` creates no key. PFCOUNT shows a pause on a server that also refuses
+/// writes: it may replicate, so it waits, but it is not refused.
+async fn try_write(
+    pods: &RedisPods,
+    address: &str,
+    connection: &Connection,
+    key: &str,
+) -> Result<Write, CallError> {
+    let mut commands = Pipeline::new();
+    for words in [
+        &["MULTI"][..],
+        &["SET", key, "", "XX"],
+        &["PFCOUNT", key],
+        &["DISCARD"],
+    ] {
+        add(&mut commands, words);
+    }
+    let mut pending = Box::pin(connection.send(&commands));
+    let answers = if let Ok(answers) = timeout(PATIENCE, &mut pending).await {
+        answers?
+    } else {
+        // A slow command of another client holds up both connections.
+        pods.ask(address, &[Query::Keys]).await?;
+        match timeout(PATIENCE / 4, pending).await {
+            Ok(answers) => answers?,
+            Err(_) => return Ok(Write::Paused),
+        }
+    };
+    Ok(match answers.into_iter().nth(1) {
+        Some(Err(refusal)) if !["MOVED", "ASK", "TRYAGAIN"].contains(&refusal.code.as_str()) => {
+            Write::Refused(refusal)
+        }
+        _ => Write::Fine,
+    })
+}

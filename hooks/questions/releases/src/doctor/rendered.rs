@@ -1,0 +1,173 @@
+//! Reads the objects that a release rendered, together with the live ones.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures::future::join_all;
+use k8s_openapi::api::core::v1::{ConfigMap, Service};
+use kube::api::ListParams;
+use midships_client_kubernetes::resources::Resources;
+use serde_json::{Value, json};
+
+use crate::access::text;
+use crate::api::{DynApi, Place, Refusal, Result, path};
+use crate::details::CLUSTER;
+
+/// Where a client-side apply, which is Argo CD's default, keeps the manifest.
+const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
+/// Kinds that are deleted when they have finished, are in no namespace, or must not be shown.
+const SKIPPED: [&str; 6] = [
+    "Job",
+    "Pod",
+    "Secret",
+    "ClusterRole",
+    "ClusterRoleBinding",
+    "PersistentVolume",
+];
+
+/// An object of the release.
+#[derive(Debug)]
+pub(super) struct Object {
+    pub kind: String,
+    pub name: String,
+    /// Its manifest, or null if only its name is known.
+    pub wanted: Value,
+    /// Null if it does not exist.
+    pub live: Value,
+}
+
+/// The objects of one cluster in the manifest of a Helm revision.
+pub(super) fn of_manifest(manifest: &str, full_name: &str) -> Result<Vec<Value>> {
+    let mut objects = Vec::new();
+    // Most documents of an umbrella chart belong to others, and need not be parsed.
+    for document in manifest
+        .split("\n---")
+        .filter(|it| it.contains(CLUSTER) && it.contains(full_name))
+    {
+        let object: Value = serde_yaml::from_str(&format!("{document}\n")).map_err(|_| {
+            Refusal::unusable("Helm's manifest has a document that cannot be parsed")
+        })?;
+        if object["metadata"]["labels"][CLUSTER] == full_name {
+            objects.push(object);
+        }
+    }
+    Ok(objects)
+}
+
+/// The objects in the list that a chart renders when it has no access to the cluster. They have only their names.
+pub(super) fn of_list(list: &ConfigMap) -> Vec<Value> {
+    let lines = list
+        .data
+        .iter()
+        .flat_map(BTreeMap::values)
+        .flat_map(|text| text.lines());
+    let objects = lines.filter_map(|line| match line.split(' ').collect::<Vec<_>>()[..] {
+        [version, kind, name] => {
+            Some(json!({"apiVersion": version, "kind": kind, "metadata": {"name": name}}))
+        }
+        _ => None,
+    });
+    objects.collect()
+}
+
+/// The Services that exist, for a release without a record. They have only their names.
+pub(super) fn of_live(services: &[Service]) -> Vec<Value> {
+    let named = |service: &Service| json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": service.metadata.name}});
+    services.iter().map(named).collect()
+}
+
+/// Pairs manifests with the live objects, with one result for each kind.
+pub(super) async fn read(
+    api: &dyn DynApi,
+    place: &Place,
+    manifests: Vec<Value>,
+) -> Vec<(String, Result<Vec<Object>>)> {
+    let mut kinds: BTreeMap<_, Vec<Value>> = BTreeMap::new();
+    for manifest in manifests {
+        let namespace = text(&manifest, "/metadata/namespace");
+        let [kind, version] =
+            ["/kind", "/apiVersion"].map(|field| text(&manifest, field).to_owned());
+        if !SKIPPED.contains(&kind.as_str()) && ["", &place.namespace].contains(&namespace) {
+            kinds.entry((kind, version)).or_default().push(manifest);
+        }
+    }
+    let reads = kinds.into_iter().map(async |((kind, version), manifests)| {
+        let objects = read_kind(api, place, (&kind, &version), manifests).await;
+        (format!("{kind} objects"), objects)
+    });
+    join_all(reads).await
+}
+
+async fn read_kind(
+    api: &dyn DynApi,
+    place: &Place,
+    (kind, version): (&str, &str),
+    manifests: Vec<Value>,
+) -> Result<Vec<Object>> {
+    let root = if version.contains('/') { "apis" } else { "api" };
+    let path = path(
+        &format!("/{root}/{version}"),
+        Some(&place.namespace),
+        &plural(kind),
+    );
+    let resources = || Resources::<Value, Refusal>::at(api, &path, kind);
+    let selector = ListParams::default().labels(&format!("{CLUSTER}={}", place.full_name));
+    let named = |object: Value| Some((text(&object, "/metadata/name").to_owned(), object));
+    let mut listed = BTreeMap::from_iter(resources().select(selector, named).await?);
+    let (mut objects, mut done) = (Vec::new(), BTreeSet::new());
+    for (name, manifest) in manifests.into_iter().filter_map(named) {
+        if !done.insert(name.clone()) {
+            continue;
+        }
+        let live = match listed.remove(&name) {
+            Some(live) => live,
+            // It may only have lost its label.
+            None => resources().find(&name).await?.unwrap_or_default(),
+        };
+        let wanted = if manifest["metadata"]["labels"].is_null() {
+            let applied = live["metadata"]["annotations"][LAST_APPLIED].as_str();
+            applied
+                .and_then(|text| serde_json::from_str(text).ok())
+                .unwrap_or_default()
+        } else {
+            manifest
+        };
+        objects.push(Object {
+            kind: kind.to_owned(),
+            name,
+            wanted,
+            live,
+        });
+    }
+    Ok(objects)
+}
+
+fn plural(kind: &str) -> String {
+    let kind = kind.to_lowercase();
+    match kind.strip_suffix("cy") {
+        Some(stem) => format!("{stem}cies"),
+        None if kind.ends_with('s') => format!("{kind}es"),
+        None => format!("{kind}s"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_objects_of_one_cluster_are_taken_from_a_manifest() {
+        let document = |name: &str| {
+            format!(
+                "---\nkind: ConfigMap\nmetadata:\n  labels:\n    {CLUSTER}: {name}\ndata:\n  a: |\n    ---\n"
+            )
+        };
+        let objects =
+            of_manifest(&(document("r-redis") + &document("r-redis-2")), "r-redis").unwrap();
+        assert_eq!(objects.len(), 1);
+        assert_eq!(objects[0]["data"]["a"], "---\n");
+        assert_eq!(
+            ["NetworkPolicy", "Ingress", "Role"].map(plural),
+            ["networkpolicies", "ingresses", "roles"]
+        );
+    }
+}

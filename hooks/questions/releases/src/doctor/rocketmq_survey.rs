@@ -1,0 +1,155 @@
+//! Reads the settings, topics and routes of a RocketMQ release, in the form that its operations read them.
+
+use std::collections::BTreeMap;
+
+use futures::future::join_all;
+use futures::{StreamExt, stream};
+use kube::ResourceExt;
+use midships_client_rocketmq::system::DEAD_LETTER_PREFIX;
+use midships_client_rocketmq::{CallError, Request};
+use midships_engine::step::{Operation, Seen, Unanswered};
+use midships_model::rocketmq::PROXY_REMOTING_PORT;
+use midships_model::rocketmq::controllers::CONTROLLER_PORT;
+use midships_operations_rocketmq::declare_topics::DeclareTopics;
+use midships_operations_rocketmq::view::{View, settings_query};
+use midships_operations_rocketmq::{Answer, Broker, Desired, Phase, Query};
+use midships_questions_rocketmq::Servers;
+use rustls::pki_types::CertificateDer;
+
+use super::observation::Observation;
+use crate::access::Access;
+use crate::api::Result;
+use crate::families::rocketmq::{RocketmqPods, connect};
+
+const AT_ONCE: usize = 16;
+/// For how many topics the routes, and for how many groups the dead letters, are read. Each costs a request for each server.
+const MAX_TOPICS: usize = 32;
+
+/// What the name servers and brokers have reported.
+pub(super) struct Survey {
+    pub desired: Desired,
+    pub answers: Seen<Query, Answer>,
+    /// The certificates of the controllers and proxies, by pod.
+    pub certificates: BTreeMap<String, CertificateDer<'static>>,
+}
+
+impl Survey {
+    pub fn view(&self) -> View<'_> {
+        View::new(&self.answers)
+    }
+
+    /// The operation with which `reconcile` declares topics and groups.
+    pub fn declaration(&self) -> DeclareTopics {
+        DeclareTopics::new(self.desired.clone(), Phase::After)
+    }
+
+    /// The brokers that say that they are masters.
+    pub fn masters(&self) -> impl Iterator<Item = &Broker> {
+        self.desired.brokers.iter().filter(|broker| {
+            self.view()
+                .settings(&broker.address)
+                .is_ok_and(|settings| settings.id() == Some(0))
+        })
+    }
+
+    /// The next queries. Each round depends on the answers before it.
+    fn queries(&self) -> Vec<Query> {
+        let mut queries = self.declaration().observe(&self.answers);
+        queries.extend(self.desired.brokers.iter().map(settings_query));
+        for server in &self.desired.name_servers {
+            let topics = self.desired.declared.topics.iter().take(MAX_TOPICS);
+            queries.extend(topics.map(|it| {
+                Query::rocketmq(
+                    server,
+                    Request::TopicRoute {
+                        topic: it.name.clone(),
+                    },
+                )
+            }));
+        }
+        for Broker { address, .. } in self.masters() {
+            queries.push(Query::rocketmq(address, Request::RuntimeInformation));
+            let topics = self
+                .view()
+                .topic_configurations(address)
+                .into_iter()
+                .flat_map(BTreeMap::keys);
+            let dead_letters = topics
+                .filter(|topic| topic.starts_with(DEAD_LETTER_PREFIX))
+                .take(MAX_TOPICS);
+            queries.extend(dead_letters.map(|topic| {
+                Query::rocketmq(
+                    address,
+                    Request::TopicStatistics {
+                        topic: topic.clone(),
+                    },
+                )
+            }));
+        }
+        self.answers.unasked(queries)
+    }
+}
+
+pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey> {
+    let (pods, _) = connect(access)?;
+    let mut survey = Survey {
+        desired: Desired::of(&seen.typed()?, None),
+        answers: Seen::new(0, BTreeMap::new()),
+        certificates: BTreeMap::new(),
+    };
+    let is_ready = |address: &str| {
+        access.places().pod_of(address).is_some_and(|pod| {
+            seen.is_ready(&pod) || seen.pods.iter().all(|own| own.name_any() != pod)
+        })
+    };
+    let mut queries = survey.queries();
+    while !queries.is_empty() {
+        let answers = stream::iter(queries).map(async |query| {
+            let answer = match &query {
+                // A pod that is not ready may only run into the timeout, and has a finding already.
+                Query::Rocketmq { address, request } if is_ready(address) => pods
+                    .call(address, request)
+                    .await
+                    .map_err(|error: CallError| error.to_string()),
+                _ => Err("it is not ready".to_owned()),
+            };
+            let unanswered = |why| Unanswered {
+                object: query.object(),
+                why,
+            };
+            let answer = answer.map(Answer::Rocketmq).map_err(unanswered);
+            (query, answer)
+        });
+        survey
+            .answers
+            .answers
+            .extend(answers.buffered(AT_ONCE).collect::<Vec<_>>().await);
+        queries = survey.queries();
+    }
+    if seen.tls.is_some() {
+        survey.certificates = certificates(seen, &pods).await;
+    }
+    Ok(survey)
+}
+
+async fn certificates(
+    seen: &Observation,
+    pods: &RocketmqPods,
+) -> BTreeMap<String, CertificateDer<'static>> {
+    let servers = [
+        ("controller", CONTROLLER_PORT),
+        ("proxy", PROXY_REMOTING_PORT),
+    ]
+    .into_iter()
+    .flat_map(|(component, port)| {
+        seen.pods_of(component)
+            .map(move |pod| (pod.name_any(), port))
+    });
+    let presented = servers
+        .filter(|(pod, _)| seen.is_ready(pod))
+        .map(async |(pod, port)| {
+            let certificate = pods.certificate(&format!("{pod}:{port}")).await?;
+            Some((pod, certificate))
+        });
+    join_all(presented).await.into_iter().flatten().collect()
+}

@@ -1,0 +1,83 @@
+//! Findings about Secrets that pods or applications need.
+
+use std::collections::BTreeMap;
+
+use super::catalog::Kind;
+use super::commands::quote;
+use super::finding::{Diagnosis, Remedy};
+use super::mounts::Mount;
+use super::observation::Observation;
+
+pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
+    for (name, secret) in &seen.secrets {
+        let data = secret.as_ref().and_then(|secret| secret.data.as_ref());
+        let mut missing: BTreeMap<&str, &Mount> = BTreeMap::new();
+        for mount in seen.mounts.iter().filter(|mount| mount.secret == *name) {
+            let has_key =
+                mount.key.is_empty() || data.is_some_and(|data| data.contains_key(&mount.key));
+            if secret.is_none() || !has_key {
+                let known = missing.entry(&mount.key).or_insert(mount);
+                if mount.file.is_some() && seen.is_ready(&mount.pod) {
+                    *known = mount;
+                }
+            }
+        }
+        let state = match (secret, missing.keys().next()) {
+            (None, _) => "does not exist".to_owned(),
+            (Some(_), Some(key)) => format!("has no key {key}"),
+            (Some(_), None) => continue,
+        };
+        if let Some(mount) = missing.values().next() {
+            let evidence = format!(
+                "Secret {name} {state}, so pod {} cannot start again",
+                mount.pod
+            );
+            found.add_fix(
+                Kind::SecretMissing,
+                evidence,
+                restore(seen, name, secret.is_some(), &missing),
+            );
+        } else if *name == seen.object("connection") {
+            let remedy = seen.reconcile("Write it again.");
+            found.add_fix(
+                Kind::SecretMissing,
+                format!("Secret {name} {state}"),
+                remedy,
+            );
+        }
+    }
+}
+
+/// Copies the keys back from running pods. A new password would lock the clients out.
+fn restore(
+    seen: &Observation,
+    name: &str,
+    exists: bool,
+    missing: &BTreeMap<&str, &Mount>,
+) -> Remedy {
+    let copies = missing.values().map(|mount| {
+        let (container, path) = mount.file.as_ref().filter(|_| seen.is_ready(&mount.pod))?;
+        let copy = seen.exec(&mount.pod, container, &format!("cat {}", quote(path)));
+        Some(format!("{copy} >\"$keys\"/{}", quote(&mount.key)))
+    });
+    let Some(copies) = copies.collect::<Option<Vec<_>>>() else {
+        return seen
+            .list_pods("Create it again with the same content, and restart no pod until then.");
+    };
+    let mut store = seen.kubectl(&format!(
+        "create secret generic {name} --from-file \"$keys\""
+    ));
+    if exists {
+        let patch = seen.kubectl(&format!(
+            "patch secret {name} --type merge --patch-file /dev/stdin"
+        ));
+        store = format!("{store} --dry-run=client -o json | {patch}");
+    }
+    Remedy::fix(
+        "Do not restart the pods: they still have its content. Copy it back.",
+        format!(
+            "keys=$(mktemp -d) && {} && {store} && rm -r \"$keys\"",
+            copies.join(" && ")
+        ),
+    )
+}

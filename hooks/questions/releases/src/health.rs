@@ -1,0 +1,59 @@
+//! The health of a release, which follows from its findings.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::doctor::catalog::{Kind, Severity};
+
+/// Release health, derived from its pods and hook Jobs.
+#[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
+pub enum Health {
+    /// All pods are ready and no operation is running.
+    Serving,
+    /// An operation is running. Scheduled self-healing Jobs and backups do not count.
+    Operating,
+    /// Pods are missing or not ready, or a standby is not replicating.
+    Degraded,
+    /// The last operation failed. See the Job log or the journal.
+    Failed,
+    /// The release's workloads or Jobs could not be read.
+    Unknown,
+    /// The operation of an operation chart, such as a topic transfer, has finished.
+    Completed,
+    /// The operation of an operation chart was rolled back on request.
+    RolledBack,
+    /// The operation of an operation chart has not started, or had nothing to do.
+    Idle,
+}
+
+impl Health {
+    /// The health of a release with servers that has these findings.
+    pub(crate) fn of(findings: impl IntoIterator<Item = (Kind, Severity)>) -> Self {
+        let effects: Vec<_> = findings.into_iter().map(Self::effect).collect();
+        [Self::Operating, Self::Failed, Self::Degraded]
+            .into_iter()
+            .find(|health| effects.contains(health))
+            .unwrap_or(Self::Serving)
+    }
+
+    /// The health that one finding leads to.
+    pub(crate) fn effect(finding: (Kind, Severity)) -> Self {
+        match finding {
+            (Kind::OperationRunning, _) => Self::Operating,
+            (Kind::OperationFailed, _) => Self::Failed,
+            (
+                Kind::NodeDown
+                | Kind::VolumeStranded
+                | Kind::WorkloadMissing
+                | Kind::WorkloadScaled
+                | Kind::DataDamaged
+                | Kind::PodNotStarting
+                | Kind::VolumeLost
+                | Kind::PodNotReady,
+                _,
+            )
+            | (_, Severity::Critical) => Self::Degraded,
+            _ => Self::Serving,
+        }
+    }
+}
