@@ -24,13 +24,14 @@ HIDDEN = r"(?i)password|cookie|secretKey|tls\.key"
 class Engineer:
     """The on-call engineer of one release, which gets a certificate and is installed."""
 
-    def __init__(self, release: ChartRelease, laptop: Workstation) -> None:
+    def __init__(self, release: ChartRelease, laptop: Workstation, *, has_tls: bool = True) -> None:
         self.release, self.laptop, self.trial = release, laptop, release.trial
         self.flags = laptop.log_in(release.namespace)
         self.faults: list[str] = []
         self.authority = Authority(laptop.home / f"{release.namespace}-ca")
-        self.create_secret("certificates", self.authority.secret())
-        release.change(TLS)
+        if has_tls:
+            self.create_secret("certificates", self.authority.secret())
+            release.change(TLS)
 
     def create_secret(self, name: str, data: dict[str, str]) -> None:
         """Creates a Secret."""

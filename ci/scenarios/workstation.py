@@ -48,6 +48,11 @@ class Workstation:
             (home / "bin" / name).symlink_to(bed.testbed("program", source).strip())
         (home / "bin/kubectl-midships").symlink_to(program("midships-hook"))
 
+    def use_helm(self, major: int) -> None:
+        """Makes `helm` another major version."""
+        (self.home / "bin/helm").unlink()
+        (self.home / "bin/helm").symlink_to(self.bed.testbed("program", f"helm{major}").strip())
+
     def pull(self, chart: str) -> None:
         """Puts a published chart under $CHARTS."""
         if not (self.home / "charts" / chart).exists():
