@@ -51,7 +51,7 @@ await browse(directory, async ({ page, judge, tab, surely }) => {
     await left.waitFor({ state: "detached", timeout });
   };
   await tab("Overview");
-  await surely(`Rolling restart of ${release}-server`);
+  await surely("Rolling restart");
   await tab("Operations");
   await page.getByText(/: in progress$/).waitFor({ timeout });
   await left.waitFor({ state: "detached", timeout });

@@ -71,6 +71,8 @@ await browse(directory, async (/** @type {Browser} */ browser) => {
   await row(/orders west Chengdu .* Serving 2\/2 Redis 8.8 None yet/).waitFor();
   await diagram.getByText("west · Chengdu · Standby").waitFor();
   await diagram.getByText(/Replication · up · lag \d+ bytes/).waitFor();
+  // The line starts at the standby, which receives the data.
+  await diagram.locator("path[marker-start]:not([marker-end])").waitFor({ state: "attached" });
   await page.getByRole("combobox", { name: "Site" }).click();
   await page.getByRole("option", { name: "Chengdu" }).click();
   await row(/orders east/).waitFor({ state: "detached" });

@@ -94,7 +94,10 @@ await browse(directory, async ({ page, judge, tab, surely, faults }) => {
   await lines.next();
 
   await tab("Overview");
-  await surely(`Restart ${broker}`);
+  await page.getByRole("combobox", { name: "Member" }).click();
+  await page.getByRole("option", { name: broker }).click();
+  await surely("Restart member");
+  await page.getByRole("alert").filter({ hasText: ": Complete" }).waitFor({ timeout: LONGEST });
   await tab("Events");
   await page.getByRole("cell", { name: `Pod ${broker}` }).first().waitFor();
   console.log("restarted");

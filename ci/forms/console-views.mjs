@@ -39,6 +39,12 @@ const groups = {
     await page.getByText("Verification: Complete").waitFor();
     await page.getByText("The backup is intact.").waitFor();
     await judge("backups");
+    await tab("Key report");
+    await page.getByRole("button", { name: "Analyze newest backup" }).click();
+    await page.getByLabel("Largest keys").getByRole("row", { name: /^cart string \d+ B 6 / }).waitFor();
+    await page.getByLabel("Memory by prefix").getByRole("row", { name: "<img src=x>: hash 1 " }).waitFor();
+    await judge("key-report");
+    await tab("Backups");
     console.log("verified");
     await nextLine();
     await page.getByRole("button", { name: "Verify newest" }).click();

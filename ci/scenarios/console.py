@@ -106,9 +106,10 @@ def endpoints(names: dict[str, str]) -> list[dict]:
     for path, operations in described["paths"].items():
         for name, value in names.items():
             path = path.replace(f"{{{name}}}", value)
-        required = {"value": "?key=a", names["pod"]: "?uid=a", "log-file": "?name=a"}
+        required = {"value": "?key=a", names["pod"]: "?uid=a", "log-file": "?name=a", "dead-letters": "?group=a", "resend": "?group=a"}
         query = required.get(path.rpartition("/")[2], "")
         bodies = {names["operation"]: '{"act": "Start"}', "backups": '{"action": "List"}', "actions": '{"action": "reconcile"}'}
+        bodies["resend"] = '{"group": "a", "queues": []}'
         body = bodies.get(path.rpartition("/")[2], "{}")
         for method in operations:
             requests.append({"method": method.upper(), "path": path + query, "body": body if method == "post" else ""})
@@ -229,7 +230,7 @@ def described(trial: Trial) -> None:
         lines += ["[[operations]]", 'include-operation-id = "previewChange"', without_model]
         # Whatever is asked for here would be done.
         reader = f'headers = {{ Authorization = "Bearer {token(trial, shop, "reader")}" }}'
-        for name in ("orderOperation", "restartRelease", "evictPod", "startBackupJob"):
+        for name in ("orderOperation", "restartRelease", "evictPod", "startBackupJob", "startKeyReport", "startResend"):
             lines += ["[[operations]]", f'include-operation-id = "{name}"', reader, *([without_model] if name in ("orderOperation", "startBackupJob") else [])]
         with TemporaryDirectory(prefix="midships-accept-") as directory:
             settings = Path(directory, "schemathesis.toml")

@@ -10,7 +10,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from .alerting import alert_values
-from .bed import command_result, program
+from .bed import command_result, output, program
 from .chart_release import ChartRelease
 from .console import account, bearer, browsing, follow_cues, reached, screenshots, token
 from .object_store import ObjectStore, listed_backups
@@ -72,15 +72,28 @@ def rabbitmq(trial: Trial) -> None:
             trial.check(problem in text, f"`rabbitmq {name}` does not report the stopped node")
 
 
+def check_key_report(release: RedisRelease) -> None:
+    """`backup keys` needs only a kubeconfig, and escapes key names."""
+    trial = release.trial
+    command = release.bed.net(program("midships-hook"), "backup", "keys", release.name, "-n", release.namespace)
+    text = output(command)
+    trial.note(text)
+    trial.check("\x1b" not in text and r"<img src=x>:\u{1b}[2J" in text, "the key name is not escaped")
+    report = json.loads(output([*command, "--limit", "1", "--separators", "$=", "--output", "json"]))
+    found = (report["keys"], [key["length"] for key in report["largest"]], [group["prefix"] for group in report["prefixes"]])
+    trial.equal(found, (2, [2], ["<img src="]), "the key count, the length of the largest key, and the largest prefix")
+
+
 @scenario("console-backups", needs_power=True)
 def backups(trial: Trial) -> None:
-    """In Chromium: create, list and verify a backup, detect damage, and see a restore's state. A read-only token starts nothing."""
+    """In Chromium: create, list, verify and analyze a backup, detect damage, and see a restore's state. A reader starts nothing."""
     with trial.bed.namespace("accept-console-backups") as namespace:
         store = ObjectStore(trial, namespace)
         release = RedisRelease(trial, namespace, "Redis 8.6", values={"backup": {"enabled": True, "destination": store.location}})
         release.install()
         [pod] = release.pod_names()
         release.cli(pod, "SET", "cart", "apples")
+        release.cli(pod, "HSET", "<img src=x>:\x1b[2J", "a", "1", "b", "2")
         console = reached(trial, namespace)
         account(trial, namespace, "reader", "view")
         headers = [*bearer(token(trial, namespace, "reader")), ("Content-Type", "application/json")]
@@ -89,7 +102,8 @@ def backups(trial: Trial) -> None:
         trial.equal([response["status"] for response in responses], [200, 403], "a reader's GET and POST")
 
         def restore_and_damage() -> None:
-            release.cli(pod, "DEL", "cart")
+            check_key_report(release)
+            release.cli(pod, "FLUSHALL")
             restorer(release, {"source": store.location}).succeed("install")
             trial.equal(release.cli(pod, "GET", "cart").strip(), "apples", "the restored key")
             [backup] = listed_backups(release)

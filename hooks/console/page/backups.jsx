@@ -19,14 +19,14 @@ const REFRESH_MILLISECONDS = 3000;
 const SEVERITIES = /** @type {const} */ ({ Running: "info", Complete: "success", Failed: "error" });
 
 /** @param {{ run: Run }} props */
-function RunStatus({ run: { action, job, state, created, log, result } }) {
+export function RunStatus({ run: { action, job, state, created, log, result } }) {
   const word = useWords();
   const label = useStates();
   const language = useContext(Language);
   return (
     <Alert severity={SEVERITIES[state]} data-action={action} sx={{ my: 1, overflowWrap: "anywhere" }}>
       <AlertTitle>{word(`run.${action}`)}: {label(state)} ({job}, {when(created, language)})</AlertTitle>
-      {result?.id && <div>{result.id}: {word(result.ok ? "intact" : "notVerified")} {result.ok && !result.contentChecked && word("checksumsOnly")}</div>}
+      {result?.id && action === "Verify" && <div>{result.id}: {word(result.ok ? "intact" : "notVerified")} {result.ok && !result.contentChecked && word("checksumsOnly")}</div>}
       {result?.problems?.map((problem) => <div key={problem}>{problem}</div>)}
       {!result && state !== "Complete" && <Box component="pre" sx={{ m: 0, whiteSpace: "pre-wrap", fontSize: 12 }}>{log}</Box>}
     </Alert>

@@ -1,6 +1,7 @@
 // What `doctor` finds for a release, worst first.
 import { useContext } from "react";
 import { Alert, AlertTitle, Box, LinearProgress, Stack, Typography } from "@mui/material";
+import { Command } from "./command.jsx";
 import { Wrong } from "./parts.jsx";
 import { useRenewed } from "./releases.jsx";
 import { Language, useWords } from "./words.js";
@@ -8,13 +9,6 @@ import { Language, useWords } from "./words.js";
 const EXAMINED_EVERY = 30_000;
 /** @type {Record<string, import("@mui/material").AlertColor>} */
 const colors = { critical: "error", warning: "warning", notice: "info" };
-
-/** A shell command that one click selects. @param {{ text: string }} props */
-export function Command({ text }) {
-  return (
-    <Box component="code" sx={{ display: "block", mt: 0.5, p: 1, bgcolor: "action.hover", userSelect: "all", overflowWrap: "anywhere" }}>{text}</Box>
-  );
-}
 
 /**
  * @typedef {{ id: string, severity: string, title: string, titleZh: string, evidence: string[], advice: string, command: string }} Finding

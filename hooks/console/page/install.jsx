@@ -3,6 +3,7 @@ import { useContext, useState } from "react";
 import { Alert, Box, Button, Card, CardActionArea, LinearProgress, Link, Paper, Stack, TextField, Typography } from "@mui/material";
 import yaml from "js-yaml";
 import { save } from "./api.js";
+import { CopyButton } from "./command.jsx";
 import { Prose } from "./form-field.jsx";
 import { fieldsOf, initialValues, installValues, withValue } from "./form-model.js";
 import { Totals, useReview } from "./form-review.jsx";
@@ -82,8 +83,7 @@ function InstallForm({ form }) {
           <>
             <Typography variant="body2"><Prose text={word("installCommand")} /></Typography>
             <Paper id="command" variant="outlined" component="pre" tabIndex={0} sx={CODE}>{command}</Paper>
-            {/* Browsers offer the clipboard only over HTTPS and on loopback. */}
-            {navigator.clipboard && <Button variant="outlined" disabled={!isReady} onClick={() => navigator.clipboard.writeText(command)}>{word("copyCommand")}</Button>}
+            <CopyButton text={command} variant="outlined" disabled={!isReady} />
             <Typography id="connection" variant="body2">
               {hasSecret ? <>{word("connectWithSecret")}<Box component="code" sx={{ display: "block" }}>{review.fullName}-connection</Box></> : word("connectWithNotes")}
             </Typography>

@@ -32,7 +32,7 @@ function Obstacle({ problem }) {
 /** Whether it is known that no Job works on what a journal has open: it has failed, or somebody has stopped or deleted it. */
 function isLeft({ jobs, transfers, fullName }, journal) {
   const isOfTransfers = ({ name }) => Boolean(transfers) && name === `${fullName}-transfer`;
-  const works = (job) => job.state === "Running" && !/-(plan|backup-list|backup-verify)$/.test(job.name) && isOfTransfers(job) === (journal === transfers);
+  const works = (job) => job.state === "Running" && !/-(plan|backup-list|backup-verify|backup-keys)$/.test(job.name) && isOfTransfers(job) === (journal === transfers);
   // A self-healing Job does not resume the plan of an upgrade.
   const mayResume = ({ name }) => journal.open.phase === "repair" || !/-after-\d+$/.test(name);
   return Boolean(jobs) && !jobs.filter(mayResume).some(works);

@@ -2,7 +2,7 @@
 import { useContext, useState } from "react";
 import { Box, Button, Card, CardContent, Chip, Link, Tab, Tabs, Typography } from "@mui/material";
 import { Actions } from "./actions.jsx";
-import { ask, order } from "./api.js";
+import { order } from "./api.js";
 import { Backups } from "./backups.jsx";
 import { prefixOf } from "./clusters.js";
 import { Events } from "./events.jsx";
@@ -19,7 +19,7 @@ import { useWatched } from "./watched.js";
 import { Language, useStates, useWords } from "./words.js";
 
 /** Pods by the nodes that they run on: what is lost with a node is seen at once. */
-function Nodes({ pods, onRestart }) {
+function Nodes({ pods }) {
   const word = useWords();
   const nodes = Map.groupBy(pods, (pod) => pod.node ?? word("notScheduled"));
   return (
@@ -32,10 +32,6 @@ function Nodes({ pods, onRestart }) {
               <Box key={pod.name} sx={{ display: "flex", alignItems: "center", gap: 1, my: 0.5 }}>
                 <Chip size="small" variant={pod.isReady ? "filled" : "outlined"} color={pod.isReady || pod.state === "Succeeded" ? "success" : "warning"} label={pod.state} />
                 <Typography variant="body2" sx={{ overflowWrap: "anywhere", flexGrow: 1 }}><PodName name={pod.name} />{pod.restarts > 0 && ` (${word("restarts")}: ${pod.restarts})`}</Typography>
-                {pod.component !== "hook" && (
-                  <Sure size="small" label={`${word("restartPod")} ${pod.name}`} aria-label={`${word("restartPod")} ${pod.name}`} what={word("restartPodHelp")}
-                    onSure={() => onRestart(pod)} sx={{ minWidth: 0 }}>⟳</Sure>
-                )}
               </Box>
             ))}
           </CardContent>
@@ -61,28 +57,22 @@ function Overview({ release, family, cluster, place, onView }) {
   const language = useContext(Language);
   const [problem, setProblem] = useState();
   const asked = (answer) => answer.then(() => setProblem(undefined), setProblem);
-  const restart = ({ name, uid }) => asked(ask(`${prefixOf(cluster)}namespaces/${release.namespace}/pods/${name}?${new URLSearchParams({ uid })}`, { method: "DELETE" }));
-  const renewal = ({ name }) => (
-    <Sure size="small" label={`${word("restartWorkload")} ${name}`} aria-label={`${word("restartWorkload")} ${name}`} what={word("restartAllHelp")}
-      onSure={() => asked(order(`${place}/restart`, { workloads: [name] }))} sx={{ minWidth: 0 }}>⟳</Sure>
-  );
   return (
     <>
       <Wrong problem={problem} />
       {family && <Findings place={place} trigger={JSON.stringify([release.revision, release.workloads, release.jobs])} />}
-      {release.pods && <Nodes pods={release.pods} onRestart={restart} />}
+      {release.pods && <Nodes pods={release.pods} />}
       <Box sx={{ display: "flex", flexWrap: "wrap", gap: 1 }}>
         {family && release.operations && (
           <Sure variant="outlined" label={word("restartAll")} what={word("restartAllHelp")} onSure={() => asked(order(`${place}/restart`, {}))} />
         )}
         <Button variant="outlined" onClick={() => onView("settings")}>{word("scale")}</Button>
       </Box>
-      {family && <Actions release={release} place={place} />}
+      {family && <Actions release={release} cluster={cluster} place={place} />}
       <Section title={word("workloads")} rows={release.workloads} columns={[
         [word("name"), (workload) => workload.name],
         [word("kind"), (workload) => workload.kind],
         [word("pods"), ({ pods }) => `${pods.ready}/${pods.wanted}`],
-        ...(release.operations ? [[word("restartPod"), renewal]] : []),
       ]} />
       <Section title={word("jobs")} rows={release.jobs} columns={[
         [word("name"), (job) => job.name],

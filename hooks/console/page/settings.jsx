@@ -3,6 +3,7 @@ import { useContext, useEffect, useMemo, useState } from "react";
 import { Alert, AlertTitle, Box, Button, Chip, LinearProgress, Paper, Typography } from "@mui/material";
 import yaml from "js-yaml";
 import { preview, save } from "./api.js";
+import { CopyButton } from "./command.jsx";
 import { canonical, rebase } from "./edits.js";
 import { Prose } from "./form-field.jsx";
 import { withValue, withoutHiddenEdits } from "./form-model.js";
@@ -185,7 +186,7 @@ function Edited({ release, cluster, chart, version, files }) {
         {release.values.extraManifests && <Alert severity="warning" sx={{ mt: 3 }}>{word("secretsOmitted")}</Alert>}
         <Typography sx={{ mt: 3 }}>{word("command")}</Typography>
         <Paper variant="outlined" component="pre" tabIndex={0} sx={{ p: 1.5, fontSize: 12, whiteSpace: "pre-wrap" }}>{command}</Paper>
-        <Button onClick={() => navigator.clipboard.writeText(command)}>{word("copy")}</Button>
+        <CopyButton text={command} />
         <Button onClick={() => save(new Blob([text], { type: "application/yaml" }), "values.yaml")}>{word("download")} values.yaml</Button>
         <Button onClick={() => restart({ values: current })}>{word("discard")}</Button>
         <Paper variant="outlined" component="pre" tabIndex={0} sx={{ p: 1.5, fontSize: 12, maxHeight: "40vh", overflow: "auto" }}>{text}</Paper>

@@ -5,7 +5,8 @@ import ExpandMore from "@mui/icons-material/ExpandMore";
 import { Handle, MarkerType, Position } from "@xyflow/react";
 import { order } from "./api.js";
 import { allClusters } from "./clusters.js";
-import { Command, Found } from "./findings.jsx";
+import { Command } from "./command.jsx";
+import { Found } from "./findings.jsx";
 import { Diagram } from "./landscape.jsx";
 import { Wrong } from "./parts.jsx";
 import { addressOf } from "./releases.jsx";
@@ -22,6 +23,8 @@ const WIDTH = 250;
 /** Leaves room for the label of a link. */
 const COLUMN = 560;
 const ROW = 100;
+/** The end of a link that its data reaches. A link starts at the site that connects. A shovel can work either way, so it has no arrow. */
+const ARROWS = /** @type {Record<string, string>} */ ({ Replication: "markerStart", Federation: "markerStart", NameServer: "markerEnd" });
 
 /** @param {{ data: { site: Site } }} props */
 function SiteNode({ data: { site } }) {
@@ -68,8 +71,8 @@ function Drawing({ groups }) {
     return {
       id: `${number} link ${index}`, source: `${number} ${from}`, target: `${number} ${to}`, animated: isUp === false, focusable: false,
       label: [word(`${kind}Link`), word(state), ...amounts].join(" · "),
-      style: { stroke: palette[color].main, strokeWidth: 2 },
-      markerEnd: { type: MarkerType.ArrowClosed, color: palette[color].main },
+      style: { stroke: palette[color].main, strokeWidth: 2, animationDirection: ARROWS[kind] === "markerStart" ? "reverse" : "normal" },
+      ...(kind in ARROWS && { [ARROWS[kind]]: { type: MarkerType.ArrowClosed, color: palette[color].main, orient: "auto-start-reverse" } }),
       labelStyle: { fill: palette.text.primary, fontSize: 12 },
       labelBgStyle: { fill: palette.background.default },
     };

@@ -1,9 +1,11 @@
 // All words of the page, in both languages.
 import { createContext, useContext } from "react";
+import { contentWords } from "./content-words.js";
 import { fleetWords } from "./fleet-words.js";
 import { formWords } from "./form-words.js";
 
 const words = {
+  ...contentWords,
   ...fleetWords,
   ...formWords,
   title: ["Console", "控制台"],
@@ -26,8 +28,11 @@ const words = {
   member: ["Member", "成员"],
   switchoverMember: ["Make master", "切换为主节点"],
   switchoverMemberHelp: ["Writes pause briefly, and no acknowledged write is lost.", "写入会短暂暂停，已确认的写入不会丢失。"],
-  restartMember: ["Restart safely", "安全重启"],
-  restartMemberHelp: ["It restarts once its peers can take over.", "待其他成员可以接管后再重启。"],
+  restartMember: ["Restart member", "重启成员"],
+  restartMemberHelp: [
+    "It restarts once its peers can take over. A server that cannot fail over is down while it restarts.",
+    "待其他成员可以接管后再重启。无法故障转移的服务器在重启期间不可用。",
+  ],
   rebuildMember: ["Rebuild", "重建"],
   rebuildMemberHelp: [
     "Its PVC is deleted, and the new one is refilled from its peers. The Job refuses to discard the only copy or to break a quorum.",
@@ -73,7 +78,6 @@ const words = {
   jobs: ["Jobs", "Job"],
   started: ["Started", "启动时间"],
   scale: ["Scale or configure", "扩缩容或修改配置"],
-  restartWorkload: ["Rolling restart of", "滚动重启"],
   seconds: ["Duration (s)", "耗时（秒）"],
   was: ["was", "原值"],
   left: [
@@ -117,7 +121,8 @@ const words = {
   noChanges: ["No changes.", "暂无变更。"],
   refused: ["Invalid values", "配置无效"],
   command: ["To apply the changes, download values.yaml and run:", "如需应用变更，请下载 values.yaml 并执行："],
-  copy: ["Copy", "复制"],
+  copied: ["Copied", "已复制"],
+  notCopied: ["Copy failed", "复制失败"],
   language: ["中文", "English"],
   dark: ["Toggle dark mode", "切换深色模式"],
   back: ["All releases", "全部 Release"],
@@ -138,11 +143,7 @@ const words = {
   in: ["Messages in", "生产消息数"],
   out: ["Messages out", "消费消息数"],
   commands: ["Commands", "命令"],
-  restartPod: ["Restart", "重启"],
-  restartPodHelp: [
-    "Evicts the pod, unless a PodDisruptionBudget prevents it. A server without a replica is down until its new pod is ready. Data that is neither on a persistent volume nor on a replica is lost.",
-    "驱逐该 Pod（PodDisruptionBudget 不允许时会被拒绝）。没有副本的服务器在新 Pod 就绪前不可用。既未写入持久卷也没有副本的数据将丢失。",
-  ],
+  restartPodHelp: ["Evicts the pod, unless a PodDisruptionBudget prevents it.", "驱逐该 Pod（PodDisruptionBudget 不允许时会被拒绝）。"],
   restartAll: ["Rolling restart", "滚动重启"],
   restartAllHelp: [
     "Restarts the pods one at a time. Clients must reconnect, and a server that cannot fail over is down while it restarts. Follow the progress on the Operations tab.",

@@ -12,7 +12,7 @@ use kube::ResourceExt;
 use kube::api::LogParams;
 use midships_questions_releases::Place;
 use midships_questions_releases::api::path;
-use midships_questions_releases::backup_jobs::BackupAction;
+use midships_questions_releases::backup_jobs::{BackupAction, subcommand};
 use midships_questions_releases::details::{JobState, state_of};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -55,6 +55,14 @@ pub(crate) struct Backups {
 pub(crate) struct BackupRun {
     /// The action that the Job performs.
     action: BackupAction,
+    #[serde(flatten)]
+    run: Run,
+}
+
+/// The state and the output of a backup Job.
+#[derive(Debug, JsonSchema, Serialize)]
+#[schemars(rename = "BackupJob")]
+pub(crate) struct Run {
     /// Job name.
     job: String,
     /// Job state.
@@ -63,12 +71,23 @@ pub(crate) struct BackupRun {
     created: Option<String>,
     /// The last log lines, or the reason why there is no log.
     log: String,
-    /// The JSON output of `midships-hook backup list` or `verify`, once it is available.
+    /// The JSON output of `midships-hook backup list`, `verify` or `keys`, once it is available.
     result: Option<Map<String, Value>>,
 }
 
-impl BackupRun {
-    fn new(action: BackupAction, job: &Job, log: &str) -> Self {
+impl Run {
+    /// Reads the Job's log.
+    pub(crate) async fn read(
+        cluster: &Cluster,
+        caller: &Caller,
+        namespace: &str,
+        job: &Job,
+    ) -> Self {
+        let log = log(cluster, caller, namespace, job).await;
+        Self::new(job, &log.unwrap_or_else(|problem| problem.detail))
+    }
+
+    fn new(job: &Job, log: &str) -> Self {
         let mut lines: Vec<_> = log.lines().collect();
         let result = lines
             .last()
@@ -77,7 +96,6 @@ impl BackupRun {
             lines.pop();
         }
         Self {
-            action,
             job: job.name_any(),
             state: state_of(job),
             created: job.creation_timestamp().map(|time| time.0.to_string()),
@@ -130,27 +148,39 @@ impl BackupRequest {
             BackupAction::List => "list",
             BackupAction::Verify => "verify",
         };
-        // As a controlled Job it would count as a successful backup and silence the backup age alert.
-        let mut job = jobs::from_template(template, name, false);
-        let spec = job.spec.as_mut()?;
-        spec.backoff_limit = Some(0);
-        spec.ttl_seconds_after_finished = Some(RESULT_TTL_SECONDS);
+        let flags = self.backup.iter().map(|id| format!("--backup={id}"));
+        let mut job = reading_job(template, name, subcommand, flags.collect())?;
         if self.action == BackupAction::List {
-            spec.active_deadline_seconds = Some(LIST_DEADLINE_SECONDS);
+            job.spec.as_mut()?.active_deadline_seconds = Some(LIST_DEADLINE_SECONDS);
         }
-        let mut containers = spec.template.spec.as_mut()?.containers.iter_mut();
-        let arguments = containers
-            .find(|container| container.name == CONTAINER)?
-            .args
-            .as_mut()?;
-        subcommand.clone_into(arguments.get_mut(1).filter(|word| *word == "create")?);
-        arguments.push("--output=json".to_owned());
-        arguments.extend(self.backup.iter().map(|id| format!("--backup={id}")));
         Some(job)
     }
 }
 
-async fn templates_and_jobs(
+/// A Job that only reads the store, and prints JSON. `None` if the template does not run `backup create`.
+pub(crate) fn reading_job(
+    template: &CronJob,
+    name: String,
+    subcommand: &str,
+    flags: Vec<String>,
+) -> Option<Job> {
+    // As a controlled Job it would count as a successful backup and silence the backup age alert.
+    let mut job = jobs::from_template(template, name, false);
+    let spec = job.spec.as_mut()?;
+    spec.backoff_limit = Some(0);
+    spec.ttl_seconds_after_finished = Some(RESULT_TTL_SECONDS);
+    let mut containers = spec.template.spec.as_mut()?.containers.iter_mut();
+    let arguments = containers
+        .find(|container| container.name == CONTAINER)?
+        .args
+        .as_mut()?;
+    subcommand.clone_into(arguments.get_mut(1).filter(|word| *word == "create")?);
+    arguments.push("--output=json".to_owned());
+    arguments.extend(flags);
+    Some(job)
+}
+
+pub(crate) async fn templates_and_jobs(
     cluster: &Cluster,
     caller: &Caller,
     place: &Place,
@@ -162,7 +192,7 @@ async fn templates_and_jobs(
     )?)
 }
 
-fn named<'a, T: ResourceExt>(objects: &'a [T], name: &str) -> Option<&'a T> {
+pub(crate) fn named<'a, T: ResourceExt>(objects: &'a [T], name: &str) -> Option<&'a T> {
     objects.iter().find(|object| object.name_any() == name)
 }
 
@@ -180,14 +210,11 @@ pub(crate) async fn status(
         let newest = jobs
             .iter()
             .filter(|job| BackupAction::of_job(&place.full_name, job) == Some(action))
+            .filter(|job| !matches!(subcommand(job), Some("history" | "keys")))
             .max_by_key(|job| job.creation_timestamp());
         if let Some(job) = newest {
-            let log = log(cluster, &caller, &place.namespace, job).await;
-            runs.push(BackupRun::new(
-                action,
-                job,
-                &log.unwrap_or_else(|problem| problem.detail),
-            ));
+            let run = Run::read(cluster, &caller, &place.namespace, job).await;
+            runs.push(BackupRun { action, run });
         }
     }
     let backup = template(BackupAction::Create);
@@ -243,7 +270,7 @@ fn unschedulable(pod: &Pod) -> Option<String> {
         .clone()
 }
 
-/// Starts a Job, replacing the finished Job of the same action.
+/// Starts the Job of an action.
 pub(crate) async fn start(
     State(shared): State<Shared>,
     caller: Caller,
@@ -251,12 +278,22 @@ pub(crate) async fn start(
     Given(request): Given<BackupRequest>,
 ) -> Result<Json<BackupRun>> {
     request.validate()?;
-    let (cluster, place, action) = (shared.cluster(), which.place(), request.action);
-    let (templates, jobs) = templates_and_jobs(cluster, &caller, &place).await?;
-    let (template_name, name) = (
-        action.template(&place.full_name),
-        action.job(&place.full_name),
-    );
+    let (place, action) = (which.place(), request.action);
+    let build = |template: &CronJob| request.job(template, action.job(&place.full_name));
+    let run = replace(shared.cluster(), &caller, &place, action, build).await?;
+    Ok(Json(BackupRun { action, run }))
+}
+
+/// Starts a Job that is built from the template of an action, replacing the finished Job of the same name.
+pub(crate) async fn replace(
+    cluster: &Cluster,
+    caller: &Caller,
+    place: &Place,
+    action: BackupAction,
+    build: impl FnOnce(&CronJob) -> Option<Job>,
+) -> Result<Run> {
+    let (templates, jobs) = templates_and_jobs(cluster, caller, place).await?;
+    let template_name = action.template(&place.full_name);
     let template = named(&templates, &template_name).ok_or_else(|| {
         let field = if action == BackupAction::Drill {
             "backup.drill.enabled"
@@ -267,11 +304,11 @@ pub(crate) async fn start(
             "CronJob {template_name} not found; set `{field}` to true in the release's values"
         ))
     })?;
-    let job = request.job(template, name.clone()).ok_or_else(|| {
+    let job = build(template).ok_or_else(|| {
         let detail = format!("CronJob {template_name} does not run `backup create`; use a console version that matches the chart");
         Problem::new(StatusCode::CONFLICT, detail)
     })?;
-    let collection = path(BATCH, Some(&place.namespace), "jobs");
+    let (collection, name) = (path(BATCH, Some(&place.namespace), "jobs"), job.name_any());
     if let Some(last) = named(&jobs, &name) {
         if state_of(last) == JobState::Running {
             let detail = format!(
@@ -281,9 +318,9 @@ pub(crate) async fn start(
             return Err(Problem::new(StatusCode::CONFLICT, detail));
         }
         cluster
-            .delete(&caller, &collection, &name, &last.uid().unwrap_or_default())
+            .delete(caller, &collection, &name, &last.uid().unwrap_or_default())
             .await?;
     }
-    let job = cluster.create(&caller, &collection, "Jobs", &job).await?;
-    Ok(Json(BackupRun::new(action, &job, "")))
+    let job = cluster.create(caller, &collection, "Jobs", &job).await?;
+    Ok(Run::new(&job, ""))
 }

@@ -37,6 +37,20 @@ async fn servers(shared: &Shared, caller: &Caller, which: &Which) -> Result<Serv
     Ok(of_release(&api, &which.place()).await?)
 }
 
+/// The servers of a RocketMQ release.
+pub(crate) async fn brokers(
+    shared: &Shared,
+    caller: &Caller,
+    which: &Which,
+) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
+    match servers(shared, caller, which).await? {
+        Servers::Rocketmq(pods, scope) => Ok((pods, scope)),
+        Servers::Redis(..) => Err(Problem::absent(
+            "messages require a RocketMQ release; this release runs Redis or Valkey",
+        )),
+    }
+}
+
 /// Asks servers of `RocketMQ`.
 async fn rocketmq<T, F>(
     servers: Servers,
@@ -172,7 +186,7 @@ pub async fn groups(
 /// The name of a group of consumers.
 #[derive(Debug, Deserialize)]
 #[serde(try_from = "String")]
-struct Group(String);
+pub(crate) struct Group(pub String);
 
 impl TryFrom<String> for Group {
     type Error = String;

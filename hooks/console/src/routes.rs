@@ -12,8 +12,8 @@ use crate::releases::{self, Which};
 use crate::request::At;
 use crate::state::Shared;
 use crate::{
-    actions, archive, backups, charts, events, features, health, live, logs, monitoring, pods,
-    policies, products, review, rotated, sites, starting, terminal,
+    actions, archive, backups, charts, events, features, health, key_report, live, logs, messages,
+    monitoring, pods, policies, products, review, rotated, sites, starting, terminal,
 };
 
 const RELEASE: &str = "/api/v1/namespaces/{namespace}/releases/{release}";
@@ -83,6 +83,7 @@ pub(crate) fn endpoints() -> ApiRouter<Shared> {
             .layer(DefaultBodyLimit::max(ORDER)),
         )
         .merge(of_products())
+        .merge(of_contents())
         .merge(of_families())
         .merge(optional())
         .merge(of_fleet())
@@ -380,6 +381,41 @@ fn of_products() -> ApiRouter<Shared> {
                     "Get a key's type, TTL, memory usage and a preview of its value.",
                 ),
             ),
+        )
+}
+
+/// The endpoints for RocketMQ messages and the Redis key report.
+fn of_contents() -> ApiRouter<Shared> {
+    let about_find =
+        "Find RocketMQ messages by ID, key or time, with the groups that have consumed them.";
+    let about_letters = "List a RocketMQ consumer group's dead letters.";
+    let about_preview = "Preview a resend of a consumer group's dead letters. It changes nothing.";
+    let about_resend = "Start a Job that resends the previewed dead letters to their group only.";
+    let about_report = "Get the result of the last key report.";
+    let about_start = "Start a Job that reports the largest keys of the newest Redis backup.";
+    ApiRouter::new()
+        .api_route(
+            &format!("{RELEASE}/messages"),
+            get_with(messages::find, told("findMessages", about_find)),
+        )
+        .api_route(
+            &format!("{RELEASE}/dead-letters"),
+            get_with(
+                messages::dead_letters,
+                told("listDeadLetters", about_letters),
+            ),
+        )
+        .api_route(
+            &format!("{RELEASE}/resend"),
+            get_with(messages::preview, told("previewResend", about_preview))
+                .post_with(messages::resend, told("startResend", about_resend))
+                .layer(DefaultBodyLimit::max(ORDER)),
+        )
+        .api_route(
+            &format!("{RELEASE}/key-report"),
+            get_with(key_report::status, told("getKeyReport", about_report))
+                .post_with(key_report::start, told("startKeyReport", about_start))
+                .layer(DefaultBodyLimit::max(ORDER)),
         )
 }
 

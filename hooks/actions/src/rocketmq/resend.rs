@@ -174,6 +174,16 @@ impl Resend {
         })
     }
 
+    /// Leaves out what arrived after an earlier preview. `end_of` gives the end of a broker's queue in that preview.
+    #[must_use]
+    pub fn up_to(mut self, end_of: impl Fn(&str, u32) -> Option<u64>) -> Self {
+        self.queues.retain_mut(|span| {
+            span.end = span.end.min(end_of(&span.broker, span.queue).unwrap_or(0));
+            span.start < span.end
+        });
+        self
+    }
+
     /// What it would do.
     #[must_use]
     pub fn preview(&self) -> Preview {

@@ -449,3 +449,22 @@ fn a_reset_is_refused_if_the_group_has_run_since_the_preview() {
         Some(2)
     );
 }
+
+#[test]
+fn a_confirmed_resend_leaves_out_what_its_preview_did_not_have() {
+    let queues = [("a", 2, 9), ("b", 5, 9), ("c", 0, 9), ("d", 0, 1)]
+        .map(|(broker, start, end)| serde_json::json!({"broker": broker, "queue": 0, "start": start, "end": end}));
+    let plan =
+        serde_json::json!({"group": "g", "planned": "", "isRepeat": false, "queues": queues});
+    let plan: super::resend::Resend = serde_json::from_value(plan).unwrap();
+    let preview = plan
+        .up_to(|broker, _| (broker != "c").then_some(5))
+        .preview();
+    assert_eq!(
+        (
+            preview.count,
+            preview.details["queues"].as_array().unwrap().len()
+        ),
+        (4, 2)
+    );
+}

@@ -117,6 +117,36 @@ impl<'t, 'c, 'a> Entries<'t, 'c, 'a> {
     }
 }
 
+/// Consumes a string, and returns its length as [`Cursor::skip_string`] does, and the number of its entries or, if plain, its bytes.
+pub(crate) fn count(input: &mut Cursor, packing: Packing) -> Result<(u64, u64)> {
+    /// A header has this count if the real one does not fit.
+    const MANY: u64 = 0xffff;
+    let mut text = Text::open(input)?;
+    let length = if text.is_integer() { 0 } else { text.left };
+    text.ahead = 10;
+    let mut count = match packing {
+        Packing::Plain => text.left,
+        Packing::Intset => text.unsigned(8)? >> 32,
+        Packing::Listpack => text.unsigned(6)? >> 32,
+        Packing::Ziplist => text.skip(8).and_then(|()| text.unsigned(2))?,
+    };
+    if count != MANY || matches!(packing, Packing::Plain | Packing::Intset) {
+        return text.abandon().map(|()| (length, count));
+    }
+    (text.ahead, count) = (CHUNK, 0);
+    let mut entries = Entries {
+        text,
+        packing,
+        width: 0,
+        is_started: false,
+    };
+    while entries.has_more() {
+        entries.word(&mut |_| Ok(()))?;
+        count += 1;
+    }
+    entries.close().map(|()| (length, count))
+}
+
 fn collect(text: &mut Text, entry: &Entry) -> Result<Vec<u8>> {
     let mut word = Vec::new();
     match entry {

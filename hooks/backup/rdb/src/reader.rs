@@ -212,13 +212,31 @@ impl<'a> Reader<'a> {
     /// # Errors
     /// When the value is damaged or was already read, or `copy` fails.
     pub fn value<'c>(&'c mut self, copy: Option<&'c mut dyn Write>) -> Result<Value> {
+        self.walk(copy, &mut None)
+    }
+
+    /// Consumes the current key's value, and also returns its length: the bytes of a string, or the elements of a collection. Module
+    /// values and the zipmaps of Redis 2.4 have none.
+    ///
+    /// # Errors
+    /// When the value is damaged or was already read.
+    pub fn counted_value(&mut self) -> Result<(Value, Option<u64>)> {
+        let mut length = Some(0);
+        Ok((self.walk(None, &mut length)?, length))
+    }
+
+    fn walk<'c>(
+        &'c mut self,
+        copy: Option<&'c mut dyn Write>,
+        length: &mut Option<u64>,
+    ) -> Result<Value> {
         let start = self.input.offset();
         let mut input = self.input.cursor(copy.map(|copy| copy as &mut dyn Write));
         let kind = self
             .pending
             .take()
             .ok_or_else(|| input.invalid("no value follows"))?;
-        let value = value::walk(&mut input, self.format, &self.templates, kind)?;
+        let value = value::walk(&mut input, self.format, &self.templates, kind, length)?;
         input.flush()?;
         Ok(Value {
             bytes: self.input.offset() - start,

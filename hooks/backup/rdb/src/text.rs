@@ -18,6 +18,8 @@ pub(crate) struct Text<'t, 'c, 'a> {
     is_compressed: bool,
     buffer: Vec<u8>,
     position: usize,
+    /// How much is decoded ahead. It must exceed [`WINDOW`], except for the first bytes.
+    pub ahead: u64,
 }
 
 impl<'t, 'c, 'a> Text<'t, 'c, 'a> {
@@ -34,6 +36,7 @@ impl<'t, 'c, 'a> Text<'t, 'c, 'a> {
             is_compressed: length.is_some(),
             buffer,
             position: 0,
+            ahead: CHUNK,
         })
     }
 
@@ -64,9 +67,9 @@ impl<'t, 'c, 'a> Text<'t, 'c, 'a> {
         self.buffer.drain(..self.position.saturating_sub(WINDOW));
         self.position = self.buffer.len();
         if !self.is_compressed || self.stored == 0 {
-            return self.literal(self.stored.clamp(1, CHUNK));
+            return self.literal(self.stored.clamp(1, self.ahead));
         }
-        while self.stored > 0 && (self.buffer.len() as u64) < CHUNK {
+        while self.stored > 0 && (self.buffer.len() as u64) < self.ahead {
             let control = self.stored_byte()?;
             let (mut run, low) = (control >> 5, control & 0x1f);
             if run == 0 {
@@ -124,6 +127,16 @@ impl<'t, 'c, 'a> Text<'t, 'c, 'a> {
     pub fn signed(&mut self, width: u64) -> Result<i64> {
         let unused = 64 - 8 * width;
         Ok((self.unsigned(width)? << unused).cast_signed() >> unused)
+    }
+
+    /// Whether the file stores it as a number. Valid before anything is consumed.
+    pub fn is_integer(&self) -> bool {
+        !self.buffer.is_empty()
+    }
+
+    /// Skips the rest without decompressing it.
+    pub fn abandon(self) -> Result<()> {
+        self.input.skip(self.stored)
     }
 
     /// Checks that the whole string was consumed.

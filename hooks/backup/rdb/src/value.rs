@@ -3,6 +3,7 @@
 use crate::error::Result;
 use crate::format::Format;
 use crate::input::Cursor;
+use crate::packed::{self, Packing};
 use crate::templates::Templates;
 
 const TIME: u64 = 8;
@@ -85,11 +86,14 @@ pub(crate) fn is_known(format: Format, kind: u8) -> bool {
 }
 
 /// Consumes a value. Every loop consumes input, so a false count ends at the end of the file.
+///
+/// If `length` is `Some(0)`, it becomes the value's length, or `None` if its type has none.
 pub(crate) fn walk(
     input: &mut Cursor,
     format: Format,
     templates: &Templates,
     kind: u8,
+    length: &mut Option<u64>,
 ) -> Result<Value> {
     let field_expiry = match kind {
         24 | 25 => Some(i64::from_le_bytes(input.array()?)),
@@ -101,22 +105,26 @@ pub(crate) fn walk(
         ..Value::default()
     };
     value.memory = match layout(format, kind).ok_or_else(|| input.invalid("unknown value type"))? {
-        Layout::Blob => string(input)?,
+        Layout::Blob => counted_string(input, kind, length)?,
         Layout::Collection(shape) => {
             let count = input.length()?;
             value.is_empty = count == 0;
             value.entries = count;
             (0..count).try_fold(64, |sum, _| {
-                element(input, shape, &mut value).map(|size| sum + size)
+                element(input, kind, shape, &mut value, length).map(|size| sum + size)
             })?
         }
-        Layout::Stream(revision) => stream(input, revision)?,
-        Layout::Array => array(input)?,
-        Layout::Templated => templates
-            .referenced(input)?
-            .iter()
-            .try_fold(16, |sum, _| string(input).map(|size| sum + size + 8))?,
+        Layout::Stream(revision) => stream(input, revision, length)?,
+        Layout::Array => array(input, length)?,
+        Layout::Templated => {
+            let fields = templates.referenced(input)?;
+            add(length, fields.len() as u64);
+            fields
+                .iter()
+                .try_fold(16, |sum, _| string(input).map(|size| sum + size + 8))?
+        }
         Layout::Module => {
+            *length = None;
             let (name, memory) = module(input)?;
             value.module = Some(name);
             memory
@@ -129,16 +137,55 @@ fn string(input: &mut Cursor) -> Result<u64> {
     input.skip_string().map(allocation)
 }
 
+fn add(length: &mut Option<u64>, count: u64) {
+    *length = length.map(|sum| sum.saturating_add(count));
+}
+
+/// Consumes a string that is a value of this type, or a node of one, and adds its elements to `length`.
+fn counted_string(input: &mut Cursor, kind: u8, length: &mut Option<u64>) -> Result<u64> {
+    let (packing, width) = match kind {
+        _ if length.is_none() => return string(input),
+        0 => (Packing::Plain, 1),
+        10 | 14 => (Packing::Ziplist, 1),
+        11 => (Packing::Intset, 1),
+        12 | 13 => (Packing::Ziplist, 2),
+        18 | 20 | 30 => (Packing::Listpack, 1),
+        16 | 17 => (Packing::Listpack, 2),
+        23 | 25 => (Packing::Listpack, 3),
+        _ => {
+            *length = None;
+            return string(input);
+        }
+    };
+    let (bytes, entries) = packed::count(input, packing)?;
+    // The first entry of a templated hash is the ID of its template.
+    add(length, entries.saturating_sub((kind == 30).into()) / width);
+    Ok(allocation(bytes))
+}
+
 /// Consumes a count and that many items, and sums their memory.
 fn list(input: &mut Cursor, mut item: impl FnMut(&mut Cursor) -> Result<u64>) -> Result<u64> {
     (0..input.length()?).try_fold(0, |sum, _| Ok(sum + item(input)?))
 }
 
-fn element(input: &mut Cursor, shape: Element, value: &mut Value) -> Result<u64> {
+fn element(
+    input: &mut Cursor,
+    kind: u8,
+    shape: Element,
+    value: &mut Value,
+    length: &mut Option<u64>,
+) -> Result<u64> {
     const SKIP_LIST_NODE: u64 = 48;
-    if matches!(shape, Element::TaggedNode | Element::ExpiryThenField) {
-        input.length()?;
+    const PACKED_NODE: u64 = 2;
+    let is_packed = match shape {
+        Element::TaggedNode => input.length()? == PACKED_NODE,
+        Element::ExpiryThenField => input.length().map(|_| false)?,
+        _ => kind == 14,
+    };
+    if is_packed {
+        return counted_string(input, kind, length);
     }
+    add(length, 1);
     let first = string(input)?;
     let rest = match shape {
         Element::Node | Element::TaggedNode | Element::Member => 0,
@@ -159,10 +206,11 @@ fn element(input: &mut Cursor, shape: Element, value: &mut Value) -> Result<u64>
     Ok(first + rest)
 }
 
-fn stream(input: &mut Cursor, revision: u8) -> Result<u64> {
+fn stream(input: &mut Cursor, revision: u8, length: &mut Option<u64>) -> Result<u64> {
     let mut memory = list(input, |input| Ok(string(input)? + string(input)?))?;
-    // The length and the last ID; then the first ID, the highest deleted ID and the number of entries ever added.
-    input.skip_lengths(if revision >= 2 { 8 } else { 3 })?;
+    add(length, input.length()?);
+    // The last ID; then the first ID, the highest deleted ID and the number of entries ever added.
+    input.skip_lengths(if revision >= 2 { 7 } else { 2 })?;
     memory += list(input, |input| consumer_group(input, revision))?;
     if revision >= 4 {
         // Idempotent producers: two settings, each producer's known IDs, and two counters.
@@ -199,8 +247,9 @@ fn consumer_group(input: &mut Cursor, revision: u8) -> Result<u64> {
     Ok(pending + consumers + 128)
 }
 
-fn array(input: &mut Cursor) -> Result<u64> {
+fn array(input: &mut Cursor, length: &mut Option<u64>) -> Result<u64> {
     let count = input.length()?;
+    add(length, count);
     let has_insert_index = input.length()? != 0;
     input.skip_lengths(has_insert_index.into())?;
     (0..count).try_fold(128, |sum, _| {

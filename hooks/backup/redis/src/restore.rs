@@ -24,6 +24,7 @@ use serde::{Deserialize, Serialize};
 use self::inspection::Inspection;
 use self::memory::{Budget, Raise};
 pub(crate) use self::pieces::TEMPORARY_PREFIX;
+pub(crate) use self::tally::Overhead;
 pub use self::target::KEEP_DATA;
 use self::target::{MORE_MEMORY, Target};
 use crate::threads::{self, STREAMS, locked};

@@ -7,11 +7,11 @@ use midships_console::configuration::Configuration;
 use midships_console::server::Shared;
 use serde_json::{Value, json};
 
-use super::{call, console};
+use super::{call, console_at};
 
 type Jobs = Arc<Mutex<Vec<Value>>>;
 
-async fn with_backups() -> (Shared, Jobs) {
+async fn with_backups(version: &str) -> (Shared, Jobs) {
     let pod = json!({"spec": {"containers": [{"name": "hook", "args": ["backup", "create"]}]}});
     let templates = json!({"items": [{
         "metadata": {"name": "carts-redis-backup"},
@@ -41,12 +41,15 @@ async fn with_backups() -> (Shared, Jobs) {
             get("reading\n{\"ok\":true}\n"),
         )
         .with_state(jobs.clone());
-    (console(routes, Configuration::default()).await, jobs)
+    (
+        console_at(version, routes, Configuration::default()).await,
+        jobs,
+    )
 }
 
 #[tokio::test]
 async fn a_verification_runs_once_and_does_not_count_as_a_backup() {
-    let (shared, jobs) = with_backups().await;
+    let (shared, jobs) = with_backups("0.1.0").await;
     let verify = json!({"action": "Verify", "backup": "20260101T020000Z-3fa9c1"});
     for (request, status) in [
         (verify.clone(), 200),
@@ -81,7 +84,7 @@ async fn a_verification_runs_once_and_does_not_count_as_a_backup() {
 
 #[tokio::test]
 async fn a_refused_request_creates_no_job() {
-    let (shared, jobs) = with_backups().await;
+    let (shared, jobs) = with_backups("0.1.0").await;
     for (token, request, status) in [
         ("reader", json!({"action": "Create"}), 403),
         ("editor", json!({"action": "Drill"}), 404),
@@ -95,4 +98,48 @@ async fn a_refused_request_creates_no_job() {
         );
     }
     assert!(jobs.lock().unwrap().is_empty());
+}
+
+#[tokio::test]
+async fn a_key_report_needs_a_current_hook_and_is_not_shown_as_a_backup() {
+    let (old, jobs) = with_backups("0.3.0").await;
+    assert_eq!(
+        call(&old, "editor", "key-report", Some(json!({}))).await.0,
+        409
+    );
+    assert!(jobs.lock().unwrap().is_empty());
+    let (shared, jobs) = with_backups("0.4.0").await;
+    assert_eq!(
+        call(&shared, "reader", "key-report", None).await.1,
+        json!({"hasBackups": true, "run": null})
+    );
+    for (token, depth, status) in [
+        ("reader", 2, 403),
+        ("editor", 9, 422),
+        ("editor", 2, 200),
+        ("editor", 2, 409),
+    ] {
+        assert_eq!(
+            call(&shared, token, "key-report", Some(json!({"depth": depth})))
+                .await
+                .0,
+            status
+        );
+    }
+    let [job] = &jobs.lock().unwrap().clone()[..] else {
+        panic!("one Job is expected")
+    };
+    assert_eq!(
+        job["spec"]["template"]["spec"]["containers"][0]["args"],
+        json!(["backup", "keys", "--output=json", "--limit=50", "--depth=2"])
+    );
+    assert_eq!(job["metadata"]["ownerReferences"][0]["controller"], false);
+    assert_eq!(
+        call(&shared, "reader", "key-report", None).await.1["run"]["result"],
+        json!({"ok": true})
+    );
+    assert_eq!(
+        call(&shared, "reader", "backups", None).await.1["runs"],
+        json!([])
+    );
 }

@@ -22,8 +22,13 @@ const RELEASE: &str = "/api/v1/namespaces/shop/releases/carts-redis";
 
 /// A console whose API server has these routes and one release. Its `desired.json` claims another namespace.
 async fn console(routes: Router, configuration: Configuration) -> Shared {
+    console_at("0.1.0", routes, configuration).await
+}
+
+/// The same, with the version of the release's chart.
+async fn console_at(version: &str, routes: Router, configuration: Configuration) -> Shared {
     let desired = json!({
-        "format": 1, "chart": "redis", "chartVersion": "0.1.0", "release": "carts", "namespace": "bank",
+        "format": 1, "chart": "redis", "chartVersion": version, "release": "carts", "namespace": "bank",
         "fullName": "carts-redis", "templates": {}, "values": {}
     });
     let maps = json!({"items": [{"metadata": {"name": "carts-redis-after"}, "data": {"desired.json": desired.to_string()}}]});

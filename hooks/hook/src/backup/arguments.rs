@@ -39,6 +39,8 @@ pub enum Backup {
         #[arg(long, short, value_enum, default_value = "text")]
         output: Output,
     },
+    /// Report the largest keys of a Redis backup, and its memory by type and prefix. No server is contacted.
+    Keys(Keys),
     /// Show when Redis keys were written or deleted, and when databases were flushed (needs backup.continuous.enabled).
     History(History),
     /// Record Redis servers for point-in-time recovery, until SIGTERM.
@@ -144,6 +146,35 @@ pub struct History {
     /// Output format
     #[arg(long, short, value_enum, default_value = "text")]
     pub output: Output,
+}
+
+/// The arguments of `backup keys`.
+#[derive(Args, Debug)]
+pub struct Keys {
+    #[command(flatten)]
+    pub selection: Selection,
+    /// Read this RDB file, relative to --store, instead of a backup; repeatable
+    #[arg(long, value_name = "PATH", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER, conflicts_with = "backup")]
+    pub file: Vec<String>,
+    /// List at most N keys and N prefixes
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u16).range(1..=1_000))]
+    pub limit: u16,
+    /// The characters that separate the parts of a key name
+    #[arg(long, value_name = "CHARACTERS", default_value = ":", value_parser = separators)]
+    pub separators: String,
+    /// The number of parts in a prefix
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=8))]
+    pub depth: u8,
+    /// Output format
+    #[arg(long, short, value_enum, default_value = "text")]
+    pub output: Output,
+}
+
+fn separators(text: &str) -> Result<String, String> {
+    if text.is_empty() || !text.is_ascii() {
+        return Err("use one or more ASCII characters, such as ':' or ':._'".to_owned());
+    }
+    Ok(text.to_owned())
 }
 
 /// The arguments of `backup record`.

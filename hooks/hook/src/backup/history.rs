@@ -4,11 +4,10 @@ use midships_answers::{Column, table};
 use midships_backup_redis::continuous::Recording;
 use midships_backup_redis::continuous::history::{Effect, Event, Search};
 use midships_engine::step::Problem;
-use midships_engine::task::Task;
 use serde_json::{Value, json};
 
 use super::arguments::History;
-use super::inspect::{self, TASK};
+use super::inspect;
 use super::job::succeeded;
 use crate::input::arguments::Output;
 use crate::output::failure::Failure;
@@ -37,14 +36,7 @@ pub fn run(arguments: &History) -> Result<(), Failure> {
     }
     let mut search = Search::new(&arguments.keys, arguments.limit.into());
     (search.since, search.until) = (arguments.since, arguments.until);
-    let task = match output {
-        Output::Text => TASK,
-        Output::Json => Task {
-            log: |_| (),
-            ..TASK
-        },
-    };
-    succeeded(task.run_detached(&|control| {
+    succeeded(inspect::task(*output).run_detached(&|control| {
         let events = recording
             .caught_up(control, arguments.until)?
             .history(control, &search)?;

@@ -36,6 +36,17 @@ pub const TASK: Task = Task {
     log: note,
 };
 
+/// The task logs nothing beside JSON output.
+pub fn task(output: Output) -> Task {
+    match output {
+        Output::Text => TASK,
+        Output::Json => Task {
+            log: |_| (),
+            ..TASK
+        },
+    }
+}
+
 /// The directory of the release, or of the one that `from` names.
 pub fn store(place: &Place, from: Option<&str>) -> Result<Store, Failure> {
     let Some(path) = &place.desired else {
@@ -64,7 +75,7 @@ pub fn identities(place: &Place, file: Option<&Path>) -> Result<Identities, Fail
     })
 }
 
-fn source(selection: &Selection) -> Result<Source, Failure> {
+pub fn source(selection: &Selection) -> Result<Source, Failure> {
     let identities = identities(&selection.place, selection.identity.as_deref())?;
     Ok(Source::backup(
         &store(&selection.place, None)?,
@@ -74,7 +85,7 @@ fn source(selection: &Selection) -> Result<Source, Failure> {
 }
 
 /// Prints the JSON document on one line, or the problems as text.
-fn conclude(output: Output, mut document: Value, problems: &[&Problem]) -> Exit {
+pub fn conclude(output: Output, mut document: Value, problems: &[&Problem]) -> Exit {
     let problems: Vec<_> = problems.iter().copied().map(told).collect();
     document["problems"] = json!(problems);
     match output {
@@ -188,14 +199,7 @@ pub fn verify(selection: &Selection, output: Output) -> Result<Exit, Failure> {
         }
         source => source?,
     };
-    let task = match output {
-        Output::Text => TASK,
-        Output::Json => Task {
-            log: |_| (),
-            ..TASK
-        },
-    };
-    let outcome = task.run_detached(&|control| verify_objects(control, &source));
+    let outcome = task(output).run_detached(&|control| verify_objects(control, &source));
     Ok(report(
         &source.name(),
         !source.is_locked(),

@@ -10,6 +10,7 @@ mod gate;
 mod history;
 mod inspect;
 pub mod job;
+mod key_report;
 mod live_copy;
 mod preview;
 mod receipt;
@@ -39,6 +40,7 @@ pub fn run(command: &Backup) -> Exit {
         Backup::Restore(arguments) if arguments.on_request => recovery::run(arguments).map(done),
         Backup::Restore(arguments) => restore::run(arguments).map(done),
         Backup::History(arguments) => history::run(arguments).map(done),
+        Backup::Keys(arguments) => key_report::run(arguments),
         Backup::Record(arguments) => record::run(arguments).map(done),
         Backup::Sandbox => workshop::serve_sandbox().map(done),
         Backup::List {

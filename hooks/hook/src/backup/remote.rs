@@ -10,6 +10,7 @@ use crate::input::arguments::Output;
 use crate::kubernetes::{connection, job_log, lookup};
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
+use crate::output::log;
 
 /// Returns `None` if the command names no release.
 pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
@@ -41,6 +42,19 @@ pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
                 .chain(json(&history.output))
                 .collect()),
         ),
+        Backup::Keys(report) => {
+            let flags = [
+                backup(&report.selection),
+                format!("--limit={}", report.limit),
+                format!("--depth={}", report.depth),
+                literal("separators", &report.separators),
+            ];
+            (
+                &report.selection.place,
+                "keys",
+                Ok(flags.into_iter().chain(json(&report.output)).collect()),
+            )
+        }
         Backup::Restore(restore) => (&restore.selection.place, "restore", restore_flags(restore)),
         Backup::Sandbox => return None,
         Backup::Download {
@@ -80,10 +94,12 @@ fn from(origin: &Origin) -> Option<String> {
 }
 
 /// Kubernetes expands `$(NAME)` in an argument.
+fn literal(flag: &str, value: &str) -> String {
+    format!("--{flag}={}", value.replace('$', "$$"))
+}
+
 fn keys(patterns: &[String]) -> impl Iterator<Item = String> {
-    patterns
-        .iter()
-        .map(|pattern| format!("--keys={}", pattern.replace('$', "$$")))
+    patterns.iter().map(|pattern| literal("keys", pattern))
 }
 
 fn history_flags(history: &History) -> impl Iterator<Item = String> {
@@ -180,5 +196,11 @@ async fn in_job(
             .await?
     };
     let job = job.ok_or_else(|| refuse(format!("CronJob {cron_job} does not exist"), remedy))?;
-    job_log::follow(&client, &job).await
+    let exit = job_log::follow(&client, &job).await?;
+    if exit == Exit::Usage && verb == "keys" {
+        log::complain(
+            "this command needs the hook image of version 0.4.0 or later; upgrade the release, or use --store",
+        );
+    }
+    Ok(exit)
 }

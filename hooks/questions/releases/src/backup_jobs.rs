@@ -58,7 +58,8 @@ impl BackupAction {
             .find(|action| action.job(full_name) == job.name_any());
         on_demand.or_else(|| {
             let action = match subcommand(job) {
-                Some("list") => Self::List,
+                // These only read the store, so they must not count as a backup.
+                Some("list" | "history" | "keys") => Self::List,
                 Some("verify") => Self::Verify,
                 _ => Self::Create,
             };
@@ -68,7 +69,8 @@ impl BackupAction {
 }
 
 /// The argument after `backup`.
-fn subcommand(job: &Job) -> Option<&str> {
+#[must_use]
+pub fn subcommand(job: &Job) -> Option<&str> {
     let pod = job.spec.as_ref()?.template.spec.as_ref()?;
     let arguments = pod.containers.first()?.args.as_ref()?;
     arguments.get(1).map(String::as_str)
@@ -85,6 +87,7 @@ mod tests {
         for (owner, subcommand, expected) in [
             ("carts-backup", "create", Some(BackupAction::Create)),
             ("carts-backup", "list", Some(BackupAction::List)),
+            ("carts-backup", "keys", Some(BackupAction::List)),
             ("carts-drill", "drill", Some(BackupAction::Drill)),
             ("carts-after", "create", None),
         ] {

@@ -7,7 +7,7 @@ mod decoding;
 use std::collections::BTreeMap;
 use std::io::{self, Read};
 
-use midships_rdb::{Error, Format, Item, MAX_STRING, Payload, Reader};
+use midships_rdb::{Error, Format, Item, MAX_STRING, Payload, Reader, Value};
 
 const SERVERS: [&str; 5] = [
     "redis-7.0",
@@ -42,6 +42,52 @@ fn payloads(source: &mut dyn Read) -> Result<BTreeMap<Vec<u8>, Vec<u8>>, Error> 
         found.insert(reader.name().to_vec(), bytes);
     }
     Ok(found)
+}
+
+type Counted = (Value, Option<u64>);
+
+fn lengths(source: &mut dyn Read) -> Result<BTreeMap<Vec<u8>, Counted>, Error> {
+    let (mut reader, mut found) = (Reader::new(source)?, BTreeMap::new());
+    while let Some(item) = reader.next_item()? {
+        if let Item::Key(_) = item {
+            found.insert(reader.name().to_vec(), reader.counted_value()?);
+        }
+    }
+    Ok(found)
+}
+
+#[test]
+fn every_server_yields_the_same_lengths_and_counting_changes_no_estimate() {
+    for server in SERVERS {
+        let file = recording(server, "rdb");
+        let found = lengths(&mut Trickle(&file)).unwrap();
+        for (keys, length) in [
+            ("12", 6),
+            ("text", 5),
+            ("list integers", 3),
+            (
+                "set small-set sorted small-sorted small-hash fields small-fields stream",
+                2,
+            ),
+            ("hash", 1),
+            ("empty-stream", 0),
+        ] {
+            for key in keys.split(' ') {
+                assert_eq!(found[key.as_bytes()].1, Some(length), "{server} {key}");
+            }
+        }
+        if server == "redis-8.8" {
+            assert_eq!(
+                (found[&b"array"[..]].1, found[&b"vectors"[..]].1),
+                (Some(4), None)
+            );
+        }
+        let mut source = &file[..];
+        let mut reader = Reader::new(&mut source).unwrap();
+        while let Some(Item::Key(_)) = reader.next_item().unwrap() {
+            assert_eq!(reader.value(None).unwrap(), found[reader.name()].0);
+        }
+    }
 }
 
 fn read(mut bytes: &[u8]) -> Result<u64, Error> {
@@ -159,6 +205,11 @@ fn fuzzed_files_never_panic_and_do_not_depend_on_buffer_boundaries() {
         assert_eq!(
             decoding::words(&mut &file[..]).ok(),
             decoding::words(&mut Trickle(&file)).ok(),
+            "seed {seed}"
+        );
+        assert_eq!(
+            lengths(&mut &file[..]).ok(),
+            lengths(&mut Trickle(&file)).ok(),
             "seed {seed}"
         );
         let _ = decoding::converted(&file, Format(80));

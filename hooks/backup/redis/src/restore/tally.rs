@@ -14,7 +14,7 @@ pub(super) fn now() -> i64 {
 
 /// The bytes that a server needs in addition to names and values.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Overhead {
+pub(crate) struct Overhead {
     key: u64,
     entry: u64,
 }

@@ -4,6 +4,7 @@
 
 mod continuous;
 mod guards;
+mod key_report;
 mod large_values;
 mod live;
 mod property;

@@ -1,0 +1,252 @@
+//! Finds the largest keys of a backup, and sums its memory by type and prefix, in one pass and with bounded memory.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BinaryHeap};
+use std::io::Read;
+
+use midships_answers::printable;
+use midships_backup::Result;
+use midships_backup::source::Source;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use midships_rdb::{Item, Reader, Shape};
+use serde::Serialize;
+
+use crate::PRODUCTS;
+use crate::backup::{check_count, unreadable};
+use crate::prefixes::Prefixes;
+pub use crate::prefixes::Sum;
+use crate::restore::Overhead;
+
+/// A name can have megabytes, so only its start is kept.
+const LONGEST_NAME: usize = 512;
+const LONGEST_PREFIX: usize = 128;
+const TYPES: [&str; 8] = [
+    "string", "list", "set", "zset", "hash", "stream", "array", "module",
+];
+
+/// What a backup holds. Names are escaped for printing, and lists start with the largest.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Report {
+    /// The backup's ID, or the names of the files.
+    pub id: String,
+    /// All keys.
+    #[serde(flatten)]
+    pub total: Sum,
+    /// The keys of each type.
+    pub types: Vec<Group>,
+    /// The keys of each prefix and type.
+    pub prefixes: Vec<Group>,
+    /// The keys with the most memory.
+    pub largest: Vec<Large>,
+}
+
+/// The keys of one type, or those of them that have one prefix.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Group {
+    /// The prefix with its last separator; empty for names without a separator.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub prefix: Option<String>,
+    /// The type, as `TYPE` names it, or `module`.
+    #[serde(rename = "type")]
+    pub kind: &'static str,
+    /// Their size.
+    #[serde(flatten)]
+    pub sum: Sum,
+    /// The most memory that is missing from the sum, because there were too many prefixes to track. With 0, no key is missing.
+    pub uncounted_bytes: u64,
+}
+
+/// One key.
+#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Large {
+    /// Its estimated memory in a server. Keys are ordered by this first field.
+    pub memory_bytes: u64,
+    /// Its name.
+    pub key: String,
+    /// Whether that is only the start of its name.
+    pub is_key_cut: bool,
+    /// Its type, as in [`Group`].
+    #[serde(rename = "type")]
+    pub kind: &'static str,
+    /// The bytes of a string, or the elements of a collection.
+    pub length: Option<u64>,
+    /// The size of its value in the RDB file.
+    pub serialized_bytes: u64,
+    /// Its database.
+    pub database: u64,
+    /// Whether it has a TTL.
+    pub expires: bool,
+    /// The file that has it, which is one shard.
+    pub file: String,
+}
+
+impl Report {
+    /// Reads every key, and lists at most `limit` keys and prefixes. A prefix ends at the `depth`th of any of the `separators` in a
+    /// name, or at the last one if there are fewer.
+    ///
+    /// # Errors
+    /// When the source is not of Redis, cannot be decrypted, or is damaged.
+    pub fn read(
+        control: &Control,
+        source: &Source,
+        limit: usize,
+        separators: &[u8],
+        depth: usize,
+    ) -> Result<Self> {
+        source.require_product(&PRODUCTS)?;
+        control.begin(&format!("reading {}", source.name()), source.size_bytes());
+        let mut tally = Tally {
+            limit,
+            separators,
+            depth,
+            ..Tally::default()
+        };
+        let contents = source.manifest.as_ref().map(|it| &it.contents);
+        let writer = contents.map(|it| Overhead::of((&it.product, &it.version)));
+        for object in &source.objects {
+            let before = tally.total.keys;
+            let has_more = source.read(control, object, |content| {
+                tally
+                    .read(content, &object.name, writer)
+                    .map_err(|error| unreadable(object, &error))
+            })?;
+            if has_more {
+                let remedy = "use a plain RDB file; the commands of an AOF cannot be analyzed";
+                return Err(Problem::new(
+                    &object.file,
+                    "more data follows the RDB content",
+                    remedy,
+                ));
+            }
+            check_count(object, tally.total.keys - before)?;
+        }
+        let types = tally.types.into_iter().map(|(kind, sum)| Group {
+            prefix: None,
+            kind,
+            sum,
+            uncounted_bytes: 0,
+        });
+        let mut types: Vec<_> = types.collect();
+        types.sort_by_key(|group| Reverse(group.sum.memory_bytes));
+        let prefixes = tally
+            .prefixes
+            .heaviest(limit)
+            .map(|(name, (sum, uncounted_bytes))| Group {
+                prefix: Some(escaped(&name[1..])),
+                kind: TYPES[usize::from(name[0])],
+                sum,
+                uncounted_bytes,
+            });
+        Ok(Self {
+            id: source.name(),
+            total: tally.total,
+            types,
+            prefixes: prefixes.collect(),
+            largest: tally
+                .largest
+                .into_sorted_vec()
+                .into_iter()
+                .map(|key| key.0)
+                .collect(),
+        })
+    }
+}
+
+#[derive(Default)]
+struct Tally<'a> {
+    limit: usize,
+    separators: &'a [u8],
+    depth: usize,
+    total: Sum,
+    types: BTreeMap<&'static str, Sum>,
+    /// Each name is an index into [`TYPES`], followed by the prefix.
+    prefixes: Prefixes,
+    largest: BinaryHeap<Reverse<Large>>,
+}
+
+impl Tally<'_> {
+    /// Adds the keys of a file, and returns whether other data follows them.
+    fn read(
+        &mut self,
+        content: &mut dyn Read,
+        file: &str,
+        writer: Option<Overhead>,
+    ) -> std::result::Result<bool, midships_rdb::Error> {
+        let (mut reader, mut group) = (Reader::new(content)?, Vec::new());
+        // A plain file has no manifest. Formats from 13 on are written only by versions with the newer memory layout.
+        let version = if reader.format().0 >= 13 {
+            "8.6"
+        } else {
+            "7.0"
+        };
+        let overhead = writer.unwrap_or_else(|| Overhead::of(("redis", version)));
+        while let Some(item) = reader.next_item()? {
+            let Item::Key(key) = item else { continue };
+            let (value, length) = reader.counted_value()?;
+            let (name, index) = (reader.name(), type_index(key.kind));
+            let (memory_bytes, kind) = (
+                overhead.memory(name, &key, &value),
+                TYPES[usize::from(index)],
+            );
+            self.total.add(memory_bytes);
+            self.types.entry(kind).or_default().add(memory_bytes);
+            let ends = name
+                .iter()
+                .zip(1..=LONGEST_PREFIX)
+                .filter(|(byte, _)| self.separators.contains(byte));
+            let end = ends.take(self.depth).last().map_or(0, |(_, end)| end);
+            group.clear();
+            group.push(index);
+            group.extend_from_slice(&name[..end]);
+            self.prefixes.add(&group, memory_bytes);
+            if self.largest.len() < self.limit
+                || self
+                    .largest
+                    .peek()
+                    .is_some_and(|least| least.0.memory_bytes < memory_bytes)
+            {
+                self.largest.push(Reverse(Large {
+                    memory_bytes,
+                    key: escaped(&name[..name.len().min(LONGEST_NAME)]),
+                    is_key_cut: name.len() > LONGEST_NAME,
+                    kind,
+                    length,
+                    serialized_bytes: value.bytes,
+                    database: key.database,
+                    expires: key.expiry.is_some(),
+                    file: printable(file),
+                }));
+                if self.largest.len() > self.limit {
+                    self.largest.pop();
+                }
+            }
+        }
+        reader.has_trailing_data()
+    }
+}
+
+fn type_index(kind: u8) -> u8 {
+    match (Shape::of(kind), kind) {
+        (Some(Shape::String), _) => 0,
+        (Some(Shape::List), _) => 1,
+        (Some(Shape::Set), _) => 2,
+        (Some(Shape::SortedSet), _) => 3,
+        (Some(Shape::Hash), _) | (None, 9) => 4,
+        (Some(Shape::Stream), _) => 5,
+        (None, 28) => 6,
+        _ => 7,
+    }
+}
+
+/// With its backslashes doubled, a name is unambiguous, and the query of a key's value accepts it.
+fn escaped(name: &[u8]) -> String {
+    let parts: Vec<_> = name.split(|byte| *byte == b'\\').map(printable).collect();
+    parts.join(r"\\")
+}

@@ -1,0 +1,79 @@
+//! The key report of a Redis release's newest backup. Like a verification, it is a Job whose log holds the result.
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::StatusCode;
+use k8s_openapi::api::batch::v1::CronJob;
+use midships_questions_releases::Place;
+use midships_questions_releases::backup_jobs::BackupAction;
+use midships_questions_releases::details::desired;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::backups::{Run, named, reading_job, replace, templates_and_jobs};
+use crate::caller::Caller;
+use crate::problem::{Problem, Result};
+use crate::releases::Which;
+use crate::request::{At, Count, Given};
+use crate::state::Shared;
+
+/// The last key report.
+#[derive(Debug, JsonSchema, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct KeyReport {
+    /// Whether the release has `backup.enabled`.
+    has_backups: bool,
+    /// Its Job; null if none has run in the last hour.
+    run: Option<Run>,
+}
+
+/// Starts a key report.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct KeyReportRequest {
+    /// The number of colon-separated parts in a prefix. Defaults to 1.
+    depth: Option<Count<1, 8>>,
+}
+
+fn job_name(place: &Place) -> String {
+    format!("{}-backup-keys", place.full_name)
+}
+
+pub(crate) async fn status(
+    State(shared): State<Shared>,
+    caller: Caller,
+    At(which): At<Which>,
+) -> Result<Json<KeyReport>> {
+    let (cluster, place) = (shared.cluster(), which.place());
+    let (templates, jobs) = templates_and_jobs(cluster, &caller, &place).await?;
+    let run = match named(&jobs, &job_name(&place)) {
+        Some(job) => Some(Run::read(cluster, &caller, &place.namespace, job).await),
+        None => None,
+    };
+    let has_backups = named(&templates, &BackupAction::Verify.template(&place.full_name)).is_some();
+    Ok(Json(KeyReport { has_backups, run }))
+}
+
+pub(crate) async fn start(
+    State(shared): State<Shared>,
+    caller: Caller,
+    At(which): At<Which>,
+    Given(request): Given<KeyReportRequest>,
+) -> Result<Json<Run>> {
+    let (cluster, place) = (shared.cluster(), which.place());
+    if !desired(&cluster.asked_by(&caller), &place)
+        .await?
+        .has_hook_since(4)
+    {
+        let detail = "a key report needs the chart and the hook image of version 0.4.0 or later; upgrade the release first";
+        return Err(Problem::new(StatusCode::CONFLICT, detail));
+    }
+    let flags = vec![
+        "--limit=50".to_owned(),
+        format!("--depth={}", request.depth.map_or(1, |depth| depth.0)),
+    ];
+    let build = |template: &CronJob| reading_job(template, job_name(&place), "keys", flags);
+    replace(cluster, &caller, &place, BackupAction::Verify, build)
+        .await
+        .map(Json)
+}
