@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from .bed import CI, output
+from .console_messages import search_and_resend
 from .on_call_engineer import Engineer
 from .release import Release
 from .rocketmq_proxy import GRPC
@@ -168,6 +169,18 @@ def pops(trial: Trial, ask: Commands, shop: Shopkeeper) -> None:
     trial.equal([group["group"] for group in ask("groups", "")["groups"]], before, "the groups after the resend")
 
 
+def in_the_console(trial: Trial, ask: Commands, shop: Shopkeeper) -> None:
+    """One search and one resend in Chromium."""
+    release = ask.engineer.release
+    assert isinstance(release, Release)
+    shop("fail", BILLING, True)
+    shop("send", TOPIC, "web", 4)
+    ask.await_dead_letters(BILLING, 4)
+    shop("fail", BILLING, False)
+    trial.equal(search_and_resend(trial, release, TOPIC, "web-0", BILLING), 4, "dead letters resent from the console")
+    shop.receives(BILLING, names(TOPIC, "web", 4))
+
+
 def operate(trial: Trial, version: str) -> None:
     """Installs a version and runs every command."""
     bed, has_proxy = trial.bed, version.startswith("5.")
@@ -204,6 +217,7 @@ def operate(trial: Trial, version: str) -> None:
             trial.check("consumes in order" in ask("resend", f"--group {LEDGER} --yes", 10)["message"], "an ordered group is refused")
             if has_proxy:
                 pops(trial, ask, shop)
+                in_the_console(trial, ask, shop)
         reasons = {event.get("reason") for event in bed.api.list("events", namespace)}
         trial.check({"ResendDeadLetters", "ResetOffsets"} <= reasons, "each write has left an Event")
 
@@ -216,5 +230,5 @@ def on_5(trial: Trial) -> None:
 
 @scenario("message-operations-4-9")
 def on_4(trial: Trial) -> None:
-    """4.9.7: the same, without the gRPC consumer."""
+    """4.9.7: the same, without the gRPC consumer and the console."""
     operate(trial, "4.9.7")
