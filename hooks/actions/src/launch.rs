@@ -155,6 +155,8 @@ pub fn start_task<'a>(
     Box::pin(async move {
         let client = client(api, place)?;
         check_release(&place.applied(api).await?, Some(("this command needs", 4)))?;
+        // Kubernetes expands `$(NAME)` and `$$` in arguments, and a queue's name can contain both.
+        let request = request.to_string().replace('$', r"\u0024");
         let arguments = vec![format!("{FLAG}task"), format!("--request={request}")];
         Ok(create_job(&client, place, arguments).await?.name_any())
     })

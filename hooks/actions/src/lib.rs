@@ -4,6 +4,8 @@
 pub mod checks;
 mod launch;
 pub mod probe;
+pub mod rabbitmq;
+pub mod redis;
 pub mod restart;
 pub mod rocketmq;
 pub mod write;

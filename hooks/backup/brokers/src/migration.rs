@@ -11,6 +11,7 @@ mod drain;
 mod preflight;
 mod queues;
 mod record;
+pub mod redrive;
 mod report;
 mod session;
 mod shovels;

@@ -9,6 +9,7 @@ mod cluster;
 pub mod definitions;
 mod error;
 pub mod export;
+mod interventions;
 pub mod passwords;
 pub mod portability;
 mod queues;

@@ -58,6 +58,12 @@ pub struct Queue {
 }
 
 impl Queue {
+    /// Whether a queue in this state is available.
+    #[must_use]
+    pub fn is_up_in(state: &str) -> bool {
+        matches!(state, "running" | "idle" | "flow" | "live")
+    }
+
     /// Whether it is a quorum queue or a stream.
     #[must_use]
     pub fn is_replicated(&self) -> bool {

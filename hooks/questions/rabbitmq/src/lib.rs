@@ -2,6 +2,7 @@
 //!
 //! A query never fails as a whole. Unreachable nodes and unhealthy objects are listed in `problems`.
 
+pub mod lists;
 pub mod queues;
 pub mod scope;
 pub mod status;

@@ -156,13 +156,7 @@ impl Queues {
     ) -> Result<(), Problem> {
         let (endpoint, nodes) = responsive(client, &scope.endpoints).await?;
         if let Some(vhost) = &filter.vhost {
-            let vhosts: Vec<Named> = client
-                .get(&endpoint.address, &["vhosts"], &[("columns", "name")])
-                .await
-                .map_err(|error| failed(endpoint, &error))?;
-            if !vhosts.iter().any(|known| known.name == *vhost) {
-                return Err(Problem::new(format!("vhost {vhost}"), "was not found"));
-            }
+            require_vhost(client, endpoint, vhost).await?;
         }
         let is_wanted = |queue: &client::Queue| {
             filter
@@ -204,8 +198,26 @@ struct Named {
     name: String,
 }
 
-/// Races the member list request, so that a node that is down costs no timeout.
-async fn responsive<'a>(
+pub(crate) async fn require_vhost(
+    client: &Client,
+    endpoint: &Endpoint,
+    vhost: &str,
+) -> Result<(), Problem> {
+    let vhosts: Vec<Named> = client
+        .get(&endpoint.address, &["vhosts"], &[("columns", "name")])
+        .await
+        .map_err(|error| failed(endpoint, &error))?;
+    if !vhosts.iter().any(|known| known.name == vhost) {
+        return Err(Problem::new(format!("vhost {vhost}"), "was not found"));
+    }
+    Ok(())
+}
+
+/// The first node that responds, and its member list. The requests race, so that a node that is down costs no timeout.
+///
+/// # Errors
+/// When no node responds.
+pub async fn responsive<'a>(
     client: &Client,
     endpoints: &'a [Endpoint],
 ) -> Result<(&'a Endpoint, Vec<Node>), Problem> {
@@ -223,7 +235,7 @@ async fn responsive<'a>(
     Ok(select_ok(requests).await?.0)
 }
 
-fn failed(endpoint: &Endpoint, error: &client::Error) -> Problem {
+pub(crate) fn failed(endpoint: &Endpoint, error: &client::Error) -> Problem {
     Problem::new(&endpoint.name, format!("could not be queried: {error}"))
 }
 

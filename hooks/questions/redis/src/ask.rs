@@ -49,7 +49,11 @@ impl Network {
         }
     }
 
-    async fn connection(&self, address: &str) -> Result<Connection, CallError> {
+    /// A connection to one server, which the caller then owns.
+    ///
+    /// # Errors
+    /// When the server is not reached, or rejects the credentials.
+    pub async fn connection(&self, address: &str) -> Result<Connection, CallError> {
         let waiting = || {
             let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
             waiting.get_mut(address)?.pop()

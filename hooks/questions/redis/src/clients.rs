@@ -138,7 +138,8 @@ impl Clients {
 }
 
 /// Reads an answer to `CLIENT LIST`, without the connection that asked.
-fn tabulate(server: &str, lines: &str, own: i64) -> Vec<Connected> {
+#[must_use]
+pub fn tabulate(server: &str, lines: &str, own: i64) -> Vec<Connected> {
     let connections = lines.lines().map(|line| of_line(server, line));
     let own = u64::try_from(own).unwrap_or_default();
     connections.filter(|one| one.number != own).collect()

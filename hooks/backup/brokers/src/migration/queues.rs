@@ -139,7 +139,7 @@ pub(super) async fn read(cluster: &Cluster, settings: &Migration) -> Result<Queu
         .await?;
     let mut count = |fields: Value| {
         // A quorum queue without a leader reports 0 messages.
-        let is_up = matches!(text(&fields, "state"), "running" | "idle" | "flow" | "live");
+        let is_up = midships_client_rabbitmq::Queue::is_up_in(text(&fields, "state"));
         if is_up && let Some(queue) = queues.get_mut(&Key::of(&fields)) {
             queue.messages = queue.messages.max(fields["messages"].as_u64());
             text(&fields, "policy").clone_into(&mut queue.policy_name);

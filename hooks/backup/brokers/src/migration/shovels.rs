@@ -44,14 +44,11 @@ pub(super) struct Shovels {
     names_wildcard: bool,
 }
 
-/// The migration's objects in a list of the management API.
-async fn own(target: &Cluster, section: &str) -> Result<Vec<Id>> {
+/// The objects in a list of the management API whose names start with `prefix`.
+pub(super) async fn own(target: &Cluster, section: &str, prefix: &str) -> Result<Vec<Id>> {
     let mut ids = Vec::new();
     let mut visit = |fields: Value| {
-        ids.extend(
-            Id::of(section, &fields)
-                .filter(|_| text(&fields, "name").starts_with(MIGRATION_PREFIX)),
-        );
+        ids.extend(Id::of(section, &fields).filter(|_| text(&fields, "name").starts_with(prefix)));
     };
     target.scan(section, &[CURRENT], &mut visit).await?;
     Ok(ids)
@@ -59,7 +56,12 @@ async fn own(target: &Cluster, section: &str) -> Result<Vec<Id>> {
 
 /// Deletes the shovels of any run, and returns their number. The source requeues what they have not acknowledged.
 pub(super) async fn remove_all(target: &Cluster) -> Result<usize> {
-    let ids = own(target, "parameters").await?;
+    remove(target, "parameters", MIGRATION_PREFIX).await
+}
+
+/// Deletes the objects of a list whose names start with `prefix`, and returns their number.
+pub(super) async fn remove(target: &Cluster, section: &str, prefix: &str) -> Result<usize> {
+    let ids = own(target, section, prefix).await?;
     let mut result = Ok(ids.len());
     for id in &ids {
         result = target.delete(id).await.and(result);
@@ -68,20 +70,64 @@ pub(super) async fn remove_all(target: &Cluster) -> Result<usize> {
 }
 
 pub(super) async fn remove_exchanges(target: &Cluster) -> Result<()> {
-    for id in own(target, "exchanges").await? {
-        target.delete(&id).await?;
-    }
-    Ok(())
+    remove(target, "exchanges", MIGRATION_PREFIX)
+        .await
+        .map(drop)
 }
 
-fn name(seed: &str) -> String {
-    format!("{MIGRATION_PREFIX}{:.24}", hash(seed))
+pub(super) fn name(prefix: &str, seed: &str) -> String {
+    format!("{prefix}{:.24}", hash(seed))
+}
+
+/// RabbitMQ 3.13 keeps the status of a deleted shovel, so no name is reused.
+pub(super) fn new_id(prefix: &str, key: &Key) -> Id {
+    Id::Shovel(
+        key.vhost.clone(),
+        name(prefix, &format!("{key} {:?}", SystemTime::now())),
+    )
+}
+
+/// The URI of a virtual host of the cluster that runs the shovel.
+pub(super) fn local_uri(vhost: &str) -> String {
+    format!("amqp:///{}", encode(vhost))
+}
+
+/// A shovel from the queue `key` at `uri` to a local exchange. With `batch`, it deletes itself after that many messages.
+pub(super) fn definition(
+    (uri, key, source): (&str, &Key, &Queue),
+    exchange: &str,
+    batch: Option<u64>,
+    version: Version,
+) -> Value {
+    let most = if source.has_low_delivery_limit() {
+        1
+    } else {
+        batch.unwrap_or(u64::MAX).min(200)
+    };
+    let prefetch = source
+        .message_size
+        .map_or(20, |size| PREFETCH_BYTES / size.max(1));
+    let mut value = json!({
+        "src-uri": uri,
+        "src-queue": key.name,
+        "src-prefetch-count": prefetch.min(most).max(1),
+        "src-delete-after": batch.map_or(json!("never"), Value::from),
+        "dest-uri": local_uri(&key.vhost),
+        "dest-exchange": exchange,
+        "ack-mode": "on-confirm",
+        "reconnect-delay": 0,
+    });
+    if version >= Version::V4_0 {
+        // Otherwise the shovel recreates a queue that has just been deleted.
+        value["src-predeclared"] = true.into();
+    }
+    json!({"value": value})
 }
 
 /// Creates a fanout exchange for one queue. The default exchange would replace the routing key, and copy a message to the queues in
 /// its `CC` header. The exchange is deleted with the queue, which stops the shovel.
-async fn destination(target: &Cluster, key: &Key) -> Result<String> {
-    let exchange = name(&key.name);
+pub(super) async fn destination(target: &Cluster, prefix: &str, key: &Key) -> Result<String> {
+    let exchange = name(prefix, &key.name);
     let fields = json!({"type": "fanout", "durable": true, "auto_delete": true});
     target
         .declare(&Id::Exchange(key.vhost.clone(), exchange.clone()), &fields)
@@ -124,40 +170,20 @@ impl Shovels {
         batch: Option<u64>,
     ) -> Result<()> {
         session.control.permit()?;
-        let destination = destination(&session.target, key).await?;
-        let may_retry = !source.has_low_delivery_limit();
-        let most = if may_retry {
-            batch.unwrap_or(u64::MAX).min(200)
-        } else {
-            1
-        };
-        let prefetch = source
-            .message_size
-            .map_or(20, |size| PREFETCH_BYTES / size.max(1));
-        let mut value = json!({
-            "src-uri": session.source.uri(&key.vhost, self.names_wildcard),
-            "src-queue": key.name,
-            "src-prefetch-count": prefetch.min(most).max(1),
-            "src-delete-after": batch.map_or(json!("never"), Value::from),
-            "dest-uri": format!("amqp:///{}", encode(&key.vhost)),
-            "dest-exchange": destination,
-            "ack-mode": "on-confirm",
-            "reconnect-delay": 0,
-        });
-        if session.values.version >= Version::V4_0 {
-            // Otherwise the shovel recreates a queue that has just been deleted.
-            value["src-predeclared"] = true.into();
-        }
-        // RabbitMQ 3.13 keeps the status of a deleted shovel, so no name is reused.
-        let id = Id::Shovel(
-            key.vhost.clone(),
-            name(&format!("{key} {:?}", SystemTime::now())),
+        let exchange = destination(&session.target, MIGRATION_PREFIX, key).await?;
+        let uri = session.source.uri(&key.vhost, self.names_wildcard);
+        let fields = definition(
+            (&uri, key, source),
+            &exchange,
+            batch,
+            session.values.version,
         );
+        let id = new_id(MIGRATION_PREFIX, key);
         // It is tracked first, because a request that fails may still take effect.
         let shovel = Shovel {
             id: id.clone(),
             started: Instant::now(),
-            may_retry,
+            may_retry: !source.has_low_delivery_limit(),
             names_wildcard: self.names_wildcard,
             is_batch: batch.is_some(),
             is_connected: false,
@@ -165,7 +191,7 @@ impl Shovels {
         self.active.insert(key.clone(), shovel);
         session
             .target
-            .declare(&id, &json!({"value": value}))
+            .declare(&id, &fields)
             .await
             .map_err(|mut problem| {
                 problem.why = session.source.redact(&problem.why);
@@ -203,7 +229,7 @@ impl Shovels {
     /// Forgets the shovels that have finished their batch, and deletes those that have failed.
     pub async fn refresh(&mut self, session: &Session<'_>) -> Result<()> {
         let statuses = session.target.list(&["shovels"]).await?;
-        let declared = own(&session.target, "parameters").await?;
+        let declared = own(&session.target, "parameters", MIGRATION_PREFIX).await?;
         let mut ended = Vec::new();
         for (key, shovel) in &mut self.active {
             let is_own = |status: &&Value| matches!(&shovel.id, Id::Shovel(_, name) if status["name"] == *name);

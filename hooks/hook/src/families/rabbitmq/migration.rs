@@ -19,7 +19,7 @@ use crate::output::log::{note, told};
 /// The name suffix of the Job and of its report.
 const SUFFIX: &str = "migrate";
 /// Short, so that a node that hangs does not delay the upgrade that repairs it.
-const CLEANUP_TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const CLEANUP_TIMEOUT: Duration = Duration::from_secs(10);
 /// It yields, because an upgrade may be what it waits for.
 const TASK: Task = Task {
     name: "migrate",

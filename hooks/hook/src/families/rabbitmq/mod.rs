@@ -8,6 +8,7 @@ mod credentials;
 mod declaration;
 mod loss;
 mod members;
+mod messages;
 mod migration;
 mod nodes;
 mod queries;
@@ -35,15 +36,15 @@ pub const FAMILY: Registration = Registration {
     // A release has many Secrets, which `credentials` checks.
     secret: |_| None,
     commands: Commands::of::<RabbitmqCommand>(),
-    task: None,
+    task: Some(messages::redrive_in_job),
 };
 
 /// The RabbitMQ subcommands.
 #[derive(Debug, Subcommand)]
 pub enum RabbitmqCommand {
-    /// Query the status and queues of any RabbitMQ cluster (read-only).
+    /// Query any RabbitMQ cluster, or close a connection, purge a queue or move dead letters in a release.
     #[command(subcommand)]
-    Rabbitmq(queries::Query),
+    Rabbitmq(Request),
     /// Run the sidecar that decides when a RabbitMQ node may start and receive clients.
     #[command(name = "rabbitmq-agent")]
     Agent,
@@ -55,10 +56,20 @@ pub enum RabbitmqCommand {
     Migrate(Source),
 }
 
+/// The subcommands of `rabbitmq`.
+#[derive(Debug, Subcommand)]
+pub enum Request {
+    #[command(flatten)]
+    Query(queries::Query),
+    #[command(flatten)]
+    Change(messages::Change),
+}
+
 impl FamilyCommand for RabbitmqCommand {
     fn run(self) -> Exit {
         match self {
-            Self::Rabbitmq(query) => query.run(),
+            Self::Rabbitmq(Request::Query(query)) => query.run(),
+            Self::Rabbitmq(Request::Change(change)) => change.run(),
             Self::Agent => agent::run(),
             Self::Check(arguments) => check::run(&arguments),
             Self::Migrate(arguments) => migration::run(&arguments),

@@ -1,9 +1,10 @@
-//! `rabbitmq status|queues`: read-only queries of any RabbitMQ cluster.
+//! Read-only queries of any RabbitMQ cluster.
 
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use midships_client_rabbitmq::{Client, MANAGEMENT_PORT};
+use midships_questions_rabbitmq::lists::{Kind, List};
 use midships_questions_rabbitmq::queues::Filter;
 use midships_questions_rabbitmq::{Queues, Scope, Status};
 use midships_questions_releases::families::rabbitmq::{TIMEOUT, connect};
@@ -32,6 +33,25 @@ pub enum Query {
         #[arg(long, value_name = "NAME")]
         queue: Option<String>,
     },
+    /// List client connections with their user, state and number of channels.
+    Connections(Listing),
+    /// List consumers with their queue, connection and prefetch count.
+    Consumers(Listing),
+    /// List bindings, except those of the default exchange.
+    Bindings(Listing),
+    /// List shovels with their source, destination and state.
+    Shovels(Listing),
+}
+
+/// The options of a list.
+#[derive(Args, Debug)]
+pub struct Listing {
+    /// The cluster to query
+    #[command(flatten)]
+    target: Target,
+    /// Show only this virtual host
+    #[arg(long, value_name = "NAME")]
+    vhost: Option<String>,
 }
 
 /// The cluster to query, and the output format.
@@ -60,7 +80,12 @@ pub struct Target {
 impl Query {
     /// Runs the query and prints the result.
     pub fn run(&self) -> Exit {
-        let (Self::Status(target) | Self::Queues { target, .. }) = self;
+        let (Self::Status(target)
+        | Self::Queues { target, .. }
+        | Self::Connections(Listing { target, .. })
+        | Self::Consumers(Listing { target, .. })
+        | Self::Bindings(Listing { target, .. })
+        | Self::Shovels(Listing { target, .. })) = self;
         if let Some(release) = target.name.as_ref().or(target.release.as_ref()) {
             return lookup::query_family(
                 midships_model::rabbitmq::CHART,
@@ -87,8 +112,8 @@ impl Query {
     }
 
     async fn ask(&self, client: &Client, scope: &Scope) -> Exit {
-        match self {
-            Self::Status(target) => print(&Status::ask(client, scope).await, target.output),
+        let (kind, listing) = match self {
+            Self::Status(target) => return print(&Status::ask(client, scope).await, target.output),
             Self::Queues {
                 target,
                 vhost,
@@ -99,9 +124,15 @@ impl Query {
                     queue: queue.clone(),
                     limit: None,
                 };
-                print(&Queues::ask(client, scope, &filter).await, target.output)
+                return print(&Queues::ask(client, scope, &filter).await, target.output);
             }
-        }
+            Self::Connections(listing) => (Kind::Connections, listing),
+            Self::Consumers(listing) => (Kind::Consumers, listing),
+            Self::Bindings(listing) => (Kind::Bindings, listing),
+            Self::Shovels(listing) => (Kind::Shovels, listing),
+        };
+        let list = List::ask(client, scope, kind, listing.vhost.as_deref(), usize::MAX);
+        print(&list.await, listing.target.output)
     }
 }
 

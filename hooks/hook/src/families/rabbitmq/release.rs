@@ -14,7 +14,7 @@ use super::adapter::Rabbitmq;
 use super::credentials::{self, Credentials};
 use super::members::RabbitmqMembers;
 use super::nodes::Nodes;
-use super::{backup, migration, tls};
+use super::{backup, messages, migration, tls};
 use crate::backup::subject::Subject;
 use crate::engine::adapter::Work;
 use crate::engine::members::Servers;
@@ -92,6 +92,7 @@ impl Release for RabbitmqRelease {
     }
 
     fn clean_up(&self, access: &Access, phase: Phase) -> Result<(), Failure> {
+        messages::clean_up(&self.file, access, phase);
         migration::clean_up(&self.file, access, phase)
     }
 

@@ -7,14 +7,6 @@ use midships_questions_redis::Bytes;
 
 use crate::input::arguments::{Drawing, Output, address};
 
-/// Query Redis and Valkey servers.
-#[derive(Args, Debug)]
-pub struct Redis {
-    /// The query to run.
-    #[command(subcommand)]
-    pub question: Question,
-}
-
 /// Redis and Valkey queries and single-key changes.
 #[derive(Debug, Subcommand)]
 pub enum Question {
@@ -141,31 +133,19 @@ impl Question {
     /// The release, unless addresses are given, and the key, which is empty for a query without one. With `--servers`, the first
     /// positional argument is the key.
     pub fn subject(&self) -> Result<(Option<&str>, Bytes), String> {
-        let Asked {
-            release,
-            servers,
-            credentials,
-            sentinel_credentials,
-            tls,
-            ..
-        } = self.asked();
-        let (mut release, mut key) = (release.as_deref(), "");
+        let asked = self.asked();
+        let (mut release, mut key) = (asked.release.as_deref(), "");
         if let Self::Value { key: second, .. }
         | Self::Delete { key: second, .. }
         | Self::Expire { key: second, .. } = self
         {
             let given = second
                 .as_deref()
-                .or_else(|| release.take_if(|_| !servers.is_empty()));
+                .or_else(|| release.take_if(|_| !asked.servers.is_empty()));
             key = given.ok_or("KEY is missing; pass RELEASE KEY, or KEY with --servers")?;
         }
-        if release.is_some()
-            && (!servers.is_empty()
-                || credentials.is_some()
-                || sentinel_credentials.is_some()
-                || tls.is_some())
-        {
-            return Err("RELEASE cannot be combined with --servers, --credentials or --tls; pass either a release or addresses".to_owned());
+        if release.is_some() {
+            asked.require_no_addresses()?;
         }
         Ok((release, bytes(key).map_err(|why| format!("KEY: {why}"))?))
     }
@@ -228,6 +208,20 @@ pub struct Asked {
     pub tls: Option<PathBuf>,
 }
 
+impl Asked {
+    /// Refuses the options that do not apply to a release.
+    pub fn require_no_addresses(&self) -> Result<(), String> {
+        if !self.servers.is_empty()
+            || self.credentials.is_some()
+            || self.sentinel_credentials.is_some()
+            || self.tls.is_some()
+        {
+            return Err("RELEASE cannot be combined with --servers, --credentials or --tls; pass either a release or addresses".to_owned());
+        }
+        Ok(())
+    }
+}
+
 /// Rate limit for key scans.
 #[derive(Args, Debug)]
 pub struct Pace {
@@ -251,14 +245,12 @@ mod tests {
 
     #[derive(Parser)]
     struct Line {
-        #[command(flatten)]
-        redis: Redis,
+        #[command(subcommand)]
+        question: Question,
     }
 
     fn question(words: &[&str]) -> Result<Question, clap::Error> {
-        Ok(Line::try_parse_from(["redis"].iter().chain(words))?
-            .redis
-            .question)
+        Ok(Line::try_parse_from(["redis"].iter().chain(words))?.question)
     }
 
     #[test]

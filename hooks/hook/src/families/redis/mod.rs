@@ -6,6 +6,7 @@ mod arguments;
 pub mod backup;
 mod check;
 mod credentials;
+mod interventions;
 mod members;
 mod preflight;
 mod queries;
@@ -40,14 +41,24 @@ pub const FAMILY: Registration = Registration {
 /// The Redis subcommands.
 #[derive(Debug, Subcommand)]
 pub enum RedisCommand {
-    /// Query the topology, keys and clients of any Redis or Valkey server (read-only without `--write`).
-    Redis(arguments::Redis),
+    /// Query the topology, keys and clients of any Redis or Valkey server, or stop a client, a script or a pause.
+    #[command(subcommand)]
+    Redis(Request),
     /// Run the agent that keeps a Redis standby from syncing with a primary that has lost its data.
     #[command(name = "redis-agent")]
     Agent(Source),
     /// Check every server of a Redis release, then write and read a key on each master (`helm test`).
     #[command(name = "redis-check")]
     Check(Source),
+}
+
+/// The subcommands of `redis`.
+#[derive(Debug, Subcommand)]
+pub enum Request {
+    #[command(flatten)]
+    Question(arguments::Question),
+    #[command(flatten)]
+    Intervention(interventions::Command),
 }
 
 impl FamilyCommand for RedisCommand {
@@ -60,7 +71,8 @@ impl FamilyCommand for RedisCommand {
                 .unwrap_or_else(|failure| failure.conclude(Clock::start(), None))
         };
         match self {
-            Self::Redis(arguments) => queries::ask(&arguments),
+            Self::Redis(Request::Question(question)) => queries::ask(&question),
+            Self::Redis(Request::Intervention(command)) => command.run(),
             Self::Check(source) => in_job(source, check::run),
             Self::Agent(source) => in_job(source, agent::run),
         }

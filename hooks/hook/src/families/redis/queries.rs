@@ -16,7 +16,7 @@ use midships_questions_redis::{
 };
 use midships_questions_releases::families::redis::connect_with;
 
-use super::arguments::{Asked, Question, Redis};
+use super::arguments::{Asked, Question};
 use super::credentials;
 use super::tls;
 use crate::input::arguments::{Drawing, Output};
@@ -35,9 +35,9 @@ const TIMEOUTS: Timeouts = Timeouts {
 const PROGRESS_EVERY: Duration = Duration::from_millis(500);
 
 /// Asks a question and prints the answer.
-pub fn ask(arguments: &Redis) -> Exit {
-    let asked = arguments.question.asked();
-    let (release, key) = match arguments.question.subject() {
+pub fn ask(question: &Question) -> Exit {
+    let asked = question.asked();
+    let (release, key) = match question.subject() {
         Ok(subject) => subject,
         Err(why) => {
             log::complain(&why);
@@ -54,10 +54,10 @@ pub fn ask(arguments: &Redis) -> Exit {
                     ..Client::default()
                 },
             )?;
-            Ok(answered(&pods, &scope, &arguments.question, key).await)
+            Ok(answered(&pods, &scope, question, key).await)
         });
     }
-    let network = match network(asked) {
+    let network = match network(asked, TIMEOUTS, asked.database) {
         Ok(network) => network,
         Err(exit) => return exit,
     };
@@ -65,11 +65,11 @@ pub fn ask(arguments: &Redis) -> Exit {
         servers: asked.servers.clone(),
         set: asked.set.clone(),
     };
-    run_command(async { Ok(answered(&network, &scope, &arguments.question, key).await) })
+    run_command(async { Ok(answered(&network, &scope, question, key).await) })
 }
 
 /// How the servers are reached.
-fn network(asked: &Asked) -> Result<Network, Exit> {
+pub(super) fn network(asked: &Asked, timeouts: Timeouts, database: u16) -> Result<Network, Exit> {
     let credentials = |option: &str, directory: Option<&Path>| {
         credentials::read(directory).map_err(|problem| unusable(option, &problem))
     };
@@ -78,11 +78,11 @@ fn network(asked: &Asked) -> Result<Network, Exit> {
     let encryption =
         tls::encryption(asked.tls.as_deref()).map_err(|problem| unusable("--tls", &problem))?;
     let client = Client {
-        timeouts: TIMEOUTS,
+        timeouts,
         credentials: credentials("--credentials", asked.credentials.as_deref())?,
         encryption,
         most_bytes: None,
-        database: asked.database,
+        database,
     };
     Ok(Network::new(client, of_sentinels))
 }

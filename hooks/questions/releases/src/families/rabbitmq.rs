@@ -5,6 +5,7 @@ use std::time::Duration;
 use midships_client_rabbitmq::{Client, INTERNAL_USER, MANAGEMENT_PORT};
 use midships_model::desired::Desired;
 use midships_model::rabbitmq::CHART;
+use midships_questions_rabbitmq::lists::{Kind, List};
 use midships_questions_rabbitmq::queues::Filter;
 use midships_questions_rabbitmq::{Endpoint, Queues, Scope, Status};
 use serde_json::Value;
@@ -26,12 +27,38 @@ pub(super) const FAMILY: Family = Family {
     entrance: |_| ("server", MANAGEMENT_PORT),
     neighbor: |_| None,
     topology: |access| Box::pin(topology(access)),
-    listings: &[Listing {
-        path: "queues",
-        id: "listQueues",
-        summary: "List RabbitMQ queues and streams with their depth, consumers and replicas.",
-        query: |access| Box::pin(queues(access)),
-    }],
+    listings: &[
+        Listing {
+            path: "queues",
+            id: "listQueues",
+            summary: "List RabbitMQ queues and streams with their depth, consumers and replicas.",
+            query: |access| Box::pin(queues(access)),
+        },
+        Listing {
+            path: "connections",
+            id: "listConnections",
+            summary: "List RabbitMQ connections.",
+            query: |access| Box::pin(list(access, Kind::Connections)),
+        },
+        Listing {
+            path: "consumers",
+            id: "listConsumers",
+            summary: "List RabbitMQ consumers.",
+            query: |access| Box::pin(list(access, Kind::Consumers)),
+        },
+        Listing {
+            path: "bindings",
+            id: "listBindings",
+            summary: "List RabbitMQ bindings.",
+            query: |access| Box::pin(list(access, Kind::Bindings)),
+        },
+        Listing {
+            path: "shovels",
+            id: "listShovels",
+            summary: "List RabbitMQ shovels.",
+            query: |access| Box::pin(list(access, Kind::Shovels)),
+        },
+    ],
     restart_refusal: midships_actions::restart::refusal,
 };
 
@@ -100,4 +127,9 @@ async fn queues(access: &Access) -> Result<Report> {
         ..Filter::default()
     };
     Report::of(&Queues::ask(&client, &scope, &filter).await)
+}
+
+async fn list(access: &Access, kind: Kind) -> Result<Report> {
+    let (client, scope) = connect(access)?;
+    Report::of(&List::ask(&client, &scope, kind, None, MAX_QUEUES).await)
 }

@@ -62,6 +62,18 @@ impl RedisPods {
         .await
     }
 
+    /// A connection to the pod behind an address.
+    ///
+    /// # Errors
+    /// When the server is not reached, or rejects the credentials.
+    pub async fn connection(
+        &self,
+        address: &str,
+    ) -> std::result::Result<redis::Connection, redis::CallError> {
+        self.at(address, async |place| self.network.connection(place).await)
+            .await
+    }
+
     /// Runs a call at the pod behind an address. Errors name that address, not the route to it.
     async fn at<T>(
         &self,

@@ -1,0 +1,424 @@
+//! Closes Redis client connections, kills a running script, or ends a pause.
+//!
+//! A busy server refuses `INFO`, so nothing is discovered: the caller names each server. The write uses the connection of the
+//! preview, so a client ID cannot refer to another client of a restarted server.
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::time::Duration;
+
+use futures::future::{LocalBoxFuture, join_all};
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use midships_answers::{Column, printable, table};
+use midships_client_kubernetes::Refusal;
+use midships_client_kubernetes::caller::Result;
+use midships_client_kubernetes::fields::component_of;
+use midships_client_redis::connection::add;
+use midships_client_redis::{CallError, Connection};
+use midships_questions_redis::clients::{Connected, ConnectionKind, tabulate};
+use redis::{Pipeline, Value};
+use serde::Serialize;
+use serde_json::json;
+
+use crate::write::Preview;
+
+/// A server that holds back a script for this long counts as paused. A wrong guess only costs a needless `CLIENT UNPAUSE`.
+const PAUSED_AFTER: Duration = Duration::from_secs(2);
+/// How many rows of a preview are printed.
+const SHOWN: usize = 30;
+
+/// What to stop.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum Intervention {
+    /// The connections that match.
+    KillClient(Selector),
+    /// Scripts and functions that block their server.
+    KillScript,
+    /// `CLIENT PAUSE … WRITE`.
+    Unpause,
+}
+
+/// Selects connections. All fields that are set must match.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Selector {
+    /// The client's `IP` or `IP:PORT`.
+    pub address: Option<String>,
+    /// The name from `CLIENT SETNAME`.
+    pub name: Option<String>,
+    /// The ACL user.
+    pub user: Option<String>,
+}
+
+impl Selector {
+    fn matches(&self, client: &Connected) -> bool {
+        let is_at = |address: &String| {
+            *address == client.address
+                || ip(client).is_some_and(|ip| address.trim_matches(['[', ']']).parse() == Ok(ip))
+        };
+        self.address.as_ref().is_none_or(is_at)
+            && (self.name.is_none() || self.name == client.name)
+            && (self.user.is_none() || self.user == client.user)
+    }
+}
+
+fn ip(client: &Connected) -> Option<IpAddr> {
+    let (host, _) = client.address.rsplit_once(':')?;
+    Some(
+        host.trim_matches(['[', ']'])
+            .parse::<IpAddr>()
+            .ok()?
+            .to_canonical(),
+    )
+}
+
+/// What an intervention leaves alone, in addition to replication links. The default protects nothing else.
+#[derive(Debug, Default)]
+pub struct Protection {
+    is_on: bool,
+    /// The IPs of the release's pods, and those of its Jobs among them.
+    pods: BTreeSet<IpAddr>,
+    jobs: BTreeSet<IpAddr>,
+    terminating: BTreeSet<String>,
+}
+
+impl Protection {
+    /// Protects Sentinels, and whatever runs in the pods of a release.
+    #[must_use]
+    pub fn of(pods: &[Pod]) -> Self {
+        let mut own = Self {
+            is_on: true,
+            ..Self::default()
+        };
+        // Applications connect through HAProxy, and the IP of a finished pod may be theirs by now.
+        for pod in pods
+            .iter()
+            .filter(|pod| component_of(&pod.metadata).as_deref() != Some("haproxy"))
+        {
+            let status = pod
+                .status
+                .iter()
+                .filter(|status| !matches!(status.phase.as_deref(), Some("Succeeded" | "Failed")));
+            let ips = status
+                .flat_map(|status| status.pod_ips.iter().flatten())
+                .filter_map(|it| it.ip.parse::<IpAddr>().ok());
+            // Sidecars and port-forwarding connect from within a pod.
+            let loopback: [IpAddr; 2] = [Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()];
+            own.pods.extend(ips.clone().chain(loopback));
+            own.jobs
+                .extend(ips.filter(|_| pod.labels().contains_key("job-name")));
+            own.terminating.extend(
+                pod.metadata
+                    .deletion_timestamp
+                    .as_ref()
+                    .map(|_| pod.name_any()),
+            );
+        }
+        own
+    }
+
+    fn spares(&self, client: &Connected) -> Option<&'static str> {
+        if matches!(
+            client.kind,
+            ConnectionKind::Replica | ConnectionKind::Master
+        ) {
+            return Some("is a replication link, which is never closed");
+        }
+        // Probes use the Unix socket, which has no IP.
+        let is_own = ip(client).is_none_or(|ip| self.pods.contains(&ip))
+            || client
+                .name
+                .as_ref()
+                .is_some_and(|name| name.starts_with("sentinel-"));
+        (self.is_on && is_own).then_some(
+            "belongs to a Sentinel or to the release's own pods; to close it, pass --include-own",
+        )
+    }
+
+    /// A master that hands over pauses writes so that it loses none, and a backup so that its shards are consistent.
+    fn may_have_paused(&self, server: &str, clients: &[Connected]) -> bool {
+        server
+            .split(':')
+            .next()
+            .is_some_and(|pod| self.terminating.contains(pod))
+            || clients
+                .iter()
+                .filter_map(ip)
+                .any(|ip| self.jobs.contains(&ip))
+    }
+}
+
+/// One connection, script or pause.
+#[derive(Debug, Serialize)]
+struct Target {
+    server: String,
+    description: String,
+    command: Vec<String>,
+}
+
+/// An intervention that is ready to run.
+#[derive(Debug)]
+pub struct Plan {
+    /// The reason of the Event, the verb, and the things that it counts.
+    words: [&'static str; 3],
+    servers: Vec<(Connection, Vec<Target>)>,
+    /// What is left alone, and why.
+    skipped: Vec<String>,
+}
+
+/// Opens a new connection to a server.
+pub type Connect<'a> = &'a dyn Fn(&'a str) -> LocalBoxFuture<'a, Result<Connection, CallError>>;
+
+/// What one server has to stop, and what it skips.
+type Findings = (Vec<Target>, Vec<String>);
+
+impl Intervention {
+    /// Examines the servers at these addresses.
+    pub fn plan<'a>(
+        &'a self,
+        servers: &'a [String],
+        connect: Connect<'a>,
+        protection: &'a Protection,
+    ) -> LocalBoxFuture<'a, Plan> {
+        let examine = move |name: &'a String| async move {
+            let mut connection = connect(name)
+                .await
+                .map_err(|error| explain(name, name, &error))?;
+            match self
+                .examine(name, &mut connection, connect, protection)
+                .await
+            {
+                Ok(findings) => Ok((connection, findings)),
+                Err(error) => Err(explain(name, connection.address(), &error)),
+            }
+        };
+        let words = match self {
+            Self::KillClient(_) => ["KillClient", "Close", "client connections"],
+            Self::KillScript => ["KillScript", "Kill", "running scripts or functions"],
+            Self::Unpause => ["Unpause", "End", "write pauses"],
+        };
+        Box::pin(async move {
+            let mut plan = Plan {
+                words,
+                servers: Vec::new(),
+                skipped: Vec::new(),
+            };
+            for result in join_all(servers.iter().map(examine)).await {
+                match result {
+                    Ok((connection, (targets, skipped))) => {
+                        plan.servers
+                            .extend((!targets.is_empty()).then_some((connection, targets)));
+                        plan.skipped.extend(skipped);
+                    }
+                    Err(why) => plan.skipped.push(why),
+                }
+            }
+            plan
+        })
+    }
+
+    async fn examine<'a>(
+        &self,
+        server: &'a str,
+        connection: &mut Connection,
+        connect: Connect<'a>,
+        protection: &Protection,
+    ) -> Result<Findings, CallError> {
+        let (mut targets, mut skipped) = Findings::default();
+        let mut target = |description: String, command: &[&str]| {
+            targets.push(Target {
+                server: server.to_owned(),
+                description: printable(description),
+                command: command.iter().map(|word| (*word).to_owned()).collect(),
+            });
+        };
+        match self {
+            Self::KillClient(selector) => {
+                for client in clients(server, connection)
+                    .await?
+                    .iter()
+                    .filter(|client| selector.matches(client))
+                {
+                    let [name, user] =
+                        [&client.name, &client.user].map(|it| it.as_deref().unwrap_or("-"));
+                    let description = format!("{} (name {name}, user {user})", client.address);
+                    match protection.spares(client) {
+                        Some(why) => {
+                            skipped.push(printable(format!("{server}: {description} {why}")));
+                        }
+                        None => target(
+                            description,
+                            &["CLIENT", "KILL", "ID", &client.number.to_string()],
+                        ),
+                    }
+                }
+            }
+            Self::KillScript => match connection.ask(&["PING"]).await {
+                Err(CallError::Refused { refusal, .. })
+                    if refusal.code == "BUSY" && refusal.text.contains(" KILL") =>
+                {
+                    let kind = if refusal.text.contains("FUNCTION KILL") {
+                        "FUNCTION"
+                    } else {
+                        "SCRIPT"
+                    };
+                    target(
+                        format!("a {} blocks the server", kind.to_lowercase()),
+                        &[kind, "KILL"],
+                    );
+                }
+                response => drop(response?),
+            },
+            Self::Unpause => {
+                let clients = clients(server, connection).await?;
+                let blocked = clients
+                    .iter()
+                    .filter(|client| client.kind == ConnectionKind::Blocked)
+                    .count();
+                if !is_paused(connect(server).await?).await {
+                    return Ok(Findings::default());
+                }
+                if protection.may_have_paused(server, &clients) {
+                    skipped.push(format!(
+                        "{server} is terminating or serves a Job of the release, whose pause ends by itself; wait, or pass --include-own"
+                    ));
+                } else {
+                    target(
+                        format!("writes appear to be paused, and {blocked} clients are blocked"),
+                        &["CLIENT", "UNPAUSE"],
+                    );
+                }
+            }
+        }
+        Ok((targets, skipped))
+    }
+}
+
+/// Most versions do not report a pause, but all hold back scripts during one. That blocks the connection, so it is used up.
+async fn is_paused(mut connection: Connection) -> bool {
+    let response = tokio::time::timeout(PAUSED_AFTER, connection.ask(&["EVAL", "return 1", "0"]));
+    // If `EVAL` is disabled, the pause cannot be ruled out.
+    !matches!(response.await, Ok(Ok(_)))
+}
+
+async fn clients(server: &str, connection: &mut Connection) -> Result<Vec<Connected>, CallError> {
+    let own = match connection.ask(&["CLIENT", "ID"]).await? {
+        Value::Int(id) => id,
+        _ => 0,
+    };
+    Ok(tabulate(
+        server,
+        &connection.text(&["CLIENT", "LIST"]).await?,
+        own,
+    ))
+}
+
+/// A failure with its way out. `address` is how the error names the server.
+fn explain(server: &str, address: &str, error: &CallError) -> String {
+    let advice = match error {
+        CallError::Refused { refusal, .. } if refusal.code == "BUSY" => {
+            "; run `redis kill-script` first"
+        }
+        CallError::NoAnswer { .. } => {
+            "; no command ends `CLIENT PAUSE … ALL` or a slow built-in command, so wait or restart the server"
+        }
+        _ => "",
+    };
+    printable(format!("{server} {}{advice}", error.after_address(address)))
+}
+
+impl Plan {
+    /// What it would do.
+    ///
+    /// # Errors
+    /// When there is nothing to do, but something was skipped.
+    pub fn preview(&self) -> Result<Preview> {
+        let targets: Vec<_> = self
+            .servers
+            .iter()
+            .flat_map(|(_, targets)| targets)
+            .collect();
+        let skipped: Vec<_> = self
+            .skipped
+            .iter()
+            .take(SHOWN)
+            .map(|why| format!("skipped: {why}"))
+            .collect();
+        if targets.is_empty() && !skipped.is_empty() {
+            return Err(Refusal::conflict(format!(
+                "nothing can be changed\n{}",
+                skipped.join("\n")
+            )));
+        }
+        let [action, verb, things] = self.words;
+        let summary = format!(
+            "{verb} {} {things} on {} servers.",
+            targets.len(),
+            self.servers.len()
+        );
+        let rows: Vec<_> = targets
+            .iter()
+            .take(SHOWN)
+            .map(|it| [it.server.clone(), it.description.clone()])
+            .collect();
+        let mut text = table([Column::Text("SERVER"), Column::Text("TARGET")], &rows);
+        if targets.len() > SHOWN || self.skipped.len() > SHOWN {
+            text.push_str("The list is cut off; --output json shows all.\n");
+        }
+        let details = json!({"targets": targets, "skipped": self.skipped});
+        Ok(Preview::new(action, targets.len() as u64, summary)
+            .with(text + &skipped.join("\n"), details))
+    }
+
+    /// Does it on every server, and returns the result. It fails if any server does.
+    #[must_use]
+    pub fn apply(&self) -> LocalBoxFuture<'_, Result<String>> {
+        Box::pin(async move {
+            let (mut done, mut gone, mut failures) = (0, 0, Vec::new());
+            for (connection, targets) in &self.servers {
+                let mut commands = Pipeline::new();
+                for target in targets {
+                    add(
+                        &mut commands,
+                        &target
+                            .command
+                            .iter()
+                            .map(String::as_str)
+                            .collect::<Vec<_>>(),
+                    );
+                }
+                let server = targets.first().map_or("", |target| &target.server);
+                let responses = connection.send(&commands).await.unwrap_or_else(|error| {
+                    failures.push(explain(server, connection.address(), &error));
+                    Vec::new()
+                });
+                for response in responses {
+                    match response {
+                        Ok(Value::Int(0)) => gone += 1,
+                        Ok(_) => done += 1,
+                        Err(refusal) if refusal.code == "NOTBUSY" => gone += 1,
+                        Err(refusal) if refusal.code == "UNKILLABLE" => failures.push(format!(
+                            "{server} cannot kill a script that has written or that came from its master; wait for it, or run \
+                             `SHUTDOWN NOSAVE` there, which loses the writes that are neither persisted nor replicated"
+                        )),
+                        Err(refusal) => failures.push(printable(format!("{server} returned an error: {refusal}"))),
+                    }
+                }
+            }
+            let result = format!("Ended {done} {}; {gone} had already ended.", self.words[2]);
+            failures.dedup();
+            if failures.is_empty() {
+                return Ok(result);
+            }
+            Err(Refusal::unusable(format!(
+                "{}\n{result}",
+                failures.join("\n")
+            )))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,402 @@
+//! Moves the messages of a dead-letter queue to another queue of the same virtual host, with the migration's shovel and its checks.
+//!
+//! The plan fixes the number of messages, so consumers that reject them again cannot make the move loop. Each shovel deletes itself
+//! after one batch, also without the Job. The journal counts only the batches that the Job saw end, so an interrupted one is repeated.
+
+use std::time::Duration;
+
+use midships_backup::Result;
+use midships_client_rabbitmq::Client;
+use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::export::without_uris;
+use midships_engine::journal::hash;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use midships_model::rabbitmq::migration::Migration;
+use midships_model::rabbitmq::version::Version;
+use serde::{Deserialize, Serialize};
+
+use super::cluster::Cluster;
+use super::decision::{Decision, decide};
+use super::queues::{self, Key, Queue};
+use super::{preflight, shovels};
+use crate::block_on;
+use crate::rabbitmq::Rabbitmq;
+
+/// It extends the migration's prefix, so that backups leave these shovels and exchanges out.
+const PREFIX: &str = "midships-migration-redrive-";
+const BATCH: u64 = 5_000;
+const POLL: Duration = Duration::from_secs(2);
+/// The polls after which the counts of a queue include the work of the last shovel.
+const SETTLE: u64 = shovels::SETTLE.as_secs() / POLL.as_secs();
+/// The polls for which errors or a lack of progress are tolerated.
+const PATIENCE: u64 = 60;
+const AGAIN: &str =
+    "fix that and run the command again; the messages that have not moved are still in their queue";
+
+/// The input of the Job.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct Redrive {
+    /// The virtual host of both queues.
+    pub vhost: String,
+    /// The queue that has the messages.
+    pub queue: String,
+    /// The queue that gets them.
+    pub to: String,
+    /// How many messages there were in the preview.
+    pub count: u64,
+    /// How many the target had room for, if it has a length limit.
+    pub room: Option<u64>,
+    /// Tells two moves of the same queue apart.
+    id: String,
+}
+
+/// What the journal keeps between the attempts of a Job.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(default)]
+struct Checkpoint {
+    id: String,
+    moved: u64,
+}
+
+/// Why messages cannot move.
+enum Obstacle {
+    Temporary(Problem),
+    Lasting(Problem),
+}
+
+impl From<Problem> for Obstacle {
+    fn from(problem: Problem) -> Self {
+        Self::Temporary(problem)
+    }
+}
+
+fn cluster(release: &Rabbitmq) -> Cluster {
+    Cluster::new(release.client.clone(), release.addresses.clone(), |error| {
+        Problem::new("RabbitMQ", without_uris(&error.to_string()), AGAIN)
+    })
+}
+
+fn has_shovels(release: &Rabbitmq) -> bool {
+    // The other shovel plugins depend on `rabbitmq_shovel`.
+    release
+        .plugins
+        .iter()
+        .any(|name| name.starts_with("rabbitmq_shovel"))
+}
+
+/// Deletes what any move left, and returns the number of shovels. They go first, because they publish to the exchanges.
+async fn remove(cluster: &Cluster) -> Result<usize> {
+    let count = shovels::remove(cluster, "parameters", PREFIX).await?;
+    shovels::remove(cluster, "exchanges", PREFIX).await?;
+    Ok(count)
+}
+
+/// Deletes what a Job that was killed for good has left, and returns the number of shovels.
+///
+/// # Errors
+/// When a request fails.
+pub fn clean_up(release: &Rabbitmq) -> Result<usize> {
+    if !has_shovels(release) {
+        return Ok(0);
+    }
+    block_on(remove(&cluster(release)))
+}
+
+impl Redrive {
+    /// Plans the move of the messages that `queue` holds now.
+    ///
+    /// # Errors
+    /// When they cannot move, or the target could drop them.
+    pub async fn plan(release: &Rabbitmq, vhost: &str, queue: &str, to: &str) -> Result<Self> {
+        if queue == to {
+            return Err(Problem::new(
+                "--to",
+                "it is the same as --queue",
+                "name the queue whose consumers should get the messages",
+            ));
+        }
+        if !has_shovels(release) {
+            return Err(Problem::new(
+                "plugins",
+                "the move needs a shovel",
+                "add rabbitmq_shovel to plugins and upgrade, which restarts the nodes in turn",
+            ));
+        }
+        let mut plan = Self {
+            vhost: vhost.to_owned(),
+            queue: queue.to_owned(),
+            to: to.to_owned(),
+            count: 0,
+            room: None,
+            id: format!(
+                "{:.16}",
+                hash(&format!("{:?}", std::time::SystemTime::now()))
+            ),
+        };
+        let cluster = cluster(release);
+        let (source, room) = Box::pin(plan.check(&cluster))
+            .await
+            .map_err(|(Obstacle::Temporary(problem) | Obstacle::Lasting(problem))| problem)?;
+        (plan.count, plan.room) = (source.messages.unwrap_or(0), room);
+        Ok(plan)
+    }
+
+    /// Runs it in a Job, and returns its summary.
+    ///
+    /// # Errors
+    /// When the Job is cancelled, or messages stop moving.
+    pub fn run(&self, control: &Control, release: &Rabbitmq, version: Version) -> Result<String> {
+        let run = Run {
+            plan: self,
+            control,
+            cluster: cluster(release),
+            version,
+            poll: POLL,
+        };
+        block_on(Box::pin(run.to_end()))
+    }
+
+    fn key(&self, name: &str) -> Key {
+        Key {
+            vhost: self.vhost.clone(),
+            name: name.to_owned(),
+        }
+    }
+
+    fn settings(&self) -> Migration {
+        let mut settings = Migration::default();
+        (settings.vhosts, settings.allow_type_change) = (vec![self.vhost.clone()], true);
+        settings
+    }
+
+    /// The source and the target.
+    async fn queues(&self, cluster: &Cluster) -> std::result::Result<(Queue, Queue), Obstacle> {
+        let mut queues = queues::read(cluster, &self.settings()).await?;
+        let mut take = |flag: &str, name: &str| {
+            let key = self.key(name);
+            let absent = Problem::new(
+                flag,
+                format!("{key} does not exist"),
+                "pass names from `rabbitmq queues`",
+            );
+            queues.remove(&key).ok_or(Obstacle::Lasting(absent))
+        };
+        Ok((take("--queue", &self.queue)?, take("--to", &self.to)?))
+    }
+
+    /// The source, and the room in a target with a length limit.
+    async fn check(
+        &self,
+        cluster: &Cluster,
+    ) -> std::result::Result<(Queue, Option<u64>), Obstacle> {
+        let (source, mut target) = self.queues(cluster).await?;
+        if source.messages == Some(0) {
+            return Ok((source, None));
+        }
+        let problem = |why: &str, remedy: &str| {
+            Problem::new(
+                format!("the move from {:?} to {:?}", self.queue, self.to),
+                why,
+                remedy,
+            )
+        };
+        if source.has_low_delivery_limit() {
+            // A shovel returns the messages that it has prefetched beyond its batch.
+            let why = "the source has a delivery limit below 10, so it could drop the messages that a shovel returns";
+            return Err(Obstacle::Lasting(problem(
+                why,
+                "raise the limit in its policy, or declare a permanent shovel in topology.shovels",
+            )));
+        }
+        if target.setting("dead-letter-exchange").is_some() {
+            // A message that expires there becomes a dead letter again, so it is not lost.
+            for (settings, key) in [
+                (&mut target.arguments, "x-message-ttl"),
+                (&mut target.policy, "message-ttl"),
+            ] {
+                settings
+                    .as_object_mut()
+                    .and_then(|settings| settings.remove(key));
+            }
+        }
+        if let Some(alarm) = preflight::alarm(&cluster.nodes().await?) {
+            return Err(problem(&alarm, AGAIN).into());
+        }
+        let decision = decide(
+            &self.settings(),
+            &self.key(&self.queue),
+            &source,
+            Some(&target),
+        );
+        let why = decision
+            .obstacle()
+            .unwrap_or_default()
+            .replace(" here", " at the target");
+        match decision {
+            Decision::Move => Ok((source, None)),
+            Decision::Batch(room) => Ok((source, Some(room))),
+            Decision::Never(_) => Err(Obstacle::Lasting(problem(
+                &why,
+                "otherwise, choose other queues or let an application consume the messages",
+            ))),
+            _ => Err(problem(&why, "then run the command again").into()),
+        }
+    }
+}
+
+struct Run<'a> {
+    plan: &'a Redrive,
+    control: &'a Control,
+    cluster: Cluster,
+    version: Version,
+    poll: Duration,
+}
+
+impl Run<'_> {
+    async fn to_end(&self) -> Result<String> {
+        let mut created = Vec::new();
+        let mut result = self.move_all(&mut created).await;
+        // A cancelled Job cleans up too, but deletes only its own shovel: a successor may be using the exchange.
+        if self.control.permit().is_err() {
+            created.retain(|id| matches!(id, Id::Shovel(..)));
+        }
+        for id in created.iter().rev() {
+            if let Err(problem) = self.cluster.delete(id).await {
+                let remedy = "run `kubectl midships reconcile` to delete it";
+                result = result.and(Err(Problem::new(id.to_string(), problem.why, remedy)));
+                break;
+            }
+        }
+        result
+    }
+
+    /// Adds each object to `created` before its request, which may take effect even if it fails.
+    async fn move_all(&self, created: &mut Vec<Id>) -> Result<String> {
+        let (
+            Self {
+                control, cluster, ..
+            },
+            Redrive {
+                vhost,
+                queue,
+                to,
+                count,
+                id,
+                ..
+            },
+        ) = (self, self.plan);
+        let saved = control
+            .checkpoint::<Checkpoint>()
+            .filter(|saved| saved.id == *id);
+        let mut checkpoint = saved.unwrap_or_else(|| Checkpoint {
+            id: id.clone(),
+            moved: 0,
+        });
+        control.save(&checkpoint)?;
+        control.permit()?;
+        cluster
+            .call(async |client: &Client, address: &str| {
+                client.admit_internal_user(address, vhost).await
+            })
+            .await?;
+        remove(cluster).await?;
+        let emptied =
+            format!("queue {queue:?} is empty; up to {count} messages have moved to {to:?}");
+        let (from, target) = (self.plan.key(queue), self.plan.key(to));
+        while checkpoint.moved < *count {
+            control.begin(
+                &format!("{} of {count} messages moved", checkpoint.moved),
+                0,
+            );
+            let Some((source, room)) = self.await_room().await? else {
+                return Ok(emptied);
+            };
+            let batch = room.min(count - checkpoint.moved).min(BATCH);
+            let shovel = shovels::new_id(PREFIX, &from);
+            control.permit()?;
+            *created = vec![
+                Id::Exchange(vhost.clone(), shovels::name(PREFIX, to)),
+                shovel.clone(),
+            ];
+            let exchange = shovels::destination(cluster, PREFIX, &target).await?;
+            let fields = shovels::definition(
+                (&shovels::local_uri(vhost), &from, &source),
+                &exchange,
+                Some(batch),
+                self.version,
+            );
+            control.permit()?;
+            cluster.declare(&shovel, &fields).await?;
+            if !self.await_end(&shovel).await? {
+                return Ok(emptied);
+            }
+            checkpoint.moved += batch;
+            control.save(&checkpoint)?;
+        }
+        Ok(format!(
+            "{count} messages have moved from queue {queue:?} to {to:?}"
+        ))
+    }
+
+    /// The source and how many messages may move, or nothing if the source is empty.
+    async fn await_room(&self) -> Result<Option<(Queue, u64)>> {
+        let mut polls = 0;
+        loop {
+            match self.plan.check(&self.cluster).await {
+                Ok((source, None)) if source.messages > Some(0) => {
+                    return Ok(Some((source, u64::MAX)));
+                }
+                // These results depend on counts, which lag.
+                Ok((source, room)) if polls >= SETTLE => return Ok(room.map(|room| (source, room))),
+                Ok(_) => {}
+                Err(Obstacle::Temporary(problem)) if polls < PATIENCE => {
+                    self.control.begin(&format!("waiting: {}", problem.why), 0);
+                }
+                Err(Obstacle::Temporary(problem) | Obstacle::Lasting(problem)) => {
+                    return Err(problem);
+                }
+            }
+            polls += 1;
+            self.control.pause(self.poll)?;
+        }
+    }
+
+    /// Whether the shovel has finished its batch. Otherwise the source is empty, and the shovel would wait for new dead letters.
+    async fn await_end(&self, shovel: &Id) -> Result<bool> {
+        let (mut lowest, mut polls) = (u64::MAX, 0);
+        loop {
+            self.control.pause(self.poll)?;
+            polls += 1;
+            let observed = async {
+                let is_running = shovels::own(&self.cluster, "parameters", PREFIX)
+                    .await?
+                    .contains(shovel);
+                Ok((
+                    is_running,
+                    self.plan.queues(&self.cluster).await?.0.messages,
+                ))
+            };
+            match observed.await {
+                Ok((false, _)) => return Ok(true),
+                Ok((_, Some(left))) if left < lowest => (lowest, polls) = (left, 0),
+                Ok((_, Some(0))) if polls >= SETTLE => return Ok(false),
+                Err(Obstacle::Lasting(problem)) => return Err(problem),
+                Err(Obstacle::Temporary(problem)) if polls >= PATIENCE => return Err(problem),
+                Ok(_) if polls >= PATIENCE => {
+                    let why = "its shovel makes no progress; a consumer may hold its messages, or a node may have an alarm or log an error";
+                    return Err(Problem::new(
+                        self.plan.key(&self.plan.queue).to_string(),
+                        why,
+                        AGAIN,
+                    ));
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

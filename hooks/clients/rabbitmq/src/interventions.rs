@@ -1,0 +1,45 @@
+//! The writes that an operator asks for during an incident.
+
+use reqwest::Method;
+use serde_json::json;
+
+use crate::client::{send, send_if_present};
+use crate::definitions::Id;
+use crate::{Client, Error, INTERNAL_USER};
+
+impl Client {
+    /// Closes a connection if it is still open. The client receives `reason`.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn close_connection(
+        &self,
+        address: &str,
+        name: &str,
+        reason: &str,
+    ) -> Result<(), Error> {
+        let request = self.request(Method::DELETE, address, &["connections", name])?;
+        send_if_present(request.header("X-Reason", reason)).await
+    }
+
+    /// Deletes the ready messages of a queue.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn purge(&self, address: &str, vhost: &str, queue: &str) -> Result<(), Error> {
+        let path = ["queues", vhost, queue, "contents"];
+        send(self.request(Method::DELETE, address, &path)?)
+            .await
+            .map(drop)
+    }
+
+    /// Gives the internal user access to a virtual host. It has none to one that was created after the last upgrade.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn admit_internal_user(&self, address: &str, vhost: &str) -> Result<(), Error> {
+        let id = Id::Permission(vhost.to_owned(), INTERNAL_USER.to_owned());
+        let everything = json!({"configure": ".*", "write": ".*", "read": ".*"});
+        self.declare(address, &id, &everything).await
+    }
+}

@@ -1,0 +1,201 @@
+//! The commands that close a connection, purge a queue and move dead letters, and the Job of a move.
+
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use midships_actions::rabbitmq::Intervention;
+use midships_actions::write::Preview;
+use midships_answers::printable;
+use midships_backup_brokers::migration::redrive::{self, Redrive};
+use midships_backup_brokers::rabbitmq::Rabbitmq;
+use midships_client_kubernetes::Refusal;
+use midships_engine::step::Problem;
+use midships_engine::task::Task;
+use midships_model::rabbitmq::{CHART, Desired, Values};
+use midships_questions_releases::families::rabbitmq::connect;
+use serde_json::json;
+
+use super::backup;
+use super::migration::CLEANUP_TIMEOUT;
+use crate::backup::job::{Settings, mismatch};
+use crate::input::arguments::{Access, Output, Phase, Source};
+use crate::kubernetes::write::{Approval, Effect, Write};
+use crate::kubernetes::{admission, lookup};
+use crate::output::exit::Exit;
+use crate::output::failure::Failure;
+use crate::output::log::{note, told};
+
+/// It yields, because an upgrade may be what it waits for.
+const TASK: Task = Task {
+    name: "redrive",
+    yields: true,
+    log: note,
+};
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// A write to the messages or clients of a release.
+#[derive(Debug, Subcommand)]
+pub enum Change {
+    /// Close a client connection. Its unacknowledged messages are requeued.
+    CloseConnection {
+        #[command(flatten)]
+        options: Options,
+        /// The connection's name, as `rabbitmq connections` shows it
+        #[arg(long, value_name = "NAME")]
+        name: String,
+    },
+    /// Delete the ready messages of a queue.
+    Purge {
+        #[command(flatten)]
+        options: Options,
+        #[command(flatten)]
+        queue: Queue,
+    },
+    /// Move the messages that a dead-letter queue holds now to another queue, in a Job.
+    Redrive {
+        #[command(flatten)]
+        options: Options,
+        #[command(flatten)]
+        queue: Queue,
+        /// The queue that gets the messages, in the same virtual host
+        #[arg(long, value_name = "QUEUE")]
+        to: String,
+    },
+}
+
+/// The options of every write.
+#[derive(Args, Debug)]
+pub struct Options {
+    /// Helm release name
+    #[arg(value_name = "RELEASE")]
+    release: String,
+    /// Namespace of the release [default: from the current kubeconfig context]
+    #[arg(long, short, value_name = "NAMESPACE")]
+    namespace: Option<String>,
+    /// Output format
+    #[arg(long, short, value_enum, default_value_t = Output::Text)]
+    output: Output,
+    #[command(flatten)]
+    approval: Approval,
+}
+
+/// The queue that has the messages.
+#[derive(Args, Debug)]
+pub struct Queue {
+    /// The virtual host
+    #[arg(long, value_name = "NAME", default_value = "/")]
+    vhost: String,
+    /// The queue that has the messages
+    #[arg(long = "queue", value_name = "QUEUE")]
+    name: String,
+}
+
+impl Change {
+    /// Previews the change, and makes it once it is approved.
+    pub fn run(&self) -> Exit {
+        let (Self::CloseConnection { options, .. }
+        | Self::Purge { options, .. }
+        | Self::Redrive { options, .. }) = self;
+        lookup::with_family(
+            CHART,
+            options.namespace.as_deref(),
+            &options.release,
+            async |person, place, access| {
+                let (client, scope) = connect(access)?;
+                let write = Write {
+                    release: Some((person, place)),
+                    approval: &options.approval,
+                    output: options.output,
+                };
+                let intervention = match self {
+                    Self::CloseConnection { name, .. } => Intervention::Close(name),
+                    Self::Purge { queue, .. } => Intervention::Purge(&queue.vhost, &queue.name),
+                    Self::Redrive { queue, to, .. } => {
+                        let values = place.applied(person).await?.desired.values;
+                        let release = Rabbitmq {
+                            client,
+                            addresses: scope.endpoints.into_iter().map(|it| it.address).collect(),
+                            plugins: serde_json::from_value(values["plugins"].clone())
+                                .unwrap_or_default(),
+                        };
+                        let plan = Redrive::plan(&release, &queue.vhost, &queue.name, to)
+                            .await
+                            .map_err(|problem| refusal(&problem));
+                        let start = async {
+                            Ok(Effect::Job(
+                                midships_actions::start_task(person, place, &json!(plan.clone()?))
+                                    .await?,
+                            ))
+                        };
+                        return Ok(write
+                            .run(plan.clone().map(|plan| preview(&plan)), start)
+                            .await);
+                    }
+                };
+                let apply = async { intervention.apply(&client, &scope).await.map(Effect::Done) };
+                Ok(write
+                    .run(intervention.preview(&client, &scope).await, apply)
+                    .await)
+            },
+        )
+    }
+}
+
+fn refusal(problem: &Problem) -> Refusal {
+    Refusal::conflict(printable(format!(
+        "{}: {}; {}",
+        problem.object, problem.why, problem.remedy
+    )))
+}
+
+fn preview(plan: &Redrive) -> Preview {
+    let Redrive {
+        vhost,
+        queue,
+        to,
+        count,
+        room,
+        ..
+    } = plan;
+    let summary =
+        format!("Move {count} messages from queue \"{queue}\" to \"{to}\" in vhost \"{vhost}\".");
+    let limit = room
+        .filter(|room| room < count)
+        .map(|room| format!(" The target has room for {room}; the others wait for its consumers."));
+    let text = format!(
+        "No other queue receives them. If the move is interrupted, some can arrive twice.{}",
+        limit.unwrap_or_default()
+    );
+    Preview::new("RedriveMessages", *count, printable(summary)).with(
+        text,
+        json!({"vhost": vhost, "queue": queue, "to": to, "room": room}),
+    )
+}
+
+/// Runs a move under the release's lease.
+pub fn redrive_in_job(source: &Source, request: &str) -> Result<(), Failure> {
+    let plan: Redrive = serde_json::from_str(request).map_err(mismatch)?;
+    let settings = Settings::read(&source.desired)?;
+    let file = settings.file.typed::<Values>()?;
+    let release = backup::release(&file, &source.access, TIMEOUT)?;
+    admission::wait(&release.addresses);
+    settings.release.run(&TASK, &|control| {
+        plan.run(control, &release, file.values.version)
+    })
+}
+
+/// Removes what an abandoned move left. Before an upgrade, the cluster may be down, so a failure there is not reported.
+pub fn clean_up(file: &Desired, access: &Access, phase: Phase) {
+    match backup::release(file, access, CLEANUP_TIMEOUT)
+        .and_then(|release| redrive::clean_up(&release))
+    {
+        Ok(count) if count > 0 => {
+            note(&format!("deleted {count} shovels of an unfinished redrive"));
+        }
+        Err(problem) if phase == Phase::After => note(&format!(
+            "WARNING: cannot check for redrive shovels: {}",
+            told(&problem)
+        )),
+        _ => {}
+    }
+}

@@ -1,0 +1,167 @@
+//! `redis kill-client|kill-script|unpause`.
+
+use std::time::Duration;
+
+use clap::{ArgGroup, Args, Subcommand};
+use k8s_openapi::api::core::v1::Pod;
+use midships_actions::redis::{Connect, Intervention, Protection, Selector};
+use midships_client_kubernetes::Place;
+use midships_client_redis::{Client, Timeouts};
+use midships_model::redis::CHART;
+use midships_questions_releases::families::redis::connect_with;
+
+use super::arguments::Common;
+use super::queries::network;
+use crate::kubernetes::connection::run_command;
+use crate::kubernetes::lookup::{self, Person};
+use crate::kubernetes::write::{Approval, Effect, Write};
+use crate::output::exit::Exit;
+use crate::output::log;
+
+/// By default, a server responds to nothing during the first 5 seconds of a script.
+const TIMEOUTS: Timeouts = Timeouts {
+    connect: Duration::from_secs(8),
+    answer: Duration::from_secs(8),
+};
+
+/// The commands that stop something on the servers.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Close the client connections that match, on all servers. Replication links are never closed.
+    #[command(group(ArgGroup::new("selector").required(true).multiple(true)))]
+    KillClient {
+        #[command(flatten)]
+        options: Options,
+        /// The client's address, as `redis clients` shows it
+        #[arg(long, group = "selector", value_name = "IP[:PORT]")]
+        address: Option<String>,
+        /// The client's name
+        #[arg(long, group = "selector", value_name = "NAME")]
+        name: Option<String>,
+        /// The client's ACL user
+        #[arg(long, group = "selector", value_name = "NAME")]
+        user: Option<String>,
+        /// Also close the connections of Sentinels and of the release's own pods
+        #[arg(long)]
+        include_own: bool,
+    },
+    /// Kill the scripts and functions that block a server, unless they have written.
+    KillScript(Options),
+    /// End `CLIENT PAUSE … WRITE` on all servers.
+    Unpause {
+        #[command(flatten)]
+        options: Options,
+        /// Also end a pause that a handover or a backup may have started. This can lose writes, or make the backup inconsistent
+        #[arg(long)]
+        include_own: bool,
+    },
+}
+
+/// The options of all three commands.
+#[derive(Args, Debug)]
+#[command(mut_arg("servers", |servers| servers.help("Server addresses (repeatable). Only these servers are contacted")))]
+pub struct Options {
+    #[command(flatten)]
+    common: Common,
+    #[command(flatten)]
+    approval: Approval,
+}
+
+impl Command {
+    /// Previews the change, and makes it once it is approved.
+    pub fn run(self) -> Exit {
+        match self {
+            Self::KillClient {
+                options,
+                address,
+                name,
+                user,
+                include_own,
+            } => {
+                let mut selector = Selector::default();
+                (selector.address, selector.name, selector.user) = (address, name, user);
+                options.run(&Intervention::KillClient(selector), include_own)
+            }
+            Self::KillScript(options) => options.run(&Intervention::KillScript, true),
+            Self::Unpause {
+                options,
+                include_own,
+            } => options.run(&Intervention::Unpause, include_own),
+        }
+    }
+}
+
+impl Options {
+    /// All connections stay in database 0, because a busy server refuses `SELECT`.
+    fn run(&self, intervention: &Intervention, includes_own: bool) -> Exit {
+        let asked = &self.common.asked;
+        let protect = |pods: &[Pod]| {
+            if includes_own {
+                Protection::default()
+            } else {
+                Protection::of(pods)
+            }
+        };
+        let Some(release) = &asked.release else {
+            return network(asked, TIMEOUTS, 0).map_or_else(
+                |exit| exit,
+                |network| {
+                    run_command(async {
+                        let connect: Connect = &|address| Box::pin(network.connection(address));
+                        Ok(self
+                            .write(intervention, &asked.servers, connect, &protect(&[]), None)
+                            .await)
+                    })
+                },
+            );
+        };
+        if let Err(why) = asked.require_no_addresses() {
+            log::complain(&why);
+            return Exit::Usage;
+        }
+        lookup::with_family(
+            CHART,
+            asked.namespace.as_deref(),
+            release,
+            async |person, place, access| {
+                let client = Client {
+                    timeouts: TIMEOUTS,
+                    ..Client::default()
+                };
+                let (pods, scope) = connect_with(access, client)?;
+                let protection = protect(&place.objects::<Pod>(person).await?);
+                let connect: Connect = &|address| Box::pin(pods.connection(address));
+                Ok(self
+                    .write(
+                        intervention,
+                        &scope.servers,
+                        connect,
+                        &protection,
+                        Some((person, place)),
+                    )
+                    .await)
+            },
+        )
+    }
+
+    async fn write<'a>(
+        &self,
+        intervention: &'a Intervention,
+        servers: &'a [String],
+        connect: Connect<'a>,
+        protection: &'a Protection,
+        release: Option<(&Person, &Place)>,
+    ) -> Exit {
+        let plan = intervention.plan(servers, connect, protection).await;
+        let write = Write {
+            release,
+            approval: &self.approval,
+            output: self.common.output,
+        };
+        write
+            .run(plan.preview(), async {
+                plan.apply().await.map(Effect::Done)
+            })
+            .await
+    }
+}

@@ -1,0 +1,286 @@
+//! Connections, consumers, bindings and shovels.
+
+use std::collections::BTreeMap;
+
+use midships_answers::{Column, NOTHING, Problem, Told, printable, table, with_problems};
+use midships_client_rabbitmq::Client;
+use midships_client_rabbitmq::export::without_uris;
+use serde::Serialize;
+use serde_json::{Map, Value};
+
+use crate::queues::{failed, require_vhost, responsive};
+use crate::scope::{Scope, short};
+
+/// What a list contains.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Kind {
+    /// Client connections.
+    Connections,
+    /// Consumers.
+    Consumers,
+    /// Bindings, except those of the default exchange.
+    Bindings,
+    /// Shovels.
+    Shovels,
+}
+
+/// A column, its key in the JSON output, and its JSON pointer in the server's response. Nothing else of a response is shown.
+type Field = (Column, &'static str, &'static str);
+
+const VHOST: Field = (Column::Text("VHOST"), "vhost", "/vhost");
+const CONNECTIONS: [Field; 9] = [
+    VHOST,
+    (Column::Text("NAME"), "name", "/name"),
+    (Column::Text("USER"), "user", "/user"),
+    (Column::Text("CLIENT"), "client", "/user_provided_name"),
+    (Column::Text("PROTOCOL"), "protocol", "/protocol"),
+    (Column::Text("TLS"), "tls", "/ssl"),
+    (Column::Text("STATE"), "state", "/state"),
+    (Column::Number("CHANNELS"), "channels", "/channels"),
+    (Column::Text("NODE"), "node", "/node"),
+];
+const CONSUMERS: [Field; 8] = [
+    VHOST,
+    (Column::Text("QUEUE"), "queue", "/queue/name"),
+    (
+        Column::Text("CONNECTION"),
+        "connection",
+        "/channel_details/connection_name",
+    ),
+    (Column::Text("USER"), "user", "/channel_details/user"),
+    (Column::Text("TAG"), "tag", "/consumer_tag"),
+    (Column::Number("PREFETCH"), "prefetch", "/prefetch_count"),
+    (Column::Text("ACKS"), "acknowledges", "/ack_required"),
+    (Column::Text("ACTIVE"), "active", "/active"),
+];
+const BINDINGS: [Field; 6] = [
+    VHOST,
+    (Column::Text("EXCHANGE"), "exchange", "/source"),
+    (Column::Text("DESTINATION"), "destination", "/destination"),
+    (Column::Text("TYPE"), "destinationType", "/destination_type"),
+    (Column::Text("ROUTING KEY"), "routingKey", "/routing_key"),
+    (Column::Text("ARGUMENTS"), "arguments", "/arguments"),
+];
+const SHOVELS: [Field; 5] = [
+    VHOST,
+    (Column::Text("NAME"), "name", "/name"),
+    (Column::Text("STATE"), "state", "/state"),
+    (Column::Text("SOURCE"), "source", "/src"),
+    (Column::Text("DESTINATION"), "destination", "/dest"),
+];
+
+/// One list. In JSON, its entries are under the name of its kind.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct List {
+    #[serde(flatten)]
+    entries: BTreeMap<&'static str, Vec<Map<String, Value>>>,
+    problems: Vec<Problem>,
+    #[serde(skip)]
+    table: String,
+}
+
+impl List {
+    /// Reads up to `limit` entries from the first node that responds.
+    pub async fn ask(
+        client: &Client,
+        scope: &Scope,
+        kind: Kind,
+        vhost: Option<&str>,
+        limit: usize,
+    ) -> Self {
+        let mut list = Self::default();
+        let found = list.read(client, scope, kind, vhost, limit).await;
+        let found = found.unwrap_or_else(|problem| {
+            list.problems.push(problem);
+            Vec::new()
+        });
+        list.fill(kind, found);
+        list
+    }
+
+    async fn read(
+        &mut self,
+        client: &Client,
+        scope: &Scope,
+        kind: Kind,
+        vhost: Option<&str>,
+        limit: usize,
+    ) -> Result<Vec<Map<String, Value>>, Problem> {
+        let (endpoint, _) = responsive(client, &scope.endpoints).await?;
+        if let Some(vhost) = vhost {
+            require_vhost(client, endpoint, vhost).await?;
+        }
+        let (mut found, mut is_truncated, mut statuses) = (Vec::new(), false, Vec::new());
+        if kind == Kind::Shovels {
+            // Without `rabbitmq_shovel_management`, this path does not exist, and the states stay unknown.
+            statuses = client
+                .get(&endpoint.address, &["shovels"], &[])
+                .await
+                .unwrap_or_default();
+        }
+        let visit = |mut entry: Value| {
+            if kind == Kind::Consumers {
+                entry["vhost"] = entry["queue"]["vhost"].clone();
+            }
+            let is_wanted = vhost.is_none_or(|vhost| entry["vhost"] == vhost)
+                && (kind != Kind::Bindings || entry["source"] != "")
+                && (kind != Kind::Shovels || entry["component"] == "shovel");
+            if is_wanted && found.len() == limit {
+                is_truncated = true;
+            } else if is_wanted {
+                if kind == Kind::Shovels {
+                    self.problems.extend(describe_shovel(&mut entry, &statuses));
+                }
+                found.push(kind.select(&entry));
+            }
+        };
+        let path = if kind == Kind::Shovels {
+            "parameters"
+        } else {
+            kind.name()
+        };
+        client
+            .for_each(&endpoint.address, &[path], &[], visit)
+            .await
+            .map_err(|error| failed(endpoint, &error))?;
+        if is_truncated {
+            let why = format!(
+                "is truncated; run `kubectl midships rabbitmq {}` to see all",
+                kind.name()
+            );
+            self.problems.push(Problem::new("the list", why));
+        }
+        Ok(found)
+    }
+
+    fn fill(&mut self, kind: Kind, mut found: Vec<Map<String, Value>>) {
+        found.sort_by_cached_key(|entry| {
+            let cells = kind.fields().iter().map(|field| cell(entry, field));
+            cells.collect::<Vec<_>>()
+        });
+        self.table = match kind {
+            Kind::Connections => tabulate(CONNECTIONS, &found),
+            Kind::Consumers => tabulate(CONSUMERS, &found),
+            Kind::Bindings => tabulate(BINDINGS, &found),
+            Kind::Shovels => tabulate(SHOVELS, &found),
+        };
+        self.entries.insert(kind.name(), found);
+    }
+}
+
+impl Kind {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Connections => "connections",
+            Self::Consumers => "consumers",
+            Self::Bindings => "bindings",
+            Self::Shovels => "shovels",
+        }
+    }
+
+    fn fields(self) -> &'static [Field] {
+        match self {
+            Self::Connections => &CONNECTIONS,
+            Self::Consumers => &CONSUMERS,
+            Self::Bindings => &BINDINGS,
+            Self::Shovels => &SHOVELS,
+        }
+    }
+
+    fn select(self, entry: &Value) -> Map<String, Value> {
+        let fields = self.fields().iter();
+        fields
+            .map(|(_, key, pointer)| {
+                (
+                    (*key).to_owned(),
+                    entry.pointer(pointer).cloned().unwrap_or_default(),
+                )
+            })
+            .collect()
+    }
+}
+
+fn tabulate<const N: usize>(fields: [Field; N], entries: &[Map<String, Value>]) -> String {
+    let rows = entries
+        .iter()
+        .map(|entry| fields.map(|field| cell(entry, &field)));
+    table(fields.map(|field| field.0), &rows.collect::<Vec<_>>())
+}
+
+fn cell(entry: &Map<String, Value>, (_, key, _): &Field) -> String {
+    match entry.get(*key).unwrap_or(&Value::Null) {
+        Value::Null => NOTHING.to_owned(),
+        Value::String(node) if *key == "node" => printable(short(node)),
+        Value::String(text) => printable(text),
+        other => printable(other.to_string()),
+    }
+}
+
+/// Adds the state and both ends to a shovel's parameter. Of a URI, which may have a password, it takes only the host.
+fn describe_shovel(entry: &mut Value, statuses: &[Value]) -> Option<Problem> {
+    for end in ["src", "dest"] {
+        let setting = |name: &str| &entry["value"][format!("{end}-{name}")];
+        let object = ["queue", "exchange", "address"]
+            .into_iter()
+            .find_map(|kind| Some(format!("{kind} {}", setting(kind).as_str()?)));
+        let uri = setting("uri").as_str().or(setting("uri")[0].as_str());
+        let authority = uri.and_then(|uri| uri.split(['/', '?']).nth(2));
+        let host = authority
+            .and_then(|it| it.rsplit('@').next())
+            .filter(|host| !host.is_empty());
+        let place = host.map(|host| format!(" at {host}")).unwrap_or_default();
+        entry[end] = format!(
+            "{}{place}",
+            object.as_deref().unwrap_or("the original exchange")
+        )
+        .into();
+    }
+    let status = statuses
+        .iter()
+        .find(|it| it["vhost"] == entry["vhost"] && it["name"] == entry["name"])?;
+    entry["state"] = status["state"].clone();
+    (status["state"] == "terminated").then(|| {
+        let reason = without_uris(status["reason"].as_str().unwrap_or("no reason is known"));
+        Problem::new(
+            printable(format!("shovel {}", entry["name"])),
+            printable(format!("has stopped: {reason}")),
+        )
+    })
+}
+
+impl Told for List {
+    fn text(&self) -> String {
+        with_problems(self.table.clone(), &self.problems)
+    }
+
+    fn problems(&self) -> &[Problem] {
+        &self.problems
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_shovel_shows_neither_passwords_nor_control_characters() {
+        let mut entry = json!({"vhost": "/", "name": "a\u{1b}[2J", "value": {
+            "src-uri": ["amqps://user:s3cret@old:5671/%2F?password=x@s3cret"], "src-queue": "in",
+            "dest-uri": "amqp://", "dest-exchange": "out",
+        }});
+        let status = json!({"vhost": "/", "name": entry["name"], "state": "terminated", "reason": "no amqp://u:s3cret@old"});
+        let mut list = List::default();
+        list.problems.extend(describe_shovel(&mut entry, &[status]));
+        list.fill(Kind::Shovels, vec![Kind::Shovels.select(&entry)]);
+        let (json, text) = (json!(list), list.text());
+        assert_eq!(
+            json["shovels"],
+            json!([{"vhost": "/", "name": "a\u{1b}[2J", "state": "terminated", "source": "queue in at old:5671", "destination": "exchange out"}])
+        );
+        assert!(text.contains("has stopped: no URI"), "{text}");
+        assert!(!text.contains('\u{1b}') && !format!("{text}{json}").contains("s3cret"));
+    }
+}
