@@ -147,15 +147,19 @@ fn preview_purge(vhost: &str, name: &str, found: Option<Queue>) -> Result<Previe
         ready.ok_or_else(|| refuse("is unavailable; check its nodes with `rabbitmq status`"))?;
     let unacknowledged = queue.messages_unacknowledged.unwrap_or(0);
     let text = format!(
-        "This cannot be undone, and includes messages that arrive until then. {unacknowledged} unacknowledged messages stay."
+        "This cannot be undone, and includes messages of the last seconds that are not counted yet. {unacknowledged} unacknowledged messages stay."
     );
     let details = json!({"vhost": vhost, "queue": name, "messagesUnacknowledged": unacknowledged});
-    Ok(Preview::new(
-        "PurgeQueue",
-        ready,
-        format!("Delete {ready} ready messages of {object}."),
-    )
-    .with(text, details))
+    // The statistics of a quorum queue are several seconds old.
+    Ok(Preview {
+        may_be_stale: true,
+        ..Preview::new(
+            "PurgeQueue",
+            ready,
+            format!("Delete {ready} ready messages of {object}."),
+        )
+        .with(text, details)
+    })
 }
 
 #[cfg(test)]

@@ -205,7 +205,8 @@ impl Intervention {
                 servers: Vec::new(),
                 skipped: Vec::new(),
             };
-            for result in join_all(servers.iter().map(examine)).await {
+            let distinct: BTreeSet<_> = servers.iter().collect();
+            for result in join_all(distinct.into_iter().map(examine)).await {
                 match result {
                     Ok((connection, (targets, skipped))) => {
                         plan.servers

@@ -15,6 +15,9 @@ pub struct Preview {
     pub summary: String,
     /// How many things it changes. With 0, there is nothing to do.
     pub count: u64,
+    /// Whether the count may be out of date, so that the write is performed even with 0.
+    #[serde(skip)]
+    pub may_be_stale: bool,
     /// More lines for people.
     #[serde(skip)]
     pub text: String,
@@ -30,6 +33,7 @@ impl Preview {
             action,
             summary,
             count,
+            may_be_stale: false,
             text: String::new(),
             details: Value::Null,
         }

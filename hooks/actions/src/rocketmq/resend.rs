@@ -234,7 +234,13 @@ impl Resend {
         loop {
             let before = run.sent;
             let problem = match run.attempt(brokers, scope).await {
-                Ok(summary) => return Ok(summary),
+                Ok(summary) => {
+                    job.report(&format!(
+                        "this pod has sent {} messages; earlier runs sent any others",
+                        run.sent
+                    ));
+                    return Ok(summary);
+                }
                 Err(Stop::Job(failure)) => return Err(failure),
                 Err(Stop::Broker(problem)) => problem,
             };

@@ -18,9 +18,6 @@ pub(super) async fn all_masters<'a>(
             "{problem}; run this again when every broker group has a master, and `doctor` until then"
         )));
     }
-    if masters.is_empty() {
-        return Err(Refusal::conflict("no broker is registered; run `doctor`"));
-    }
     match unknown_group(&masters, group).await {
         Some(problem) => Err(Refusal::absent(problem.to_string())),
         None => Ok(masters),

@@ -31,6 +31,8 @@ struct Broker {
     groups: RefCell<BTreeMap<String, SubscriptionGroup>>,
     offsets: RefCell<ConsumerOffsets>,
     client: Cell<Option<bool>>,
+    /// How many other broker groups are down.
+    down: usize,
     requests: Cell<usize>,
     /// The request whose response is lost.
     lost: Cell<usize>,
@@ -129,6 +131,10 @@ impl Broker {
 }
 
 impl Brokers for Broker {
+    fn groups(&self) -> usize {
+        1 + self.down
+    }
+
     fn request<'a>(
         &'a self,
         _: &'a str,
@@ -467,4 +473,16 @@ fn a_confirmed_resend_leaves_out_what_its_preview_did_not_have() {
         ),
         (4, 2)
     );
+}
+
+#[test]
+fn a_broker_group_that_is_not_registered_is_reported_and_refuses_writes() {
+    let broker = Broker {
+        down: 1,
+        ..Broker::with_dead_letters(2, "orders")
+    };
+    let listed = done(DeadLetters::ask(&broker, &scope(), "billing", 5, false));
+    assert_eq!((listed.waiting, listed.problems.len()), (2, 1));
+    let refusal = done(Resend::plan(&broker, &scope(), "billing", false)).unwrap_err();
+    assert!(refusal.detail.contains("only 1 of 2 broker groups"));
 }

@@ -154,7 +154,7 @@ pub struct Keys {
     #[command(flatten)]
     pub selection: Selection,
     /// Read this RDB file, relative to --store, instead of a backup; repeatable
-    #[arg(long, value_name = "PATH", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER, conflicts_with = "backup")]
+    #[arg(long, value_parser = below_store, value_name = "PATH", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER, conflicts_with = "backup")]
     pub file: Vec<String>,
     /// List at most N keys and N prefixes
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u16).range(1..=1_000))]
@@ -168,6 +168,14 @@ pub struct Keys {
     /// Output format
     #[arg(long, short, value_enum, default_value = "text")]
     pub output: Output,
+}
+
+fn below_store(text: &str) -> Result<String, &'static str> {
+    let path = text.trim_start_matches("./");
+    if path.starts_with('/') || path.split('/').any(|part| part == "..") {
+        return Err("it must be a path below --store; pass the file's directory as --store");
+    }
+    Ok(path.to_owned())
 }
 
 fn separators(text: &str) -> Result<String, String> {

@@ -59,7 +59,7 @@ impl Write<'_> {
         let show = if is_text { log::say } else { log::complain };
         let (status, message, exit) = match &preview {
             Err(refusal) => failure(refusal),
-            Ok(preview) if preview.count == 0 => (
+            Ok(preview) if preview.count == 0 && !preview.may_be_stale => (
                 "unchanged",
                 format!("{}\nThere is nothing to do.", preview.summary),
                 Exit::Done,

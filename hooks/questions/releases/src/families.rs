@@ -48,7 +48,17 @@ pub(crate) fn read<'a>(
 ) -> BoxFuture<'a, Result<(&'static Family, Access)>> {
     Box::pin(async move {
         let (applied, pods) = futures::join!(place.applied(api), place.objects(api));
-        reach(api, place, applied?.desired, pods?).await
+        let (applied, pods): (_, Vec<Pod>) = (applied?, pods?);
+        if applied.rendering.is_stopped()
+            && pods
+                .iter()
+                .all(|pod| component_of(&pod.metadata).as_deref() == Some("hook"))
+        {
+            return Err(Refusal::conflict(
+                "the release is stopped, so it has no pod to query; set `stopped` to false and deploy it first",
+            ));
+        }
+        reach(api, place, applied.desired, pods).await
     })
 }
 

@@ -24,6 +24,11 @@ pub trait Brokers {
         request: &'a Request,
     ) -> LocalBoxFuture<'a, Result<Answer, CallError>>;
 
+    /// How many broker groups there should be. Name servers forget one that is down.
+    fn groups(&self) -> usize {
+        1
+    }
+
     /// Sends a request about messages once.
     fn request_messages<'a>(
         &'a self,
@@ -85,7 +90,16 @@ pub fn masters<'a>(
             .filter(|_| landscape.brokers.is_empty())
             .cloned()
             .collect();
-        let found = join_all(landscape.sources().into_iter().map(async |broker| {
+        let sources = landscape.sources();
+        if problems.is_empty() && sources.len() < brokers.groups() {
+            let why = format!(
+                "list only {} of {} broker groups",
+                sources.len(),
+                brokers.groups()
+            );
+            problems.push(Problem::new("the name servers", why));
+        }
+        let found = join_all(sources.into_iter().map(async |broker| {
             if broker.id != 0 {
                 return Err(Problem::new(broker.name, "has no registered master"));
             }

@@ -127,6 +127,19 @@ impl Messages {
                 result.messages.push(Found { message, groups });
             }
             result.problems.dedup();
+            let upper = search.id.as_deref().map(str::to_ascii_uppercase);
+            if result.messages.is_empty() && upper != search.id {
+                // Clients generate IDs in upper case, but an application can set any.
+                return Self::ask(
+                    brokers,
+                    scope,
+                    &Search {
+                        id: upper,
+                        ..search.clone()
+                    },
+                )
+                .await;
+            }
             result
         })
     }

@@ -33,7 +33,7 @@ pub enum Command {
         #[command(flatten)]
         options: Options,
         /// The client's address, as `redis clients` shows it
-        #[arg(long, group = "selector", value_name = "IP[:PORT]")]
+        #[arg(long, group = "selector", value_parser = client_address, value_name = "IP[:PORT]")]
         address: Option<String>,
         /// The client's name
         #[arg(long, group = "selector", value_name = "NAME")]
@@ -164,4 +164,14 @@ impl Options {
             })
             .await
     }
+}
+
+fn client_address(text: &str) -> Result<String, &'static str> {
+    let is_ip = text
+        .trim_matches(['[', ']'])
+        .parse::<std::net::IpAddr>()
+        .is_ok();
+    (is_ip || text.parse::<std::net::SocketAddr>().is_ok())
+        .then(|| text.to_owned())
+        .ok_or("expected an IP address, with or without a port, as `redis clients` shows it")
 }

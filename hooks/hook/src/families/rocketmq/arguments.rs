@@ -170,7 +170,7 @@ fn target(text: &str) -> Result<Target, String> {
     Ok(match text {
         "start" => Target::Start,
         "end" => Target::End,
-        time => match times::parse(time)? {
+        time => match times::parse(time).map_err(|why| format!("{why}; or `start` or `end`"))? {
             future if future > Timestamp::now() => {
                 return Err("it is in the future; to skip all messages, use `end`".to_owned());
             }

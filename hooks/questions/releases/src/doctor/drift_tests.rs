@@ -153,7 +153,7 @@ fn redis_settings_and_refused_writes_have_their_own_commands() {
             "10",
             Write::Paused,
             &["writes-paused"],
-            "CLIENT UNPAUSE",
+            "redis unpause",
         ),
         (
             "min-replicas-to-write",

@@ -217,7 +217,9 @@ impl Observation {
             None => rendered::of_live(&place.objects(api).await.unwrap_or_default()),
         };
         self.mounts = self.pods.iter().flat_map(mounts::of).collect();
-        let users = items(&self.desired.values["topology"]["users"]);
+        let users =
+            ["topology", "authentication"].map(|group| items(&self.desired.values[group]["users"]));
+        let users = users.into_iter().flatten();
         let users = users
             .filter_map(|user| user["secretName"].as_str())
             .take(MAX_USERS);

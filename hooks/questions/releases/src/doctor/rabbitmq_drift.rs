@@ -34,6 +34,9 @@ pub(super) struct Survey {
     pub nodes: Value,
     /// The limits of virtual hosts and of users.
     pub limits: Vec<Value>,
+    /// All policies, also those that the values do not declare.
+    pub policies: Vec<Value>,
+    pub topic_permissions: Vec<Value>,
 }
 
 pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey> {
@@ -44,7 +47,7 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey>
         .ok_or_else(|| Refusal::conflict("no node is ready"))?;
     let declared = topology::declared(&seen.typed::<Values>()?.values);
     let ids = declared.keys().cloned().collect();
-    let (live, nodes, vhosts, users) = futures::try_join!(
+    let (live, nodes, vhosts, users, policies, topic_permissions) = futures::try_join!(
         client.objects(address, &ids),
         client.get(
             address,
@@ -53,6 +56,8 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey>
         ),
         client.get::<Vec<Value>>(address, &["vhost-limits"], &[]),
         client.get::<Vec<Value>>(address, &["user-limits"], &[]),
+        client.get(address, &["policies"], &[]),
+        client.get(address, &["topic-permissions"], &[]),
     )
     .map_err(|error| Refusal::unusable(error.to_string()))?;
     Ok(Survey {
@@ -60,6 +65,8 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey>
         live,
         nodes,
         limits: [vhosts, users].concat(),
+        policies,
+        topic_permissions,
     })
 }
 
@@ -73,6 +80,13 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
     let ready = items(&survey.nodes)
         .map(|node| pod_of(text(node, "/name")))
         .find(|pod| seen.is_ready(pod));
+    for ((evidence, command), pod) in additions(survey).into_iter().zip(ready.into_iter().cycle()) {
+        let remedy = Remedy::fix(
+            "If that is not intended, remove it.",
+            seen.exec(pod, "rabbitmq", &format!("rabbitmqctl {command}")),
+        );
+        found.add_fix(Kind::ServerDrift, evidence, remedy);
+    }
     for (limit, pod) in survey
         .limits
         .iter()
@@ -106,6 +120,48 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
             remedy,
         );
     }
+}
+
+/// The undeclared policies and topic permissions that make a declared queue or user useless, each with the command that removes it.
+fn additions(survey: &Survey) -> Vec<(String, String)> {
+    let policies = survey.policies.iter().filter_map(|policy| {
+        let [vhost, name, pattern, target] =
+            ["/vhost", "/name", "/pattern", "/apply-to"].map(|field| text(policy, field));
+        let definition = &policy["definition"];
+        let key = ["message-ttl", "max-length", "max-length-bytes"]
+            .into_iter()
+            .find(|key| definition[key] == 0 && definition["dead-letter-exchange"].is_null());
+        let key = key.or(definition.get("expires").map(|_| "expires"))?;
+        let pattern = regex::Regex::new(pattern)
+            .ok()
+            .filter(|_| target != "exchanges")?;
+        if survey
+            .declared
+            .contains_key(&Id::Policy(vhost.to_owned(), name.to_owned()))
+        {
+            return None;
+        }
+        let queue = survey.declared.keys().find(
+            |id| matches!(id, Id::Queue(own, queue) if own == vhost && pattern.is_match(queue)),
+        )?;
+        let evidence = format!(
+            "the undeclared policy {name} matches {queue}, and sets {key} to {}",
+            definition[key]
+        );
+        Some((
+            evidence,
+            format!("clear_policy -p {} {}", quote(vhost), quote(name)),
+        ))
+    });
+    let permissions = survey.topic_permissions.iter().filter_map(|permission| {
+        let [vhost, user, exchange] = ["/vhost", "/user", "/exchange"].map(|field| text(permission, field));
+        let denies_all = ["/write", "/read"].iter().all(|field| ["", "^$"].contains(&text(permission, field)));
+        (denies_all && survey.declared.contains_key(&Id::User(user.to_owned()))).then(|| {
+            let evidence = format!("a topic permission denies user {user} every routing key of exchange {exchange} in vhost {vhost}");
+            (evidence, format!("clear_topic_permissions -p {} {} {}", quote(vhost), quote(user), quote(exchange)))
+        })
+    });
+    policies.chain(permissions).collect()
 }
 
 fn definition(
@@ -206,15 +262,55 @@ fn limits(seen: &Observation, node: &Value, found: &mut Diagnosis) {
     if let Some((used, limit)) = node["fd_used"].as_u64().zip(node["fd_total"].as_u64())
         && used * 100 > limit.saturating_mul(percent)
     {
-        let command = seen.exec(
-            pod,
-            "rabbitmq",
-            "rabbitmqctl list_connections peer_host user",
-        );
+        let command = seen.cli("rabbitmq connections", "");
         found.add(
             Kind::ConnectionsHigh,
             format!("pod {pod} uses {used} of {limit} file descriptors"),
             Remedy::inspect("Close leaked connections.", command),
+        );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_additions_that_disable_a_declared_object_are_drift() {
+        let declared = [
+            Id::Queue("shop".to_owned(), "orders".to_owned()),
+            Id::User("shop".to_owned()),
+        ];
+        let policy = |name, pattern, definition| json!({"vhost": "shop", "name": name, "pattern": pattern, "apply-to": "queues", "definition": definition});
+        let permission = |user, read| json!({"vhost": "shop", "user": user, "exchange": "events", "write": "^$", "read": read});
+        let survey = Survey {
+            declared: declared.map(|id| (id, Value::Null)).into(),
+            policies: vec![
+                policy("drops", ".*", json!({"message-ttl": 0})),
+                policy("deletes", "^ord", json!({"expires": 1000})),
+                policy("harmless", ".*", json!({"message-ttl": 60_000})),
+                policy("elsewhere", "^reply", json!({"expires": 1000})),
+            ],
+            topic_permissions: vec![
+                permission("shop", "^$"),
+                permission("shop", ".*"),
+                permission("other", "^$"),
+            ],
+            ..Survey::default()
+        };
+        let commands: Vec<_> = additions(&survey)
+            .into_iter()
+            .map(|(_, command)| command)
+            .collect();
+        assert_eq!(
+            commands,
+            [
+                "clear_policy -p shop drops",
+                "clear_policy -p shop deletes",
+                "clear_topic_permissions -p shop shop events"
+            ]
         );
     }
 }

@@ -203,7 +203,10 @@ pub(super) fn examine(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
             found.add(
                 Kind::ConsumersStuck,
                 evidence,
-                inspect("Look for a blocked consumer, and restart it."),
+                Remedy::inspect(
+                    "Find the blocked consumer. Restart it, or run `rabbitmq close-connection`.",
+                    seen.cli("rabbitmq consumers", ""),
+                ),
             );
         }
         let (redelivered, acknowledged) = (rate(queue, "redeliver"), rate(queue, "ack"));
@@ -229,8 +232,9 @@ pub(super) fn examine(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
             continue;
         }
         if dead_letters.contains(&own) {
-            let remedy =
-                inspect("Find out why they failed, then send them again or purge the queue.");
+            let remedy = inspect(
+                "Find out why they failed. Then move them back with `rabbitmq redrive`, or run `rabbitmq purge`.",
+            );
             found.add_as((Kind::DeadLetters, Severity::Notice), waiting, remedy);
         } else {
             // Beside working consumers, a queue without one may be polled or parked.
@@ -292,18 +296,13 @@ fn unroutable(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
         .first()
         .zip(samples.last())
         .map_or(0, |(newest, oldest)| newest.saturating_sub(*oldest));
-    if let Some(pod) = seen
-        .pods
-        .first()
-        .and_then(|pod| pod.metadata.name.as_ref())
-        .filter(|_| dropped > 0)
-    {
+    if dropped > 0 {
         found.add(
             Kind::MessagesUnroutable,
             format!("{dropped} messages matched no binding in the last minute"),
             Remedy::inspect(
-                "Correct the routing key or the bindings, or configure an alternate exchange. For another vhost, add -p VHOST.",
-                seen.exec(pod, "rabbitmq", "rabbitmqctl list_bindings"),
+                "Correct the routing key or the bindings, or configure an alternate exchange.",
+                seen.cli("rabbitmq bindings", ""),
             ),
         );
     }
@@ -330,11 +329,7 @@ fn shovels(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
             "shovel {name} in vhost {vhost} is {} {reason}",
             text(shovel, "/state")
         );
-        let command = seen.exec(
-            pod_of(text(shovel, "/node")),
-            "rabbitmq",
-            "rabbitmqctl shovel_status",
-        );
+        let command = seen.cli("rabbitmq shovels", "");
         let advice = "Correct its URIs or credentials, or restore the other cluster. It reconnects by itself.";
         found.add(
             Kind::ShovelStopped,

@@ -143,7 +143,7 @@ fn write(seen: &Observation, pod: &str, write: &Write, found: &mut Diagnosis) {
             format!("a write to master {pod} waits, as after CLIENT PAUSE"),
             Remedy::fix(
                 "If nobody is performing a failover, end the pause.",
-                seen.client(pod, "server", &["--local", "CLIENT", "UNPAUSE"]),
+                seen.cli("redis unpause", "--yes"),
             ),
         ),
         Write::Refused(refusal) => {
@@ -191,14 +191,9 @@ fn unresponsive(seen: &Observation, pod: &str, error: &CallError, found: &mut Di
     if let CallError::Refused { refusal, .. } | CallError::NotLetIn { refusal, .. } = error
         && refusal.code == "BUSY"
     {
-        let kind = if refusal.text.contains("FUNCTION KILL") {
-            "FUNCTION"
-        } else {
-            "SCRIPT"
-        };
         let remedy = Remedy::fix(
             "End it. If it has already written, that is refused: delete the pod, which loses the script's writes.",
-            seen.client(pod, "server", &["--local", kind, "KILL"]),
+            seen.cli("redis kill-script", "--yes"),
         );
         found.add_fix(
             Kind::ScriptBusy,

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use midships_engine::journal::hash;
 use midships_model::redis::settings::field;
 use midships_model::{redis, redis_cluster};
 use midships_operations_redis::configure_servers::enforced_settings;
 use midships_operations_redis::{Desired, spelling};
+use serde_json::Value;
 
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy, UNDO};
@@ -138,6 +140,11 @@ fn users(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Dia
             seen.reconcile(UNDO),
         );
     }
+    for user in items(&seen.desired.values["authentication"]["users"]) {
+        if let Some(own) = live.get(text(user, "/name")) {
+            password(seen, pod, user, own, found);
+        }
+    }
     let declared = items(&seen.desired.values["authentication"]["users"])
         .map(|user| (text(user, "/name"), text(user, "/rules")));
     for (name, rules) in declared.chain([("default", "~* +@all")]) {
@@ -166,6 +173,33 @@ fn users(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Dia
     }
 }
 
+/// Compares a declared user's password with its Secret. Pods mount that Secret as optional, so they start without it.
+fn password(seen: &Observation, pod: &str, user: &Value, live: &str, found: &mut Diagnosis) {
+    let [name, secret, key] = ["/name", "/secretName", "/secretKey"].map(|field| text(user, field));
+    let has = |rules: &str, wanted: &str| rules.split_whitespace().any(|rule| rule == wanted);
+    if !seen.secrets.contains_key(secret) || has(text(user, "/rules"), "off") || has(live, "nopass")
+    {
+        return;
+    }
+    match seen.secret(secret, key) {
+        None => {
+            found.add(
+            Kind::SecretMissing,
+            format!("Secret {secret} has no key {key}, which ACL user {name} needs to log in"),
+            seen.list_pods("Create it again with the application's password, and restart no pod until then."),
+        );
+        }
+        Some(password) if !has(live, &format!("#{}", hash(password))) => {
+            found.add_fix(
+            Kind::ServerDrift,
+            format!("ACL user {name} on pod {pod} rejects the password in Secret {secret}"),
+            Remedy::fix("A changed Secret reaches the pod within about a minute. Otherwise, restart the pod.", seen.cli("restart", pod)),
+        );
+        }
+        Some(_) => {}
+    }
+}
+
 /// What a user has lost of the declared rules. Servers rewrite the rules for commands, so only clear cases count.
 fn lack(declared: &str, live: &str) -> Option<String> {
     let [declared, live] =
@@ -180,6 +214,10 @@ fn lack(declared: &str, live: &str) -> Option<String> {
     let is_restricted = declared.contains(&"+@all")
         && !has_any(&declared, "-")
         && (has_any(&live, "-") || !live.contains(&"+@all"));
+    let has_lost = |category| {
+        declared.contains(&"+@all") && !declared.contains(&category) && live.contains(&category)
+    };
+    let is_restricted = is_restricted || has_lost("-@write") || has_lost("-@read");
     if live.contains(&"off") && !declared.contains(&"off") {
         Some("is off".to_owned())
     } else if let Some(pattern) = lost_keys.filter(|_| is_plain) {
@@ -259,6 +297,40 @@ mod tests {
                 expected,
                 "{declared}: {live}"
             );
+        }
+    }
+}
+
+#[cfg(test)]
+mod user_tests {
+    use serde_json::json;
+
+    use super::super::fixtures::{ids, sentinel};
+    use super::*;
+
+    #[test]
+    fn a_lost_category_counts_beside_declared_restrictions() {
+        let declared = "~* +@all -@dangerous";
+        assert_eq!(lack(declared, "on ~* +@all -@dangerous"), None);
+        assert!(lack(declared, "on ~* +@all -@dangerous -@write").is_some());
+    }
+
+    #[test]
+    fn a_declared_user_must_accept_the_password_of_its_secret() {
+        let user =
+            json!({"name": "shop", "secretName": "users", "secretKey": "shop", "rules": "+@all"});
+        for (key, accepted, expected) in [
+            ("shop", "abc", None),
+            ("shop", "other", Some("server-drift")),
+            ("pass", "abc", Some("secret-missing")),
+        ] {
+            let mut seen = sentinel();
+            let secret = serde_json::from_value(json!({"data": {key: "YWJjCg=="}})).unwrap();
+            seen.secrets.insert("users".to_owned(), Some(secret));
+            let live = format!("on #{} +@all", hash(accepted));
+            let mut found = Diagnosis::default();
+            password(&seen, "r-0", &user, &live, &mut found);
+            assert_eq!(ids(&found).first().copied(), expected);
         }
     }
 }

@@ -8,7 +8,7 @@ use kube::api::ListParams;
 use midships_client_kubernetes::resources::Resources;
 use serde_json::{Value, json};
 
-use crate::access::text;
+use crate::access::{items, text};
 use crate::api::{DynApi, Place, Refusal, Result, path};
 use crate::details::CLUSTER;
 
@@ -125,7 +125,11 @@ async fn read_kind(
         };
         let wanted = if manifest["metadata"]["labels"].is_null() {
             let applied = live["metadata"]["annotations"][LAST_APPLIED].as_str();
+            // `kubectl replace` writes its own input into the annotation.
+            let mut managers = items(&live["metadata"]["managedFields"]);
+            let is_replaced = managers.any(|entry| entry["manager"] == "kubectl-replace");
             applied
+                .filter(|_| !is_replaced)
                 .and_then(|text| serde_json::from_str(text).ok())
                 .unwrap_or_default()
         } else {

@@ -40,6 +40,7 @@ pub(crate) const FAMILY: Family = Family {
 pub struct RocketmqPods {
     client: rocketmq::Client,
     places: Places,
+    groups: usize,
 }
 
 impl RocketmqPods {
@@ -92,6 +93,10 @@ impl of_rocketmq::Servers for RocketmqPods {
 }
 
 impl Brokers for RocketmqPods {
+    fn groups(&self) -> usize {
+        self.groups
+    }
+
     fn request<'a>(
         &'a self,
         address: &'a str,
@@ -166,7 +171,19 @@ pub fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
             .map(|_| cluster_name(&access.desired).to_owned()),
         ..of_rocketmq::Scope::default()
     };
-    Ok((RocketmqPods { client, places }, scope))
+    let brokers = &access.desired.values["brokers"];
+    let groups = brokers["groups"]
+        .as_u64()
+        .filter(|_| brokers["enabled"] != false);
+    let groups = groups.and_then(|count| count.try_into().ok()).unwrap_or(1);
+    Ok((
+        RocketmqPods {
+            client,
+            places,
+            groups,
+        },
+        scope,
+    ))
 }
 
 async fn topology(access: &Access) -> Result<Report> {
