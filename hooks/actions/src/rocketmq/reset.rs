@@ -269,7 +269,7 @@ impl Reset {
                 .map_err(|refusal| partly(&refusal))?;
             match self.differs(&masters, |it| Some(it.to.offset)) {
                 Some(Move { to, .. }) => Err(partly(&format!(
-                    "the broker did not keep {to}, so a consumer is probably running"
+                    "the broker did not keep {to}: a consumer is running, or an earlier reset by mqadmin is pending, which only mqadmin can change until a consumer reads"
                 ))),
                 None => Ok(format!(
                     "Reset {} offsets, and read them back. Start the consumers.",
