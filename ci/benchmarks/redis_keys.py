@@ -47,7 +47,7 @@ def row(hook: Path, cli: list[str], port: int, work: Path, dataset: Dataset, run
     theirs = {}
     for batch in BATCHES:
         theirs[batch] = measure([*cli, "--memkeys", "--count", batch], nothing, result, work, runs).seconds
-        sampled = re.search(r"Sampled (\d+) keys", result.read_text())
+        sampled = re.search(r"Sampled (\d+) keys in the keyspace", result.read_text())
         if not sampled or int(sampled[1]) != keys:
             raise Failed(f"the report has {keys} keys, but redis-cli says: {result.read_text()[-500:]}")
     best = min(theirs, key=theirs.__getitem__)

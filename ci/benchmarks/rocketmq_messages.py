@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import subprocess
+from collections.abc import Callable
 from pathlib import Path
 
 from .measure import built, given_inside, measure_apart
@@ -36,10 +37,15 @@ def works(hook: Path, directory: Path) -> dict[str, list[Program]]:
     java = ["java", *QUICK, f"-XX:SharedArchiveFile={archive}"]
     own = ["--name-servers", NAME_SERVER, "--topic", TOPIC]
     reset = [str(hook), "rocketmq", "reset-offset", *own, "--group", GROUP, "--yes", "--to"]
-    theirs = [*java, "-cp", libraries, ADMIN, "resetOffsetByTime", "-n", NAME_SERVER, "-t", TOPIC, "-g", GROUP, "-s", middle]
+    theirs = [*java, "-cp", libraries, ADMIN, "resetOffsetByTime", "-n", NAME_SERVER, "-t", TOPIC, "-g", GROUP, "-s"]
 
-    def to_end() -> None:
-        subprocess.run([*reset, "end"], check=True, capture_output=True)
+    def to_end(*command: str) -> Callable[[], None]:
+        """Each program prepares its own runs: after a reset by mqadmin, the broker ignores commits until a consumer reads."""
+
+        def prepare() -> None:
+            subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+
+        return prepare
 
     return {
         f"one key among {MESSAGES:,} messages": [
@@ -47,8 +53,8 @@ def works(hook: Path, directory: Path) -> dict[str, list[Program]]:
             Program("mqadmin queryMsgByKey", [*java, *lookup], figure=message_id),
         ],
         "8 queues reset to a time": [
-            Program("midships-hook rocketmq reset-offset", [*reset, middle], to_end, figure=offset_sum),
-            Program("mqadmin resetOffsetByTime", [*theirs], to_end, figure=offset_sum),
+            Program("midships-hook rocketmq reset-offset", [*reset, middle], to_end(*reset, "end"), figure=offset_sum),
+            Program("mqadmin resetOffsetByTime", [*theirs, middle], to_end(*theirs, "now"), figure=offset_sum),
         ],
     }
 
