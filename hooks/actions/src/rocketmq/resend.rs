@@ -73,7 +73,7 @@ struct Span {
 #[serde(default)]
 pub(super) struct Checkpoint {
     planned: String,
-    /// The brokers on which a repeat has moved the offset back.
+    /// The queues, as `BROKER/QUEUE`, in which a repeat has moved the offset back.
     rewound: BTreeSet<String>,
     /// The placeholder groups that this task has created and not deleted yet, with their brokers.
     placeholders: BTreeSet<(String, String)>,
@@ -376,18 +376,12 @@ impl Run<'_> {
             .into());
         };
         let mut next = now.waiting.start;
-        if self.resend.is_repeat
-            && !self
-                .checkpoint
-                .rewound
-                .contains(&format!("{}/{queue}", span.broker))
-        {
+        let key = format!("{}/{queue}", span.broker);
+        if self.resend.is_repeat && !self.checkpoint.rewound.contains(&key) {
             self.job.permit()?;
             next = now.stored.start;
             commit(next).await?;
-            self.checkpoint
-                .rewound
-                .insert(format!("{}/{queue}", span.broker));
+            self.checkpoint.rewound.insert(key);
             self.job.save(&self.checkpoint)?;
         }
         let committed = master
