@@ -11,7 +11,7 @@ use crate::client::Client;
 use crate::error::Error;
 use crate::resources::{Resources, Transport, TransportError};
 
-/// The Kubernetes API, with the rights of somebody.
+/// The Kubernetes API, with the caller's RBAC permissions.
 pub trait Api: Sync {
     /// Asks for an object or a list, which the answer to a refusal names.
     fn ask<T: DeserializeOwned + Send>(

@@ -23,7 +23,7 @@ use crate::error::Error;
 /// The `Accept` header for a list that has only the metadata of each object.
 pub const AS_METADATA: &str = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
 
-/// Sends requests to the API server with somebody's credentials.
+/// Sends requests to the API server with one user's or process's credentials.
 pub trait Transport<E = Error>: Sync {
     /// Sends a request once, and returns the body of a successful response. Errors name `object`.
     fn send<'a>(

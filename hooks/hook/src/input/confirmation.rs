@@ -21,7 +21,7 @@ impl Confirmation {
     }
 }
 
-/// Whether somebody can be asked.
+/// Whether a terminal is attached for a confirmation prompt.
 pub fn has_terminal() -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal()
 }

@@ -638,7 +638,7 @@ fn watched(
     Ok(sets)
 }
 
-/// The address under which a server is told of, whatever the one by which somebody knows it.
+/// The address that the output uses for a server, given any of its addresses.
 pub(crate) fn told_as(landscape: &Landscape, known: String) -> String {
     match landscape.at(&known) {
         Some(found) => found.address().to_owned(),

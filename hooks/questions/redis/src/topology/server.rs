@@ -14,7 +14,7 @@ pub enum Part {
     Master,
     /// It copies a master.
     Replica,
-    /// Nobody has said it.
+    /// No server has reported its role.
     #[default]
     Unknown,
 }
@@ -23,7 +23,7 @@ pub enum Part {
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum State {
-    /// It answers, and nobody says otherwise.
+    /// It responds, and no other server reports it as failing.
     Well,
     /// It reads its data, or its master's, and serves none yet.
     Loading,

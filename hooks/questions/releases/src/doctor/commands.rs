@@ -158,7 +158,7 @@ impl Observation {
             tracked.and_then(|id| id.split_once(':')),
         ) {
             (Some((number, _)), _) if self.is_from_helm() => {
-                // Server-side apply refuses to take a field back from whoever has changed it.
+                // Server-side apply refuses to take a field back from another field manager.
                 let force = if self.helm.is_server_side {
                     " --force-conflicts"
                 } else {
