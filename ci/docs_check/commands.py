@@ -11,7 +11,7 @@ from pathlib import Path
 
 from .markdown import Page, Problem
 
-PAGES = ("docs/runbook.md", "docs/recover.md")
+PAGES = ("docs/runbook.md", "docs/failed-upgrades.md")
 # Text filters, which need no cluster.
 UNCHECKED = {"base64", "openssl"}
 PLACEHOLDER = re.compile(r"(?<![\w$-])[A-Z]{3,}\b")
