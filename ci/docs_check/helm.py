@@ -1,4 +1,4 @@
-"""Extracts the chart and the --set values from Helm commands in shell text."""
+"""Extracts the chart and the --set values from Helm commands in shell text, and checks that upgrades name a version."""
 
 import json
 import re
@@ -7,18 +7,39 @@ from collections.abc import Iterator
 from itertools import pairwise, takewhile
 from typing import Any
 
+from .markdown import Page, Problem, code_spans
+
 COMMAND = re.compile(r"\bhelm +(?:\\\n|.)*")
 # A comma separates assignments unless it is escaped or inside a {list}.
 ASSIGNMENT = re.compile(r"(?:\\.|\{[^}]*\}|[^,])+")
 KEYWORDS = {"true": True, "false": False, "null": None}
+# A comment, or the start of another command.
+END = re.compile(r" #| \|| &&|; ")
+SHELLS = {"sh", "bash", "shell", "console"}
+
+
+def every_command(text: str) -> Iterator[tuple[int, str]]:
+    """Yields the line offset and text of each Helm command."""
+    for match in COMMAND.finditer(text):
+        for command in re.split(r"(?=\bhelm +)", match[0].replace("\\\n", " ")):
+            yield text.count("\n", 0, match.start()), command
 
 
 def commands(text: str) -> Iterator[tuple[int, str]]:
     """Yields the line offset and text of each Helm command that uses a --set flag."""
-    for match in COMMAND.finditer(text):
-        for command in re.split(r"(?=\bhelm +)", match[0].replace("\\\n", " ")):
-            if re.search(r" --set\S*[ =]", command):
-                yield text.count("\n", 0, match.start()), command
+    return ((offset, command) for offset, command in every_command(text) if re.search(r" --set\S*[ =]", command))
+
+
+def check_versions(page: Page) -> Iterator[Problem]:
+    """Reports each `helm upgrade` example without --version, which would also upgrade a reader's release to the newest chart."""
+    texts = [(line, span, False) for line, text in page.prose for span in code_spans(text)]
+    texts += [(block.line + 1, block.text, block.language in SHELLS) for block in page.blocks]
+    for line, text, is_shell in texts:
+        for offset, command in every_command(text):
+            own = END.split(command)[0]
+            # Outside a shell block, a command without a chart is only a mention.
+            if re.match(r"helm +upgrade\b", own) and (is_shell or "/" in own) and not re.search(r" --version(=| +)[^\s-]", own):
+                yield Problem(page.path, line + offset, 'add --version "${CHART_VERSION:?}", so that the example keeps the chart version')
 
 
 def parse(command: str) -> tuple[str, dict[str, Any]]:

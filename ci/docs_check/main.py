@@ -7,7 +7,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from . import commands, examples, references
+from . import commands, examples, helm, references
 from .markdown import Page, Problem
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -65,6 +65,7 @@ def main() -> int:
     for page in pages:
         problems += references.check_links(page)
         problems += references.check_messages(page, messages)
+        problems += helm.check_versions(page)
     programs = command_programs(hook)
     for name in commands.PAGES:
         problems += commands.check(Page(ROOT / name), programs)

@@ -114,6 +114,27 @@ class Commands(PageTest):
         self.assertEqual([problem.line for problem in problems], [4, 5, 6, 7])
 
 
+class Versions(PageTest):
+    def test_upgrades_without_a_version_are_reported(self) -> None:
+        for text in [
+            "```sh\nhelm upgrade r c\n```",
+            "```sh\nhelm upgrade --install r $CHARTS/c --set version=8.8\n```",
+            "```sh\nhelm upgrade r $CHARTS/c --version --wait\n```",
+            "```sh\nhelm upgrade r $CHARTS/c   # --version 1\n```",
+            "```sh\nhelm upgrade r $CHARTS/c && tool --version 1\n```",
+            "```sh\nhelm upgrade r $CHARTS/c --version 1 && helm upgrade s $CHARTS/c\n```",
+            "```text\nhelm upgrade r $CHARTS/c\n```",
+            "\nRun `helm upgrade r $CHARTS/c`.",
+        ]:
+            with self.subTest(text):
+                self.assertEqual([problem.line for problem in helm.check_versions(self.page(text))], [2])
+
+    def test_versions_installs_and_mentions_pass(self) -> None:
+        shell = 'helm upgrade r $CHARTS/c \\\n  --version "$V"\nhelm upgrade r c --version=1\nhelm install r $CHARTS/c'
+        page = self.page(f"Run `helm upgrade` or `helm upgrade --no-hooks`.\n```sh\n{shell}\n```\n```text\na -> helm upgrade\n```\n")
+        self.assertEqual(list(helm.check_versions(page)), [])
+
+
 class HelmFlags(unittest.TestCase):
     def test_values_get_helms_types(self) -> None:
         flags = r"""--set a.b=1,a.c=true,d=5.4,e=010 --set 'f={x=1,2},g\.h=i\,j' --set-string k=1 --set-json 'l=[1,2]'"""

@@ -9,6 +9,7 @@ import shlex
 import subprocess
 import tempfile
 import textwrap
+import tomllib
 from pathlib import Path
 from typing import Any
 
@@ -67,6 +68,7 @@ class Guide:
         script = self._block("sh", phrase)
         self.release.trial.note(f"guide: {script.splitlines()[0]}")
         environment = {**os.environ, "PATH": f"{self.home}:{os.environ['PATH']}", "CHARTS": self.release.bed.publish()}
+        environment["CHART_VERSION"] = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["package"]["version"]
         pipe = subprocess.PIPE
         return subprocess.Popen(["bash", "-ec", script], cwd=self.home, env=environment, stdout=pipe, stderr=subprocess.STDOUT, text=True)
 
