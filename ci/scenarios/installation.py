@@ -88,11 +88,11 @@ def without_registry(trial: Trial) -> None:
     with bed.namespace("accept-without-registry") as namespace:
         release = RedisRelease(trial, namespace, "Redis 8.8", "orders", chart_name=CLUSTER)
         bed.images(release.image)
-        guide = Guide(release, "platform/publishing.md", {"--out hook.tar": "--out hook.tar --allow-large-images"})
+        guide = Guide(release, "without-registry.md", {"--out hook.tar": "--out hook.tar --allow-large-images"})
         for name in ("midships", "midships-hook"):
             (guide.home / name).symlink_to(program(name))
         guide.run("midships image")
-        [command] = re.findall(r"`sudo (ctr [^`]+) hook.tar`", (ROOT / "docs/platform/publishing.md").read_text())
+        [command] = re.findall(r"`sudo (ctr [^`]+) hook.tar`", (ROOT / "docs/without-registry.md").read_text())
         for node in bed.api.ask("GET", "/api/v1/nodes")["items"]:
             bed.testbed("node", node["metadata"]["name"], *command.split(), guide.home / "hook.tar")
         guide.run("helm install orders")
