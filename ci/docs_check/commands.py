@@ -1,4 +1,4 @@
-"""Parses the shell commands of the on-call pages with the programs that they name. No command reaches a cluster."""
+"""Parses the shell commands of a page with the programs that they name. No command reaches a cluster."""
 
 import os
 import re
@@ -12,6 +12,7 @@ from pathlib import Path
 from .markdown import Page, Problem
 
 PAGES = ("docs/runbook.md", "docs/failed-upgrades.md")
+INSTALLATION = "docs/installation.md"
 # Text filters, which need no cluster.
 UNCHECKED = {"base64", "openssl"}
 PLACEHOLDER = re.compile(r"(?<![\w$-])[A-Z]{3,}\b")
@@ -34,7 +35,7 @@ def run(command: list[str]) -> subprocess.CompletedProcess[str]:
         return subprocess.run(command, cwd=directory, env=environment, input="", capture_output=True, text=True, timeout=60, check=False)
 
 
-def usage_error(words: list[str], programs: dict[str, Path]) -> str:
+def usage_error(words: list[str], programs: dict[str, Path], *, on_call: bool) -> str:
     """Why a command's program rejects its arguments. Empty if it accepts them, or if `programs` lacks it."""
     if any(re.search(r"<\w+>", word) for word in words):
         return "write placeholders in capitals, without angle brackets"
@@ -43,23 +44,28 @@ def usage_error(words: list[str], programs: dict[str, Path]) -> str:
             # With --help, clap would not report missing arguments. This way, the command stops at the missing kubeconfig.
             errors = run([str(programs["midships-hook"]), *arguments]).stderr
             return errors if "Usage: " in errors or "try '--help'" in errors else ""
+        case ["midships" | "bin/midships", *arguments] if not on_call:
+            result = run([str(programs["midships"]), *arguments, "--help"])
+            return result.stderr or "it is rejected" if result.returncode else ""
+        case ["kubectl", "krew", *_] if not on_call:
+            return ""  # Another plugin, which kubectl cannot parse.
         case [("kubectl" | "helm") as name, *arguments]:
             if name not in programs:
                 return ""
             own = arguments[: arguments.index("--")] if "--" in arguments else arguments
             result = run([str(programs[name]), *own, "--help"])
             return result.stderr or "it is rejected" if result.returncode else ""
-        case [name, *_] if name not in UNCHECKED:
+        case [name, *_] if on_call and name not in UNCHECKED:
             return "use kubectl, kubectl midships or helm"
     return ""
 
 
-def check(page: Page, programs: dict[str, Path]) -> Iterator[Problem]:
-    """Yields a problem for each command that its program rejects."""
+def check(page: Page, programs: dict[str, Path], *, on_call: bool = True) -> Iterator[Problem]:
+    """Yields a problem for each command that its program rejects. An on-call page may use only kubectl and Helm."""
     errors: dict[str, str] = {}
     for line, words in find(page):
         text = shlex.join(words)
         if text not in errors:
-            errors[text] = " ".join(usage_error(words, programs).strip().split("\n\n")[0].split())
+            errors[text] = " ".join(usage_error(words, programs, on_call=on_call).strip().split("\n\n")[0].split())
         if errors[text]:
             yield Problem(page.path, line, f"`{text}`: {errors[text]}")

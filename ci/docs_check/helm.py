@@ -9,7 +9,9 @@ from typing import Any
 
 from .markdown import Page, Problem, code_spans
 
-COMMAND = re.compile(r"\bhelm +(?:\\\n|.)*")
+# `midships install` takes the release, the chart and --set as Helm does.
+START = r"\b(?:helm|midships(?= +install\b)) +"
+COMMAND = re.compile(START + r"(?:\\\n|.)*")
 # A comma separates assignments unless it is escaped or inside a {list}.
 ASSIGNMENT = re.compile(r"(?:\\.|\{[^}]*\}|[^,])+")
 KEYWORDS = {"true": True, "false": False, "null": None}
@@ -21,7 +23,7 @@ SHELLS = {"sh", "bash", "shell", "console"}
 def every_command(text: str) -> Iterator[tuple[int, str]]:
     """Yields the line offset and text of each Helm command."""
     for match in COMMAND.finditer(text):
-        for command in re.split(r"(?=\bhelm +)", match[0].replace("\\\n", " ")):
+        for command in re.split(f"(?={START})", match[0].replace("\\\n", " ")):
             yield text.count("\n", 0, match.start()), command
 
 

@@ -7,7 +7,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from . import commands, examples, helm, references
+from . import commands, examples, helm, references, translations
 from .markdown import Page, Problem
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -46,8 +46,18 @@ def command_programs(hook: Path) -> dict[str, Path]:
 def main() -> int:
     """Runs all checks and returns the exit code."""
     parser = argparse.ArgumentParser(description="Check the documentation's links, values examples, commands and quoted messages.")
-    parser.add_argument("midships", help="path to the midships binary, with midships-hook in the same directory")
-    given = parser.parse_args().midships
+    mode = parser.add_mutually_exclusive_group(required=True)
+    mode.add_argument("midships", nargs="?", help="path to the midships binary, with midships-hook in the same directory")
+    mode.add_argument("--record", nargs="+", type=Path, metavar="PAGE", help="record that these translations match their English pages")
+    arguments = parser.parse_args()
+    if arguments.record:
+        for path in arguments.record:
+            english = translations.original(path.resolve())
+            if not (path.is_file() and english and english.is_file()):
+                parser.error(f"{path} is not a translation of an existing page")
+            translations.record(path, english)
+        return 0
+    given = arguments.midships
     binary = shutil.which(given)
     if binary is None:
         parser.error(f"{given} is not an executable; build it with `cargo build -p midships-cli`")
@@ -66,9 +76,15 @@ def main() -> int:
         problems += references.check_links(page)
         problems += references.check_messages(page, messages)
         problems += helm.check_versions(page)
-    programs = command_programs(hook)
+    programs = command_programs(hook) | {"midships": midships}
     for name in commands.PAGES:
         problems += commands.check(Page(ROOT / name), programs)
+    for page in pages:
+        if english := translations.original(page.path):
+            problems += translations.check(page, english)
+            # The English page has the same commands, so this covers both.
+            problems += commands.check(page, programs, on_call=False)
+    problems += commands.check(Page(ROOT / commands.INSTALLATION), programs, on_call=False)
 
     found = [item for page in pages if page.path != INVALID_EXAMPLES for item in examples.find(page)]
     problems += [item for item in found if isinstance(item, Problem)]

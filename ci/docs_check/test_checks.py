@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from . import commands, examples, helm, references
+from . import commands, examples, helm, references, translations
 from .examples import Example
 from .markdown import Page, Problem
 
@@ -82,6 +82,10 @@ class Examples(PageTest):
         page = self.page("`helm install r ./a --set x=1`\n```sh\nhelm list && helm upgrade r $CHARTS/b \\\n --set=x=1 | tee --set y\n```\n")
         self.assertEqual(list(examples.find(page)), [Example(page.path, 1, "a", '{"x": 1}'), Example(page.path, 3, "b", '{"x": 1}')])
 
+    def test_midships_install_is_checked_like_helm(self) -> None:
+        page = self.page("```sh\nbin/midships install r a --upgrade --set x=1\nkubectl midships redis keys r --set name\n```\n")
+        self.assertEqual(list(examples.find(page)), [Example(page.path, 2, "a", '{"x": 1}')])
+
     def test_findings_warnings_and_crashes_all_fail(self) -> None:
         item = {"path": "x", "found": "1", "rule": "a-rule"}
         for code, output, expected in [
@@ -112,6 +116,59 @@ class Commands(PageTest):
         rejected = "kubectl midships doctor\nkubectl exec POD --no-such-flag\nhelm status <release>\nredis-cli ping"
         problems = commands.check(self.page(f"```sh\n{accepted}\n{rejected}\n```\n"), {name: self.root / name for name in scripts})
         self.assertEqual([problem.line for problem in problems], [4, 5, 6, 7])
+
+    def test_other_pages_may_use_midships_and_any_other_program(self) -> None:
+        midships = self.root / "midships"
+        midships.write_text('#!/bin/sh\n[ "$*" = "install r c --help" ]\n')
+        midships.chmod(0o755)
+        page = self.page("```sh\nbin/midships install r c\ntar -xf a\nmidships install r c --no-such-flag\n```\n")
+        for on_call, lines in [(False, [4]), (True, [2, 3, 4])]:
+            self.assertEqual([problem.line for problem in commands.check(page, {"midships": midships}, on_call=on_call)], lines)
+
+
+class Translations(PageTest):
+    ENGLISH = "# Title\n\nRun `a` now.\n\n```sh\nb --c   # comment\n```\n"
+    CHINESE = "# 标题\n\n> 机器翻译\n\n执行 `a`。\n\n```sh\nb --c  # 注释\n```\n"
+
+    def recorded(self, text: str) -> tuple[Path, Path]:
+        paths = self.page(text, "zh-CN/page.md").path, self.page(self.ENGLISH).path
+        translations.record(*paths)
+        return paths
+
+    def problems(self, path: Path, english: Path) -> str:
+        return "\n".join(problem.text for problem in translations.check(Page(path), english))
+
+    def test_the_path_names_the_english_page(self) -> None:
+        for path, english in [("docs/zh-CN/a.md", Path("docs/a.md")), ("README.zh-CN.md", Path("README.md")), ("docs/a.md", None)]:
+            self.assertEqual(translations.original(Path(path)), english)
+
+    def test_a_changed_english_page_fails_until_it_is_recorded(self) -> None:
+        path, english = self.recorded(self.CHINESE)
+        self.assertEqual(self.problems(path, english), "")
+        self.page(self.ENGLISH.replace(" now", "\nnow"))
+        self.assertEqual(self.problems(path, english), "")
+        self.page(self.ENGLISH.replace("now", "later"))
+        self.assertIn("has changed", self.problems(path, english))
+        translations.record(path, english)
+        self.assertEqual(self.problems(path, english), "")
+        self.assertEqual(path.read_text(encoding="utf-8").partition("\n")[2], self.CHINESE)
+
+    def test_recording_does_not_excuse_other_code_or_a_missing_notice(self) -> None:
+        for text, expected in [
+            (self.CHINESE.replace("--c", "--d"), "no code block"),
+            (self.CHINESE.partition("```")[0], "no code block"),
+            (self.CHINESE + "```sh\ne\n```\n", "no code block"),
+            (self.CHINESE.replace("`a`", "a"), "is missing"),
+            (self.CHINESE + "`e`\n", "is not in the English page"),
+            (self.CHINESE.replace("> 机器翻译", ""), "machine-translated"),
+        ]:
+            with self.subTest(text):
+                self.assertIn(expected, self.problems(*self.recorded(text)))
+
+    def test_a_missing_stamp_or_english_page_fails(self) -> None:
+        path = self.page(self.CHINESE, "zh-CN/page.md").path
+        self.assertIn("does not exist", self.problems(path, self.root / "page.md"))
+        self.assertIn("has changed", self.problems(path, self.page(self.ENGLISH).path))
 
 
 class Versions(PageTest):
