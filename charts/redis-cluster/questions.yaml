@@ -1401,6 +1401,163 @@ questions:
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: replication.source.type
+    label: "Primary's storage: Storage type"
+    description: "Kind of storage that holds the backups. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "enum"
+    options: ["S3", "PVC"]
+    show_if: "replication.role=Standby"
+  - variable: replication.source.s3.bucket
+    label: "Primary's storage: S3: Bucket"
+    description: "Name of an existing bucket. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "string"
+    max_length: 255
+    required: true
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.endpoint
+    label: "Primary's storage: S3: Endpoint"
+    description: "URL of the S3 API, without the bucket. Leave empty for Amazon S3. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "string"
+    max_length: 255
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.region
+    label: "Primary's storage: S3: Region"
+    description: "Region of the bucket. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "string"
+    min_length: 1
+    max_length: 64
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.authentication
+    label: "Primary's storage: S3: Credentials source"
+    description: "Source of the credentials. Node credentials from an instance metadata service are never used. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "enum"
+    options: ["Secret", "WebIdentity"]
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.secretName
+    label: "Primary's storage: S3: Credentials Secret"
+    description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=Secret"
+  - variable: replication.source.s3.roleArn
+    label: "Primary's storage: S3: Role ARN"
+    description: "Role to assume. It must trust the Job's ServiceAccount. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "string"
+    max_length: 2048
+    required: true
+    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
+  - variable: replication.source.claimName
+    label: "Primary's storage: PVC name"
+    description: "Name of an existing PVC in the release's namespace. The chart never deletes it. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "replication.role=Standby&&replication.source.type=PVC"
+  - variable: replication.role
+    label: "Site role"
+    description: "Role of this release. To switch over, first make the primary a standby, then make the standby a primary. A primary needs backup.continuous. Changing this promotes or demotes the site, which restarts every server at once; a standby serves no clients."
+    group: "Cross-site replication – Advanced"
+    type: "enum"
+    options: ["None", "Primary", "Standby"]
+  - variable: replication.source.s3.addressing
+    label: "Primary's storage: S3: Addressing style"
+    description: "Whether the bucket is part of the path or of the host name. Changes apply without a restart."
+    group: "Cross-site replication – Advanced"
+    type: "enum"
+    options: ["Path", "VirtualHost"]
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.caSecretName
+    label: "Primary's storage: S3: CA Secret"
+    description: "Secret whose ca.crt is trusted in addition to the public CAs. Changes apply without a restart."
+    group: "Cross-site replication – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.prefix
+    label: "Primary's storage: Path prefix"
+    description: "Directory in the bucket or volume. Backups are stored under PREFIX/NAMESPACE/FULLNAME. Changes apply without a restart."
+    group: "Cross-site replication – Advanced"
+    type: "string"
+    max_length: 255
+    show_if: "replication.role=Standby"
+  - variable: replication.primaryRelease
+    label: "Primary release"
+    description: "The release at the other site, as NAMESPACE/FULLNAME, such as shop/orders-redis-cluster. Leave empty if it has the same namespace and name as this one. Changes apply without a restart."
+    group: "Cross-site replication – Advanced"
+    type: "string"
+    max_length: 127
+    show_if: "replication.role=Standby"
+  - variable: replication.identitySecretName
+    label: "Private key Secret"
+    description: "Secret whose key identity holds the age private key. Required if the other site encrypts its backups. Changes apply without a restart."
+    group: "Cross-site replication – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "replication.role=Standby"
+  - variable: replication.delayMinutes
+    label: "Delay (min)"
+    description: "Keep the standby this far behind, so that a promotion can undo a mistake. It must be less than the primary's recovery window. Changes apply without a restart."
+    group: "Cross-site replication – Advanced"
+    type: "int"
+    min: 0
+    max: 10080
+    show_if: "replication.role=Standby"
+  - variable: replication.source.s3.stsEndpoint
+    label: "Primary's storage: S3: STS endpoint"
+    description: "URL of the token service. Leave empty to use endpoint if that is set, or else AWS STS in the region. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "string"
+    max_length: 255
+    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
+  - variable: replication.source.s3.audience
+    label: "Primary's storage: S3: Token audience"
+    description: "Audience of the projected ServiceAccount token. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "string"
+    min_length: 1
+    max_length: 255
+    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
+  - variable: replication.source.s3.proxyUrl
+    label: "Primary's storage: S3: Proxy URL"
+    description: "URL of an HTTP proxy for S3 and STS requests, without credentials. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "string"
+    max_length: 255
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.checksum
+    label: "Primary's storage: S3: Upload checksum"
+    description: "Checksum header of uploads. Buckets with Object Lock require one, and some services reject it. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "enum"
+    options: ["Auto", "SHA256", "None"]
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.forcePromotion
+    label: "Force promotion"
+    description: "Promote without checking the old primary. This confirms that no client can write to it, and that its unreplicated writes may be lost. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "boolean"
+    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
+  - variable: replication.promoteAt
+    label: "Promotion time"
+    description: "Stop a forced promotion at this time, such as 2026-01-31T14:02:30Z. Later writes are left out. Empty applies the whole recording. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "string"
+    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
+  - variable: replication.discardLocalData
+    label: "Discard local data"
+    description: "Let a standby replace data that its primary does not have, as when the old primary rejoins after a forced promotion. It confirms one sync. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "boolean"
+    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
   - variable: connectionSecret.enabled
     label: "Create a connection Secret"
     description: "Create the Secret FULLNAME-connection with the host, port, username, password and URI. It follows password rotation. Changes apply without a restart."

@@ -218,6 +218,21 @@ def cluster() -> Topology:
     return Topology("redis-cluster", "Redis", values, redis_servers(masters, replicas, 1) | state, faults, unlimited_memory)
 
 
+def cluster_standby() -> Topology:
+    """The standby of a cluster, whose servers are plain replicas of its feeder."""
+    pods, feeder = "shard-0-0 shard-1-0 shard-2-0", "standby-5d8f7c9b6d-x2x4k"
+    healthy = redis_servers("", pods, 0) | each(feeder, midships_standby_degraded=0, midships_standby_lag_seconds=5)
+    faults = [
+        ("ClusterStandbyInterrupted", each(feeder, midships_standby_degraded=1)),
+        ("ClusterStandbyInterrupted", on(feeder, "midships_standby_degraded", None)),
+        ("ClusterStandbyBehind", each(feeder, midships_standby_lag_seconds=61)),
+    ]
+    source = {"prefix": "east", "s3": {"bucket": "backups", "secretName": "keys"}}
+    values = {"shards": {"count": 3, "replicasPerShard": 0}, "replication": {"role": "Standby", "source": source}}
+    spare_shard = each("shard-2-0", redis_master_link_up=0)
+    return Topology("redis-cluster", "Redis", values, healthy, faults, spare_shard)
+
+
 NAME_SERVERS = 'kube_statefulset_status_replicas_ready{statefulset="F-name-server"}'
 
 
@@ -338,4 +353,4 @@ def rabbitmq() -> Topology:
     return with_common(pod, Topology("rabbitmq", "RabbitMQ", values, healthy, faults, idle | on(pods, confirmed, Rising(0))))
 
 
-TOPOLOGIES = [standalone(), sentinel(), standby(), cluster(), rocketmq(), rocketmq_with_controllers(), rabbitmq()]
+TOPOLOGIES = [standalone(), sentinel(), standby(), cluster(), cluster_standby(), rocketmq(), rocketmq_with_controllers(), rabbitmq()]

@@ -9,22 +9,22 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from .bed import CI, command_result, output, program
+from .bed import CI, Bed, command_result, output, program
 from .chart_release import ChartRelease
 from .trial import Failed, Trial
 
-SECRET = "s3-keys"
+SECRET, READER_SECRET = "s3-keys", "s3-reader-keys"
 
 
 class ObjectStore:
     """An empty bucket whose keys are in a Secret. It is removed when the scenario leaves a namespace."""
 
-    def __init__(self, trial: Trial, namespace: str) -> None:
+    def __init__(self, trial: Trial, namespace: str, *, is_shared: bool = False) -> None:
         self.bed = trial.bed
         self.bed.testbed("build", "weed")
         self._files = tempfile.TemporaryDirectory(prefix="midships-s3-")
         self.directory = Path(self._files.name)
-        command = self.bed.net(sys.executable, "-B", CI / "testbed-parts/seaweedfs.py", self.directory)
+        command = self.bed.net(sys.executable, "-B", CI / "testbed-parts/seaweedfs.py", self.directory, *["--shared"] * is_shared)
         self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.bed.leave_to_end(self._stop)
         line = next(iter(self._process.stdout or ()), "")
@@ -37,10 +37,11 @@ class ObjectStore:
         self._process.communicate()
         self._files.cleanup()
 
-    def share(self, namespace: str) -> None:
-        """Creates the Secret in a namespace."""
-        keys = dict(zip(("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"), self._server["keys"], strict=True))
-        self.bed.api.create("secrets", namespace, {"metadata": {"name": SECRET}, "stringData": keys})
+    def share(self, namespace: str, bed: Bed | None = None) -> None:
+        """Creates the Secret, and one with keys that can only read, in a namespace of this or another cluster."""
+        for name, pair in ((SECRET, self._server["keys"]), (READER_SECRET, self._server["readerKeys"])):
+            keys = dict(zip(("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"), pair, strict=True))
+            (bed or self.bed).api.create("secrets", namespace, {"metadata": {"name": name}, "stringData": keys})
 
     @property
     def location(self) -> dict[str, Any]:

@@ -99,6 +99,7 @@ TOGETHER: dict[str, list[dict]] = {
         {"role": "None"},
         {"role": "Primary", "forcePromotion": True},
         {"role": "Standby", "primaryHost": "east.example", "discardLocalData": True},
+        {"role": "Standby", "source": {"prefix": "east", "s3": {"bucket": "backups", "secretName": "keys"}}, "delayMinutes": 60},
     ],
     "cookie": [{"source": "Generated"}, {"source": "Secret", "secretName": "cookie"}],
     "persistence": [

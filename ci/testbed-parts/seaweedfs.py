@@ -2,6 +2,7 @@
 
 As a program, `seaweedfs.py DIRECTORY` also serves it to pods through a proxy on the control address, prints the proxy's URL, and
 runs until its standard input closes. The file DIRECTORY/rate limits each connection, in bytes per second; 0 drops connections.
+With `--shared`, it listens on the address that the second cluster reaches too.
 """
 
 import json
@@ -15,9 +16,10 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 import binaries
-from places import CONTROL_ADDRESS, BedError
+from places import BALANCED_API_ADDRESS, CONTROL_ADDRESS, BedError
 
 BUCKET, ACCESS_KEY, SECRET_KEY = "backups", "test-access-key", "test-secret-key"
+READER_KEYS = ["reader-access-key", "reader-secret-key"]
 CURL = ["curl", "-fsS", "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", f"{ACCESS_KEY}:{SECRET_KEY}"]
 CURL += ["--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
 
@@ -32,7 +34,8 @@ def free_ports(count: int) -> list[int]:
 def server(directory: Path) -> Iterator[int]:
     """Runs the server with one bucket, and yields its S3 port."""
     identity = {"name": "test", "credentials": [{"accessKey": ACCESS_KEY, "secretKey": SECRET_KEY}], "actions": ["Admin"]}
-    (directory / "keys.json").write_text(json.dumps({"identities": [identity]}))
+    reader = {"name": "reader", "credentials": [{"accessKey": READER_KEYS[0], "secretKey": READER_KEYS[1]}], "actions": ["Read", "List"]}
+    (directory / "keys.json").write_text(json.dumps({"identities": [identity, reader]}))
     names = [f"{service}.port{kind}" for service in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]
     ports = dict(zip(names, free_ports(len(names)), strict=True))
     command = [str(binaries.program("weed")), "server", f"-dir={directory}", "-ip=127.0.0.1", "-ip.bind=127.0.0.1"]
@@ -73,16 +76,18 @@ def proxy(listener: socket.socket, port: int, rate: Path) -> None:
             threading.Thread(target=forward, args=(source, target, rate), daemon=True).start()
 
 
-def main(directory: Path) -> None:
+def main(directory: Path, is_shared: bool) -> None:
     """Serves until standard input closes."""
     (directory / "rate").touch()
-    listener = socket.create_server((CONTROL_ADDRESS, 0))
+    address = BALANCED_API_ADDRESS if is_shared else CONTROL_ADDRESS
+    listener = socket.create_server((address, 0))
     with server(directory) as port:
         threading.Thread(target=proxy, args=(listener, port, directory / "rate"), daemon=True).start()
-        endpoint = f"http://{CONTROL_ADDRESS}:{listener.getsockname()[1]}"
-        print(json.dumps({"endpoint": endpoint, "bucket": BUCKET, "keys": [ACCESS_KEY, SECRET_KEY], "curl": CURL}), flush=True)
+        endpoint = f"http://{address}:{listener.getsockname()[1]}"
+        keys = {"keys": [ACCESS_KEY, SECRET_KEY], "readerKeys": READER_KEYS}
+        print(json.dumps({"endpoint": endpoint, "bucket": BUCKET, "curl": CURL, **keys}), flush=True)
         sys.stdin.read()
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]))
+    main(Path(sys.argv[1]), "--shared" in sys.argv)

@@ -29,6 +29,8 @@ case "$answer" in
     if [ "$1" = alive ] && [ -d /config/users ]; then
       (. /scripts/users.sh && refresh_users) || true
     fi
+    # A standby serves no clients. Its feeder reports whether it is up to date.
+    [ ! -e /data/midships-standby ] || exit 0
     if [ "$1" = alive ]; then
       refresh_time_series || true
       refresh_master_address || true

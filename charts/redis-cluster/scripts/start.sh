@@ -8,6 +8,7 @@ set -eu
 . /scripts/users.sh
 . /scripts/gate.sh
 . /scripts/cluster.sh
+. /scripts/site.sh
 
 # A shell that is the first process of its container passes over a signal that it has no answer to.
 trap 'exit 143' TERM
@@ -29,6 +30,8 @@ is gone for good, add it to persistence.storage.lostNodes"
 done
 
 kept="$(kept_passwords)"
+cd /data
+take_site_role
 (umask 077 && : >"$configuration")
 cat /config/server/redis.conf >"$configuration"
 rm -f "$used_password"
@@ -61,6 +64,9 @@ close_gate
 module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 
 cd /data
+if is_standby; then
+  MIDSHIPS_KEEPS=snapshots
+fi
 begin_anew
 forget_foreign_addresses
 rm -f "$refreshed"
@@ -68,6 +74,10 @@ prepare_data
 if grep -q '^tls-port ' "$configuration"; then
   # Beside the server, which takes the place of this shell.
   sh /scripts/certificates.sh &
+fi
+if is_standby; then
+  standby_lines >>"$configuration"
+  run_server
 fi
 announce >>"$configuration"
 if knew_others; then

@@ -369,6 +369,10 @@ rename-command {{ . }} ""
 {{- end }}
 {{- end }}
 {{- end }}
+{{/* Primary or Standby; empty without another site. */}}
+{{- define "redis-cluster.siteRole" -}}
+{{- (.Values.replication).role | default "None" | replace "None" "" }}
+{{- end }}
 
 {{/* The image of the server: the official one unless something is set. */}}
 {{- define "redis-cluster.serverImage" -}}

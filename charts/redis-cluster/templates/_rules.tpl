@@ -468,6 +468,47 @@ backup.continuous.enabled|{{ "true" }}
 {{- end }}
 {{- end }}
 
+{{- define "redis-cluster.rule.sites-record-separately" -}}
+{{- if (and (eq $.Values.replication.role "Standby") $.Values.backup.enabled (not $.Values.replication.primaryRelease) (eq $.Values.replication.source.type $.Values.backup.destination.type) (eq $.Values.replication.source.prefix $.Values.backup.destination.prefix) (ternary (eq $.Values.replication.source.claimName $.Values.backup.destination.claimName) (and (eq $.Values.replication.source.s3.bucket $.Values.backup.destination.s3.bucket) (eq $.Values.replication.source.s3.endpoint $.Values.backup.destination.s3.endpoint)) (not (eq $.Values.backup.destination.type "S3")))) }}
+backup.destination.prefix|{{ $.Values.backup.destination.prefix }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.confirmation-matches-role" -}}
+{{- if (and (eq $.Values.replication.role "Standby") $.Values.replication.forcePromotion) }}
+replication.forcePromotion|{{ (printf "true with role %v" $.Values.replication.role) }}
+{{- end }}
+{{- if (and (not (eq $.Values.replication.role "Standby")) $.Values.replication.discardLocalData) }}
+replication.discardLocalData|{{ (printf "true with role %v" $.Values.replication.role) }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.promotion-time-is-forced" -}}
+{{- if (and $.Values.replication.promoteAt (not $.Values.replication.forcePromotion)) }}
+replication.promoteAt|{{ $.Values.replication.promoteAt }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.site-role-is-possible" -}}
+{{- if (and (not (eq $.Values.replication.role "None")) (eq $.Values.version "Redis 5.0.6" "Redis 6.0" "Redis 6.2")) }}
+replication.role|{{ $.Values.replication.role }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.standby-keeps-its-data" -}}
+{{- if (and (eq $.Values.replication.role "Standby") (eq $.Values.persistence.mode "None")) }}
+persistence.mode|{{ $.Values.persistence.mode }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.site-role-can-restart-servers" -}}
+{{- range $index, $item := $.Values.tuning.disabledCommands }}
+{{- if (and (not (eq $.Values.replication.role "None")) (eq (upper (default "" $item | toString)) "SHUTDOWN")) }}
+tuning.disabledCommands[{{ $index }}]|{{ (default "" $item | toString) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "redis-cluster.rule.image-matches-version" -}}
 {{- $image := .Values.server.image }}
 {{- $other := ternary "valkey/valkey" "library/redis" (hasPrefix "Redis" .Values.version) }}
@@ -813,6 +854,45 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- if not (and true (has (toString .Values.stopped) (list "true"))) }}
 {{- $hidden = append $hidden "allowDataLossOnStop" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Standby"))) }}
+{{- $hidden = append $hidden "replication.source" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Standby")) (has (toString (.Values.replication).source.type) (list "S3"))) }}
+{{- $hidden = append $hidden "replication.source.s3" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Standby")) (has (toString (.Values.replication).source.type) (list "S3")) (has (toString (.Values.replication).source.s3.authentication) (list "Secret"))) }}
+{{- $hidden = append $hidden "replication.source.s3.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Standby")) (has (toString (.Values.replication).source.type) (list "S3")) (has (toString (.Values.replication).source.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "replication.source.s3.roleArn" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Standby")) (has (toString (.Values.replication).source.type) (list "S3")) (has (toString (.Values.replication).source.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "replication.source.s3.stsEndpoint" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Standby")) (has (toString (.Values.replication).source.type) (list "S3")) (has (toString (.Values.replication).source.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "replication.source.s3.audience" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Standby")) (has (toString (.Values.replication).source.type) (list "PVC"))) }}
+{{- $hidden = append $hidden "replication.source.claimName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Standby"))) }}
+{{- $hidden = append $hidden "replication.primaryRelease" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Standby"))) }}
+{{- $hidden = append $hidden "replication.identitySecretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Standby"))) }}
+{{- $hidden = append $hidden "replication.delayMinutes" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Primary" "Standby"))) }}
+{{- $hidden = append $hidden "replication.forcePromotion" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Primary" "Standby"))) }}
+{{- $hidden = append $hidden "replication.promoteAt" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Primary" "Standby"))) }}
+{{- $hidden = append $hidden "replication.discardLocalData" }}
+{{- end }}
 {{- if not (and true (has (toString (.Values.connectionSecret).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "connectionSecret.user" }}
 {{- end }}
@@ -863,6 +943,18 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- end }}
 {{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "PVC"))) (empty .Values.restore.source.claimName) }}
 {{- $findings = append $findings "restore.source.claimName: found no value; allowed: a value when restore.enabled == true && restore.source.type == PVC; set the field, or change restore.source.type" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.replication).role) (list "Standby")) (has (toString (.Values.replication).source.type) (list "S3"))) (empty .Values.replication.source.s3.bucket) }}
+{{- $findings = append $findings "replication.source.s3.bucket: found no value; allowed: a value when replication.role == Standby && replication.source.type == S3; set the field, or change replication.source.type" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.replication).role) (list "Standby")) (has (toString (.Values.replication).source.type) (list "S3")) (has (toString (.Values.replication).source.s3.authentication) (list "Secret"))) (empty .Values.replication.source.s3.secretName) }}
+{{- $findings = append $findings "replication.source.s3.secretName: found no value; allowed: a value when replication.role == Standby && replication.source.type == S3 && replication.source.s3.authentication == Secret; set the field, or change replication.source.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.replication).role) (list "Standby")) (has (toString (.Values.replication).source.type) (list "S3")) (has (toString (.Values.replication).source.s3.authentication) (list "WebIdentity"))) (empty .Values.replication.source.s3.roleArn) }}
+{{- $findings = append $findings "replication.source.s3.roleArn: found no value; allowed: a value when replication.role == Standby && replication.source.type == S3 && replication.source.s3.authentication == WebIdentity; set the field, or change replication.source.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.replication).role) (list "Standby")) (has (toString (.Values.replication).source.type) (list "PVC"))) (empty .Values.replication.source.claimName) }}
+{{- $findings = append $findings "replication.source.claimName: found no value; allowed: a value when replication.role == Standby && replication.source.type == PVC; set the field, or change replication.source.type" }}
 {{- end }}
 {{- $violations := list }}
 {{- $taken := list }}
@@ -1324,6 +1416,48 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: false, unless the version is 7.0 or later; upgrade the servers first, or set it to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.sites-record-separately" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a prefix other than replication.source.prefix when both sites share the storage and the release name; give each site its own backup.destination.prefix, such as east and west, or set replication.primaryRelease" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.confirmation-matches-role" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: forcePromotion only on a primary, and discardLocalData only on a standby; set the field to false; it confirms a single role change" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.promotion-time-is-forced" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: empty, unless replication.forcePromotion is true; a promotion to a time leaves out later writes: set replication.forcePromotion to true, or clear the time" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.site-role-is-possible" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: None, unless the version is 7.0 or later; upgrade the servers first, or set it to None" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.standby-keeps-its-data" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: any mode but None on a standby; choose another persistence.mode; a promotion restarts the servers from their files" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.site-role-can-restart-servers" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: any optional command but SHUTDOWN while replication.role is set; a role change restarts the servers with SHUTDOWN; deny it to applications in the rules of authentication.users" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

@@ -260,7 +260,7 @@ age:
 {{- $term := dict "weight" 100 "podAffinityTerm" (dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $recorder) }}
 {{- $_ := set $pod "affinity" (dict "podAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list $term))) }}
 {{- end }}
-{{- if has .command (list "create" "record") }}
+{{- if has .command (list "create" "record" "feed") }}
 {{- /* Without a limit, the variable has the node's allocatable storage. */}}
 {{- $limit := dict "name" "MIDSHIPS_EPHEMERAL_STORAGE" "valueFrom" (dict "resourceFieldRef" (dict "resource" "limits.ephemeral-storage" "divisor" "1")) }}
 {{- $_ := set $hook "env" (append $hook.env $limit) }}
@@ -355,7 +355,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  suspend: {{ or $.Values.stopped (empty $backup.schedule) }}
+  suspend: {{ or $.Values.stopped (empty $backup.schedule) (eq $.Values.replication.role "Standby") }}
   schedule: {{ $backup.schedule | default "0 0 1 1 *" | quote }}
   startingDeadlineSeconds: 3600
   concurrencyPolicy: Forbid
@@ -524,7 +524,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  suspend: {{ or $.Values.stopped (empty $backup.drill.schedule) }}
+  suspend: {{ or $.Values.stopped (empty $backup.drill.schedule) (eq $.Values.replication.role "Standby") }}
   schedule: {{ $backup.drill.schedule | default "0 0 1 1 *" | quote }}
   startingDeadlineSeconds: 3600
   concurrencyPolicy: Forbid
@@ -648,7 +648,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  suspend: {{ or $.Values.stopped (empty "") }}
+  suspend: {{ or $.Values.stopped (empty "") (eq $.Values.replication.role "Standby") }}
   schedule: {{ "" | default "0 0 1 1 *" | quote }}
   startingDeadlineSeconds: 3600
   concurrencyPolicy: Forbid

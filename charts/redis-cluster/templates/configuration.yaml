@@ -120,6 +120,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/modules.sh" | trimSuffix "\n") "    ${1}" }}
   namespace.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/namespace.sh" | trimSuffix "\n") "    ${1}" }}
+  site.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/site.sh" | trimSuffix "\n") "    ${1}" }}
   users.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/users.sh" | trimSuffix "\n") "    ${1}" }}
   certificates.sh: |
@@ -161,8 +163,11 @@ data:
     {{- include "redis-cluster.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
   {{- /* `--reuse-values` can keep a hook image that cannot admit clients. Values of that age lack the checksum field. */}}
   {{- $hookAdmits := dig "restore" "source" "s3" "checksum" "" .midships.hookValues }}
-  {{- if and .Values.restore.enabled $hookAdmits (include "redis-cluster.implied" . | fromYaml).hasUsers }}
+  {{- if and .Values.restore.enabled $hookAdmits (include "redis-cluster.implied" . | fromYaml).hasUsers (ne (include "redis-cluster.siteRole" .) "Standby") }}
   await-restore: "true"
+  {{- end }}
+  {{- if eq (include "redis-cluster.siteRole" .) "Standby" }}
+  standby: "true"
   {{- end }}
   # Whom a server looks for that has got a new address.
   servers: |

@@ -335,6 +335,19 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
+  {{- if include "redis-cluster.siteRole" $ }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-standby"]
+    verbs: [get, patch]
+  {{- end }}
+  {{- if eq (include "redis-cluster.siteRole" $) "Standby" }}
+  # A demotion waits until the recorder has stored every write.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-recorder"]
+    verbs: [get]
+  {{- end }}
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
@@ -812,6 +825,19 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
+  {{- if include "redis-cluster.siteRole" $ }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-standby"]
+    verbs: [get, patch]
+  {{- end }}
+  {{- if eq (include "redis-cluster.siteRole" $) "Standby" }}
+  # A demotion waits until the recorder has stored every write.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-recorder"]
+    verbs: [get]
+  {{- end }}
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:

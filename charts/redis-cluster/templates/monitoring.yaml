@@ -3,9 +3,12 @@
 {{- define "redis-cluster.alertParameters" -}}
 {{- $replicas := int .Values.shards.replicasPerShard }}
 {{- $servers := mul .Values.shards.count (add1 $replicas) }}
+{{- $isStandby := eq (include "redis-cluster.siteRole" .) "Standby" }}
 features:
-  cluster: true
-  replicas: {{ gt $replicas 0 }}
+  cluster: {{ not $isStandby }}
+  feeder: {{ $isStandby }}
+  links: {{ not $isStandby }}
+  replicas: {{ and (gt $replicas 0) (not $isStandby) }}
 sizes:
   replicaCount: {{ $replicas }}
   serverCount: {{ $servers }}
@@ -30,6 +33,10 @@ sizes:
 {{- $backup := get .Values "backup" | default (dict) }}
 {{- $features := set $parameters.features "backup" (and $backup.enabled $backup.schedule) }}
 {{- $_ := set $features "recorder" (and $backup.enabled (dig "continuous" "enabled" false $backup)) }}
+{{- if $features.feeder }}
+{{- /* A standby takes no backups. */}}
+{{- $_ := set (set $features "backup" false) "recorder" false }}
+{{- end }}
 {{- $_ := set $features "guards" (not .midships.hasOldValues) }}
 {{- $_ := set $features "certificate" (include "redis-cluster.watchesCertificate" .) }}
 {{- $text := .Files.Get "monitoring/alert-templates.json" | replace "@namespace@" .Release.Namespace | replace "@fullName@" $name }}

@@ -60,6 +60,13 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $fullName }}-journal"]
     verbs: [get]
+  {{- if include "redis-cluster.siteRole" . }}
+  # It names the recording that a promoted standby continues.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $fullName }}-standby"]
+    verbs: [get]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

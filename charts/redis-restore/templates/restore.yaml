@@ -223,7 +223,7 @@ age:
 {{- $term := dict "weight" 100 "podAffinityTerm" (dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $recorder) }}
 {{- $_ := set $pod "affinity" (dict "podAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list $term))) }}
 {{- end }}
-{{- if has .command (list "create" "record") }}
+{{- if has .command (list "create" "record" "feed") }}
 {{- /* Without a limit, the variable has the node's allocatable storage. */}}
 {{- $limit := dict "name" "MIDSHIPS_EPHEMERAL_STORAGE" "valueFrom" (dict "resourceFieldRef" (dict "resource" "limits.ephemeral-storage" "divisor" "1")) }}
 {{- $_ := set $hook "env" (append $hook.env $limit) }}

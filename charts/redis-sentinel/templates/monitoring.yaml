@@ -4,6 +4,7 @@
 {{- $replicas := int .Values.servers.replicas }}
 features:
   sentinel: true
+  links: true
   standby: {{ eq (include "redis-sentinel.siteRole" .) "Standby" }}
   # A standby has no master, and its Sentinels monitor nothing.
   failover: {{ ne (toString (get .Values "replication" | default (dict)).role) "Standby" }}

@@ -2,6 +2,7 @@
 {{/* Alert rules and the Grafana dashboard. */}}
 {{- define "redis.alertParameters" -}}
 features:
+  links: true
   standby: {{ eq (include "redis.siteRole" .) "Standby" }}
 sizes:
   serverCount: 1

@@ -25,6 +25,7 @@ export const fleetWords = {
   linkUp: ["up", "正常"],
   linkDown: ["down", "中断"],
   linkLag: ["lag", "延迟"],
+  secondsUnit: ["s", "秒"],
   bytesUnit: ["bytes", "字节"],
   messagesUnit: ["messages", "条消息"],
   switchoverTo: ["Switchover to ", "切换到 "],

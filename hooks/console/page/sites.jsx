@@ -14,7 +14,8 @@ import { Language, useWords } from "./words.js";
 
 /**
  * @typedef {{ label: string, cluster: string, namespace: string, fullName: string, chart: string, role: string }} Site
- * @typedef {{ kind: string, from: number, to: number, isUp: boolean | null, lag: { bytes?: number, messages?: number } | null }} SiteLink
+ * @typedef {{ kind: string, from: number, to: number, isUp: boolean | null, lag: { bytes?: number, messages?: number } | null,
+ *   lagSeconds?: number }} SiteLink
  * @typedef {{ to: string, isSafe: boolean, obstacles: string[], steps: { site: string, values: string[], command: string | null }[] }} Plan
  * @typedef {{ nodes: Site[], links: SiteLink[], findings: import("./findings.jsx").Finding[], switchovers: Plan[] }} Group
  */
@@ -64,10 +65,11 @@ function Drawing({ groups }) {
     top = Math.max(...heights);
     return placed;
   });
-  const edges = groups.flatMap(({ links }, number) => links.map(({ kind, from, to, isUp, lag }, index) => {
+  const edges = groups.flatMap(({ links }, number) => links.map(({ kind, from, to, isUp, lag, lagSeconds }, index) => {
     const states = /** @type {const} */ ({ true: ["linkUp", "success"], false: ["linkDown", "error"], null: ["Unknown", "info"] });
     const [state, color] = states[`${isUp}`];
-    const amounts = Object.entries(lag ?? {}).map(([unit, count]) => `${word("linkLag")} ${count.toLocaleString(language)} ${word(`${unit}Unit`)}`);
+    const lags = lagSeconds === undefined ? lag ?? {} : { seconds: lagSeconds };
+    const amounts = Object.entries(lags).map(([unit, count]) => `${word("linkLag")} ${count.toLocaleString(language)} ${word(`${unit}Unit`)}`);
     return {
       id: `${number} link ${index}`, source: `${number} ${from}`, target: `${number} ${to}`, animated: isUp === false, focusable: false,
       label: [word(`${kind}Link`), word(state), ...amounts].join(" · "),

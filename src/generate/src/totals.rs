@@ -99,6 +99,12 @@ fn recorder(values: &Value) -> Option<Workload> {
         .then_some((1, "hook", None))
 }
 
+/// The feeder of a Redis Cluster standby.
+fn feeder(chart: &str, values: &Value) -> Option<Workload> {
+    (chart == "redis-cluster" && values["replication"]["role"] == "Standby")
+        .then_some((1, "hook", None))
+}
+
 /// The totals for complete, valid values of a built-in chart.
 pub(crate) fn of(chart: &str, values: &Value) -> Totals {
     let thousandths = |value: &Value| quantity::thousandths(&word(value));
@@ -107,6 +113,7 @@ pub(crate) fn of(chart: &str, values: &Value) -> Totals {
     for (pods, name, sidecar) in workloads
         .chain(certificate_exporter(values))
         .chain(recorder(values))
+        .chain(feeder(chart, values))
     {
         let add = |sum: &mut u64, amount: Option<u128>, divisor: u128| {
             let amount = amount.unwrap_or(0).div_ceil(divisor) * u128::from(pods);

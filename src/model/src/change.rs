@@ -273,6 +273,11 @@ pub fn words(mutability: &str) -> (&'static str, &'static str) {
             "更改会提升或降级站点（change_role），备站点拒绝写入。使用 Sentinel 时，角色在 None \
              与其他值之间更改会触发滚动重启。",
         ),
+        "change_site_role" => (
+            "Changing this promotes or demotes the site (change_site_role), which restarts every \
+             server at once; a standby serves no clients.",
+            "更改会提升或降级站点（change_site_role），所有服务器将同时重启；备站点不为客户端提供服务。",
+        ),
         "change_sentinels" => (
             "Changing this adds or removes Sentinels (change_sentinels) without a failover.",
             "更改会增加或移除 Sentinel（change_sentinels），不触发故障转移。",

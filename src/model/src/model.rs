@@ -216,6 +216,9 @@ impl Model {
     pub fn assess(&self, old: &Value, new: &Value, description: &Description) -> Assessment {
         Assessment::of(changes(description, old, new), |assessment| {
             (self.assess)(old, new, assessment);
+            if self.chart == "redis-cluster" {
+                crate::manifest::assess_role(old, new, assessment);
+            }
         })
     }
 

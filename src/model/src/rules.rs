@@ -2,6 +2,7 @@
 
 pub(crate) mod buffer;
 mod checks;
+mod cluster_standby;
 pub(crate) mod common;
 pub mod containers;
 pub(crate) mod emit;

@@ -7,6 +7,7 @@ use midships_backup::Result;
 use midships_backup::codec::damaged;
 use midships_backup::draft::{Destination, Draft, ObjectWriter};
 use midships_backup::manifest::{Contents, Manifest, Object};
+use midships_client_redis::size::Size;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_rdb::{Error, Format, Origin, Reader};
@@ -128,6 +129,9 @@ struct Tee<'a> {
     failure: Option<Problem>,
 }
 
+/// The manifest detail with the number of keys that had no expiry just before the snapshot.
+pub(crate) const PERMANENT_KEYS: &str = "permanentKeys";
+
 impl Read for Tee<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let copied = self.snapshot.read(self.control, buffer).and_then(|count| {
@@ -181,6 +185,12 @@ pub(crate) fn store(
             origin.stream_database.map(|number| number.to_string()),
         ),
         ("usedMemory", Some(server.text("used_memory").to_owned())),
+        (
+            PERMANENT_KEYS,
+            Size::of(&server.info)
+                .permanent
+                .map(|keys| keys.to_string()),
+        ),
         ("role", Some(role.to_owned())),
     ];
     let usage = tee.snapshot.usage;

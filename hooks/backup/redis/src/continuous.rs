@@ -9,6 +9,7 @@ pub mod point;
 pub mod recorder;
 pub mod replay;
 mod resolve;
+pub mod standby;
 
 use std::time::{Duration, Instant};
 

@@ -7,11 +7,34 @@ use midships_backup::Result;
 use midships_client_redis::{Client, Health, Information, Nodes, SLOTS, Slots};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
+use midships_model::redis::cluster_standby::{FEEDER_PORT, FEEDER_SERVICE, FIRST_FENCE};
 
 use crate::connection::{Connection, unavailable};
 use crate::threads;
 
-const PROBES: usize = 16;
+pub(crate) const PROBES: usize = 16;
+const STANDBY: &str = "replication.role";
+const FENCE: &str = "midships_fence";
+/// A master reports this field only with `min-replicas-to-write`.
+pub(crate) const GOOD_REPLICAS: &str = "min_slaves_good_slaves";
+
+/// `INFO`, in which the fence of a demotion replaces [`GOOD_REPLICAS`], because no number of replicas lifts it.
+pub(crate) fn status(connection: &mut Connection) -> Result<Information> {
+    let info = connection.info()?;
+    if info.truth("cluster_enabled") != Some(true) || info.text(GOOD_REPLICAS).is_none() {
+        return Ok(info);
+    }
+    let Some(fence @ FIRST_FENCE..) = connection.setting("min-replicas-to-write") else {
+        return Ok(info);
+    };
+    // The offset must be from after the fence.
+    let info = connection.info()?;
+    let others = info.all().filter(|(name, _)| *name != GOOD_REPLICAS);
+    Ok(others
+        .map(|(name, value)| (name.to_owned(), value.to_owned()))
+        .chain([(FENCE.to_owned(), fence.to_string())])
+        .collect())
+}
 
 /// The servers of one deployment.
 #[derive(Clone, Debug)]
@@ -72,6 +95,17 @@ impl Server {
                 .is_some_and(|nodes| !nodes.myself.migrations.is_empty())
     }
 
+    /// Whether it belongs to the standby of a cluster. Such a server has one shard, although it is not in cluster mode.
+    pub fn is_fed(&self) -> bool {
+        self.text("master_host").rsplit('-').next() == Some(FEEDER_SERVICE)
+            && self.info.value("master_port") == Some(FEEDER_PORT)
+    }
+
+    /// The fence with which a demotion has stopped its writes.
+    pub fn fence(&self) -> Option<u64> {
+        self.info.value(FENCE)
+    }
+
     /// The product and its version.
     pub fn product(&self) -> (&'static str, &str) {
         match self.info.text("valkey_version") {
@@ -114,7 +148,7 @@ impl Servers {
         let deadline = Instant::now() + self.patience;
         loop {
             match self.survey(None).1 {
-                Err(problem) if Instant::now() < deadline => {
+                Err(problem) if Instant::now() < deadline && problem.object != STANDBY => {
                     control.begin(
                         &format!("waiting for {}: {}", problem.object, problem.why),
                         0,
@@ -128,8 +162,11 @@ impl Servers {
 
     /// The most advanced server with data, if all servers are replicas that have lost their primary.
     pub(crate) fn disconnected_standby(&self) -> Option<Server> {
-        let is_disconnected =
-            |server: &Server| server.nodes.is_none() && server.text("master_link_status") == "down";
+        let is_disconnected = |server: &Server| {
+            server.nodes.is_none()
+                && !server.is_fed()
+                && server.text("master_link_status") == "down"
+        };
         let servers = self
             .addresses
             .iter()
@@ -164,7 +201,7 @@ impl Servers {
 
     fn probe_within(&self, address: &str, timeout: Option<Duration>) -> Result<Server> {
         let mut connection = Connection::open_within(&self.client, address, timeout)?;
-        let info = connection.info()?;
+        let info = status(&mut connection)?;
         if info.text("sentinel_masters").is_some() {
             return Err(Problem::new(
                 address,
@@ -212,7 +249,17 @@ impl Servers {
         }
         servers.sort_by_key(|server| std::cmp::Reverse(server.offset()));
         let is_cluster = servers.iter().any(|server| server.nodes.is_some());
+        if !is_cluster && servers.iter().any(Server::is_fed) {
+            let refusal = Problem::new(
+                STANDBY,
+                "the servers are the standby of a Redis Cluster",
+                "use the primary, or promote this release first",
+            );
+            return (servers, Err(refusal));
+        }
         let shards = if is_cluster {
+            // A pod that was down during a promotion is still a standby.
+            servers.retain(|server| !server.is_fed());
             cluster(&servers)
         } else {
             single(&servers)

@@ -14,6 +14,7 @@
 mod latest;
 mod retention;
 mod segment;
+mod verified;
 
 use std::io::Read;
 
@@ -22,6 +23,7 @@ use midships_engine::step::Problem;
 use serde::{Deserialize, Serialize};
 
 pub use self::segment::{Buffer, Frame};
+pub use self::verified::{FramePlace, VerifiedSegment};
 use crate::Result;
 use crate::catalog::Catalog;
 use crate::codec::damaged;
@@ -86,9 +88,48 @@ pub struct Head {
     /// The time and the value of the highest recent key count.
     #[serde(skip_serializing_if = "Option::is_none")]
     peak: Option<(i64, u64)>,
+    /// What a standby of a Redis Cluster needs to know.
+    #[serde(skip_serializing_if = "SiteState::is_default")]
+    site: SiteState,
+}
+
+/// How a chain relates to the other site of a Redis Cluster.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct SiteState {
+    /// The other site's chain whose every write the servers had when they were promoted.
+    pub origin: String,
+    /// The fence of a demotion, if the log has every write from before it.
+    pub fence: Option<u64>,
+    /// Whether the servers have become a standby.
+    pub is_standby: bool,
+}
+
+impl SiteState {
+    fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Whether the chain has every write that the servers accepted before they became a standby.
+    #[must_use]
+    pub fn is_complete(&self) -> bool {
+        self.is_standby && self.fence.is_some()
+    }
 }
 
 impl Head {
+    /// Its relation to the other site.
+    #[must_use]
+    pub fn site(&self) -> &SiteState {
+        &self.site
+    }
+
+    /// The same, for the recorder.
+    pub fn site_mut(&mut self) -> &mut SiteState {
+        &mut self.site
+    }
+
     /// Records that the log has every write from before `time`, when there were this many keys. A peak from before `cutoff` is
     /// forgotten.
     pub fn confirm(&mut self, time: i64, keys: u64, cutoff: i64) {
@@ -114,6 +155,12 @@ pub struct Base {
 }
 
 impl Base {
+    /// No write after its snapshots is in an earlier segment.
+    #[must_use]
+    pub fn first_segment(&self) -> u64 {
+        self.first_segment
+    }
+
     /// Records the place of a new base in the log.
     pub fn mark(contents: &mut Contents, ready: i64, first_segment: u64) {
         for object in &mut contents.objects {
@@ -272,6 +319,12 @@ impl Archive {
     #[must_use]
     pub fn new_id() -> String {
         new_id(Timestamp::now())
+    }
+
+    /// The time at which the chain with this ID started.
+    #[must_use]
+    pub fn start_of(id: &str) -> Option<i64> {
+        time_of(id).map(Timestamp::as_microsecond)
     }
 
     /// A chain for writing. Nothing is read.

@@ -12,6 +12,8 @@ pub mod passwords;
 mod replies;
 pub mod request;
 pub mod role;
+pub mod site_role;
+pub mod size;
 pub mod slot_imports;
 pub mod slot_migrations;
 mod slot_sizes;

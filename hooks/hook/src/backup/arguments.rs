@@ -46,6 +46,9 @@ pub enum Backup {
     /// Record Redis servers for point-in-time recovery, until SIGTERM.
     #[command(hide = true)]
     Record(Record),
+    /// Feed the servers of a Redis Cluster standby from the primary's recording, until SIGTERM.
+    #[command(hide = true)]
+    Feed(Feed),
     /// Run the temporary servers of a replay, until SIGTERM.
     #[command(hide = true)]
     Sandbox,
@@ -192,6 +195,16 @@ pub struct Record {
     pub place: Place,
     #[command(flatten)]
     pub addresses: Addresses,
+    /// Port for Prometheus metrics
+    #[arg(long)]
+    pub port: u16,
+}
+
+/// The arguments of `backup feed`.
+#[derive(Args, Debug)]
+pub struct Feed {
+    #[command(flatten)]
+    pub source: crate::input::arguments::Source,
     /// Port for Prometheus metrics
     #[arg(long)]
     pub port: u16,

@@ -14,6 +14,8 @@ use midships_engine::step::Problem;
 use midships_engine::task::{Control, Task};
 use midships_engine::world::Stored;
 use midships_model::backup as values;
+use midships_model::redis::cluster_standby;
+use midships_model::redis::replication::Role;
 
 use super::arguments::{self as flags, Create};
 use super::job::{LOCAL_PATIENCE, Settings, expect_progress, note, succeeded};
@@ -84,6 +86,19 @@ pub fn run(arguments: &Create) -> Result<(), Failure> {
     })
 }
 
+/// Whether an upgrade that did not reach its apply has demoted a Redis Cluster. Its retry and its rollback must not need a backup.
+fn is_demoted(applied: &Settings) -> bool {
+    if applied.file.rendering.values.replication.role == Role::None {
+        return false;
+    }
+    // Values without a role grant no access, and the pre-upgrade Job refuses them for a standby.
+    let stored = applied
+        .release
+        .config_map(cluster_standby::SUFFIX)
+        .unwrap_or_default();
+    stored.is_some_and(|it| it.data.contains_key(cluster_standby::HANDOVER))
+}
+
 fn before_upgrade(
     control: &Control,
     settings: &Settings,
@@ -98,7 +113,10 @@ fn before_upgrade(
         return Ok("no backup taken: the release is stopped".to_owned());
     }
     // A standby that has lost its primary serves no snapshot, and its promotion must not fail for that.
-    if applied.section::<serde_json::Value>("replication")?["role"] == "Standby" {
+    if applied.section::<serde_json::Value>("replication")?["role"] == "Standby"
+        || applied.file.rendering.values.replication.role == Role::Standby
+        || is_demoted(&applied)
+    {
         return Ok("no backup taken: the release is a standby".to_owned());
     }
     if restore::is_pending(settings, &journal)? {

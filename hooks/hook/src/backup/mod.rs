@@ -6,6 +6,7 @@
 pub mod arguments;
 mod create;
 mod delegate;
+mod feed;
 mod gate;
 mod history;
 mod inspect;
@@ -42,6 +43,7 @@ pub fn run(command: &Backup) -> Exit {
         Backup::History(arguments) => history::run(arguments).map(done),
         Backup::Keys(arguments) => key_report::run(arguments),
         Backup::Record(arguments) => record::run(arguments).map(done),
+        Backup::Feed(arguments) => feed::run(arguments).map(done),
         Backup::Sandbox => workshop::serve_sandbox().map(done),
         Backup::List {
             place,

@@ -14,6 +14,8 @@ use midships_backup_redis::continuous::recorder::{self, Site, Status};
 use midships_client_kubernetes::Client;
 use midships_engine::step::Problem;
 use midships_engine::task::Task;
+use midships_model::redis::cluster_standby;
+use midships_model::redis::replication::Role;
 use midships_questions_releases::recorder as keys;
 
 use super::arguments::Record;
@@ -40,7 +42,7 @@ struct Recorder<'a> {
 }
 
 /// The kubelet updates the mounted values, so a scale-out needs no restart, which could leave a gap.
-fn mounted(path: &Path) -> Result<Settings, Problem> {
+pub fn mounted(path: &Path) -> Result<Settings, Problem> {
     Ok(Settings::of(File::read(path).map_err(mismatch)?))
 }
 
@@ -95,6 +97,21 @@ impl Site for Recorder<'_> {
         self.arguments.place.desired.as_deref().is_some_and(is_set)
     }
 
+    fn origin(&self) -> String {
+        let values = self
+            .arguments
+            .place
+            .desired
+            .as_deref()
+            .and_then(|path| mounted(path).ok());
+        let values = values.filter(|it| it.file.rendering.values.replication.role != Role::None);
+        // Without it, the other site asks for a confirmation before it follows this chain.
+        let stored = values.and_then(|it| it.release.config_map(cluster_standby::SUFFIX).ok()?);
+        stored
+            .and_then(|it| cluster_standby::Record::read(&it.data).origin)
+            .unwrap_or_default()
+    }
+
     fn is_stopping(&self) -> bool {
         self.is_stopping.load(Ordering::Relaxed)
     }
@@ -107,10 +124,14 @@ impl Site for Recorder<'_> {
     }
 }
 
-pub fn run(arguments: &Record) -> Result<(), Failure> {
-    // The allocator asks for huge pages, which triples the memory of these mostly idle threads. Failing here only costs that memory.
+/// The allocator asks for huge pages, which triples the memory of mostly idle threads. Failing here only costs that memory.
+pub fn avoid_huge_pages() {
     #[cfg(target_os = "linux")]
     let _ = rustix::thread::disable_transparent_huge_pages(true);
+}
+
+pub fn run(arguments: &Record) -> Result<(), Failure> {
+    avoid_huge_pages();
     let values = arguments
         .place
         .desired
@@ -195,12 +216,13 @@ fn scrape(status: &Status) -> String {
 async fn publish(release: Option<&Release>, status: impl Fn() -> Status) {
     let mut last: Option<(Instant, Status)> = None;
     loop {
-        tokio::time::sleep(Duration::from_secs(1)).await;
+        tokio::time::sleep(Duration::from_millis(250)).await;
         let status = status();
         let is_known = |(time, old): &(Instant, Status)| {
             time.elapsed() < HEARTBEAT
                 && (&old.gap, &old.problems, old.recoverable.is_some())
                     == (&status.gap, &status.problems, status.recoverable.is_some())
+                && (old.drained(), old.sealed()) == (status.drained(), status.sealed())
         };
         let Some(release) = release.filter(|_| !last.as_ref().is_some_and(is_known)) else {
             continue;
@@ -218,6 +240,13 @@ async fn publish(release: Option<&Release>, status: impl Fn() -> Status) {
             (keys::GAP_FROM, gap.map(|gap| shown(gap.from))),
             (keys::GAP_TO, gap.and_then(|gap| gap.to).map(shown)),
             (keys::GAP_CAUSE, gap.map(|gap| gap.cause.clone())),
+            (
+                cluster_standby::DRAINED,
+                status
+                    .drained()
+                    .map(|(fence, chain)| format!("{fence} {chain}")),
+            ),
+            (cluster_standby::SEALED, status.sealed().map(str::to_owned)),
         ];
         let entries = values
             .each_ref()

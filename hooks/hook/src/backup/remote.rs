@@ -56,7 +56,7 @@ pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
             )
         }
         Backup::Restore(restore) => (&restore.selection.place, "restore", restore_flags(restore)),
-        Backup::Sandbox => return None,
+        Backup::Sandbox | Backup::Feed(_) => return None,
         Backup::Download {
             selection: Selection { place, .. },
             ..

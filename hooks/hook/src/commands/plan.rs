@@ -20,11 +20,13 @@ fn preview(
     Source { desired, access }: &Source,
     clock: Clock,
 ) -> Result<Exit, Failure> {
-    let release = families::release(&File::read(desired)?)?;
+    let file = File::read(desired)?;
+    let release = families::release(&file)?;
     admission::wait(&release.addresses());
     let session = release.connect(&Context {
         clock,
         access,
+        manifest: &file.rendering.values,
         phase,
         is_run: false,
         scope: Scope::Usual,

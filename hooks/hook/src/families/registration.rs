@@ -6,6 +6,7 @@ use clap::{ArgMatches, Command, Subcommand};
 use midships_actions::checks::RESTARTS;
 use midships_client_kubernetes::Store;
 use midships_engine::step::{Problem, Step};
+use midships_model::manifest::values::ManifestValues;
 use midships_model::model::ChartValues;
 use midships_operations_guards::Workload;
 use serde_json::Value;
@@ -78,6 +79,8 @@ pub struct Context<'a> {
     pub clock: Clock,
     /// The mounted credentials and certificates.
     pub access: &'a Access,
+    /// The values that `desired.json` omits.
+    pub manifest: &'a ManifestValues,
     /// `None` when `plan` previews both upgrade phases.
     pub phase: Option<Phase>,
     /// False for `plan`.

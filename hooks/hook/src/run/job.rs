@@ -364,6 +364,7 @@ impl<'a> Run<'a> {
         families::release(&self.file)?.connect(&Context {
             clock: self.clock,
             access: self.access,
+            manifest: &self.file.rendering.values,
             phase: Some(phase),
             is_run: true,
             scope,

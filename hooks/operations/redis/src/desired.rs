@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use midships_client_kubernetes::StatefulSet;
 use midships_engine::journal::hash;
 use midships_model::fields::{Storage, StorageMode};
+use midships_model::manifest::values::ClusterReplication;
+use midships_model::redis::cluster_standby::SAVE_POINTS;
 use midships_model::redis::replication::Role;
 use midships_model::redis::servers::Servers;
 use midships_model::redis::settings::ONLINE;
@@ -130,6 +132,21 @@ impl Desired {
         desired.requirements.discards_lost_slots = values.shards.discard_lost_slots;
         desired.requirements.zones = values.zones;
         desired.digested(&file.templates)
+    }
+
+    /// The same cluster with its role among sites.
+    #[must_use]
+    pub fn at_site(mut self, replication: &ClusterReplication) -> Self {
+        if replication.role == Role::None {
+            return self;
+        }
+        self.requirements.replication = replication.common();
+        self.digest = hash(&format!("{} {replication:?}", self.digest));
+        if self.is_standby() {
+            self.settings
+                .insert("save".to_owned(), SAVE_POINTS.to_owned());
+        }
+        self
     }
 
     /// The one server that a release asks for.
@@ -260,10 +277,10 @@ impl Desired {
         }
     }
 
-    /// Whether its servers are a cluster.
+    /// Whether its servers are a cluster. Those of a cluster's standby are plain replicas.
     #[must_use]
     pub fn is_cluster(&self) -> bool {
-        self.kind == Kind::Cluster
+        self.kind == Kind::Cluster && !self.is_standby()
     }
 
     /// Whether its servers replicate from another release.

@@ -22,6 +22,14 @@ impl Line {
         })
     }
 
+    /// The line that a backup's manifest names.
+    pub(crate) fn recorded(product: &str, version: &str) -> Option<Self> {
+        Some(Self {
+            is_valkey: product == "valkey",
+            number: number(version)?,
+        })
+    }
+
     /// The line that values select. An image tag that names a version overrides `version`.
     pub(crate) fn wanted(version: Version, tag: &str) -> Option<Self> {
         Some(Self {

@@ -9,6 +9,7 @@ pub mod change_replicas;
 mod change_role;
 mod check_access;
 mod check_data;
+pub mod cluster_standby;
 pub mod configure_servers;
 mod copy_definitions;
 pub mod create_cluster;

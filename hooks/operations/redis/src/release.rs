@@ -55,7 +55,7 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
         when(is_after, REPLACE_PODS.bind(own(), run)),
         // Others show servers the password, and have them show it to each other.
         when(true, RotatePasswords::new(own(), phase)),
-        when(!is_cluster, CHANGE_ROLE.bind(own(), run)),
+        when(desired.kind != Kind::Cluster, CHANGE_ROLE.bind(own(), run)),
         when(is_before && is_cluster, RAISE_MEMORY.bind(own(), run)),
         when(is_after && is_cluster, REPAIR_MEMBERS.bind(own(), run)),
         // Servers are one cluster before slots are repaired, and no slot is open when others move or a master restarts.
@@ -81,7 +81,7 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
         when(is_before, adjust(Task::Recreate)),
         when(is_after, AWAIT_PODS.bind(own(), run)),
         when(
-            is_after && desired.requirements.zones.enabled,
+            is_after && is_cluster && desired.requirements.zones.enabled,
             SPREAD_MASTERS.bind(own(), run),
         ),
         when(is_after && is_pinned, adjust(Task::Pin)),
@@ -103,13 +103,13 @@ pub fn repairs(desired: &Desired) -> Vec<OnRelease> {
         when(true, REPLACE_PODS.bind(own(), run)),
         when(desired.is_cluster(), REPAIR_MEMBERS.bind(own(), run)),
         when(
-            desired.kind != Kind::Single,
+            desired.is_cluster() || desired.watch().is_some(),
             COPY_DEFINITIONS.bind(own(), run),
         ),
         when(desired.is_cluster(), RepairSlots::scheduled(own())),
         when(desired.watch().is_some(), CHANGE_ROLE.bind(own(), run)),
         when(
-            desired.requirements.zones.enabled,
+            desired.is_cluster() && desired.requirements.zones.enabled,
             SPREAD_MASTERS.bind(own(), run),
         ),
     ]

@@ -61,8 +61,11 @@ impl RestartServers {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let servers = self.servers();
-        let set = self.desired.stateful_set(0);
-        let mut outdated = self.outdated(&servers, &set, sets, pods)?;
+        let mut outdated = Vec::new();
+        for shard in &self.desired.shards {
+            let set = self.desired.stateful_set(shard.number);
+            outdated.extend(self.outdated(&shard.servers, &set, sets, pods)?);
+        }
         // The order of pods is kept within each of them.
         outdated.sort_by_key(
             |Renewal {

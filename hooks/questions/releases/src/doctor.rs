@@ -5,6 +5,7 @@
 #[cfg(test)]
 mod alert_tests;
 pub(crate) mod catalog;
+mod cluster_standby;
 mod commands;
 mod crashes;
 mod difference;

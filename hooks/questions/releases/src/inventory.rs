@@ -12,6 +12,7 @@ use midships_client_kubernetes::place::input_of;
 use midships_client_tls::Validity;
 use midships_model::desired::Desired;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
+use midships_model::input::Input;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use schemars::JsonSchema;
@@ -118,10 +119,15 @@ pub(crate) async fn with_values<'a>(
             full_name: release.full_name.clone(),
         };
         let applied = input_of(place.applied_map(own(&maps, release)).ok()?);
-        Some((
-            release,
-            known(&release.full_name, applied, unknown)?.desired,
-        ))
+        let Input {
+            mut desired,
+            rendering,
+            ..
+        } = known(&release.full_name, applied, unknown)?;
+        if release.chart == midships_model::redis_cluster::CHART {
+            desired.values["replication"] = serde_json::json!(rendering.values.replication);
+        }
+        Some((release, desired))
     });
     read.collect()
 }

@@ -3,12 +3,13 @@
 use serde_json::Value;
 
 /// Operation names that change notes cite for readers of Job logs. They mean nothing on a form.
-const OPERATIONS: [&str; 11] = [
+const OPERATIONS: [&str; 12] = [
     "add_brokers",
     "add_nodes",
     "change_name_servers",
     "change_replicas",
     "change_role",
+    "change_site_role",
     "change_sentinels",
     "drain_shards",
     "grow_volumes",

@@ -1,6 +1,7 @@
 //! The chart `redis-cluster`: shards of Redis or Valkey, and the hook Jobs that run operations on them.
 
 use midships_model::model::Model;
+use midships_model::redis::cluster_standby;
 use midships_model::redis::servers::Servers;
 use midships_model::redis_cluster::{self, Values, shards};
 use serde_json::{Value, json};
@@ -31,6 +32,8 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/cluster.sh",
         "scripts/leave.sh",
         "scripts/meet.sh",
+        "scripts/site.sh",
+        "templates/feeder.yaml",
         "templates/NOTES.txt",
         "templates/outside.yaml",
         "templates/servers.yaml";
@@ -56,9 +59,11 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": true,
         "isSentinel": false,
         "scripts": [
-            "cli.sh", "logs.sh", "modules.sh", "namespace.sh", "users.sh",
+            "cli.sh", "logs.sh", "modules.sh", "namespace.sh", "site.sh", "users.sh",
             "certificates.sh", "cluster.sh", "data.sh", "exporter.sh", "gate.sh", "leave.sh", "meet.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
+        "feederPort": cluster_standby::FEEDER_PORT,
+        "standbySavePoints": cluster_standby::SAVE_POINTS,
         "busAbove": redis_cluster::BUS_ABOVE,
         "mostShards": shards::MOST_SHARDS,
         "mostReplicas": shards::MOST_REPLICAS,

@@ -5,6 +5,7 @@
 
 mod access;
 mod alerts;
+mod cluster_replication;
 mod continuous;
 mod egress;
 mod fields;
@@ -26,6 +27,8 @@ pub(crate) use self::access::restarting_users;
 pub use self::access::{CERTIFICATE_NAME_PATTERN, KIND_PATTERN, with_issued_secret};
 use self::access::{ConnectionAccount, ConnectionUser, Issuance, SharedUsers};
 use self::alerts::{CertificateThresholds, Robots};
+use self::cluster_replication::ClusterSites;
+pub(crate) use self::cluster_replication::assess_role;
 use self::continuous::ContinuousBackup;
 use self::egress::{OperationPolicy, Policy};
 use self::fields::{OtherResources, PodAdditions, Root, Security, ServerChecks};
@@ -81,6 +84,7 @@ impl Extension {
                 Self::of::<OperationPolicy>("target"),
                 Self::of::<ServerChecks>("selfHealing"),
                 Self::of::<Stop>("selfHealing"),
+                Self::of::<ClusterSites>("shards"),
                 Self::of::<FleetRoot>("route")
                     .only(|chart| chart == crate::midships_console::CHART),
                 Self::of::<ServerRoot>("imagePullSecrets").only(has_servers),

@@ -5,6 +5,7 @@ use std::mem::discriminant;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+pub use super::cluster_replication::ClusterReplication;
 pub use super::continuous::{Continuous, ContinuousBackup};
 pub use super::moving::ExtraNameServers;
 pub use super::operating::{HealingRestarts, Stop};
@@ -21,6 +22,8 @@ pub struct ManifestValues {
     pub backup: ContinuousBackup,
     /// Fields of `nameServers`.
     pub name_servers: ExtraNameServers,
+    /// `replication` of `redis-cluster`.
+    pub replication: ClusterReplication,
     /// Fields of `selfHealing`.
     pub self_healing: HealingRestarts,
 }

@@ -110,7 +110,7 @@ const ALERTS: &[Alert] = &[
         name: "ReplicationBroken",
         severity: Warning,
         duration: "5m",
-        requires: "",
+        requires: "links",
         trigger: When(
             "max by (pod) (redis_master_link_up{@servers@}) == 0",
         ),
@@ -126,6 +126,29 @@ const ALERTS: &[Alert] = &[
         summary: "The standby is not replicating",
         description: "The primary is unreachable, or has lost its data and the standby has declined \
                       to sync. The standby may hold the last copy.",
+    },
+    Alert {
+        name: "ClusterStandbyInterrupted",
+        severity: Critical,
+        duration: "2m",
+        requires: "feeder",
+        trigger: Unless(
+            r#"midships_standby_degraded{@scope@,pod=~"@fullName@-standby-.+"} == 0"#,
+        ),
+        summary: "The standby is not following its primary",
+        description: "The recording has stopped or is unreadable, the standby has declined to sync, or the Deployment \
+                      @fullName@-standby is down. The standby may hold the last copy.",
+    },
+    Alert {
+        name: "ClusterStandbyBehind",
+        severity: Warning,
+        duration: "5m",
+        requires: "feeder",
+        trigger: When(
+            r#"max(midships_standby_lag_seconds{@scope@,pod=~"@fullName@-standby-.+"}) > 60"#,
+        ),
+        summary: "The standby is behind",
+        description: "It lacks the writes of {{ $value | humanize }} seconds, in addition to its delay.",
     },
     Alert {
         name: "RecordingBehind",

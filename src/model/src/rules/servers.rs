@@ -374,5 +374,8 @@ pub(crate) fn of_chart(chart: &str) -> Vec<Rule<Value>> {
     if chart.starts_with("redis") {
         rules.push(RECORDING_IS_POSSIBLE);
     }
+    if chart == "redis-cluster" {
+        rules.extend(super::cluster_standby::rules());
+    }
     rules
 }

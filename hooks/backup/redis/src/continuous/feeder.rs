@@ -35,6 +35,8 @@ pub struct Feeder<'a, S> {
     sent: u64,
     applied: Option<u64>,
     progressed: Instant,
+    /// The replica's `replica-announce-ip`.
+    announced: String,
 }
 
 impl<'a, S: Read + Write> Feeder<'a, S> {
@@ -45,6 +47,11 @@ impl<'a, S: Read + Write> Feeder<'a, S> {
     /// # Errors
     /// When the link fails, or the replica's `masterauth` is not `password`.
     pub fn accept(control: &'a Control, link: S, password: &str) -> Result<Self> {
+        Self::accept_any(control, link, &[password])
+    }
+
+    /// Like [`Feeder::accept`], with any of these passwords. An empty list requires none.
+    pub(super) fn accept_any(control: &'a Control, link: S, passwords: &[&str]) -> Result<Self> {
         let mut feeder = Self {
             control,
             link: BufReader::new(link),
@@ -53,15 +60,21 @@ impl<'a, S: Read + Write> Feeder<'a, S> {
             sent: 0,
             applied: None,
             progressed: Instant::now(),
+            announced: String::new(),
         };
-        let mut is_authenticated = false;
+        let mut is_authenticated = passwords.is_empty();
         loop {
             feeder.receive()?;
             let command = &feeder.parser.command;
             // Comparing digests does not reveal how much of the password was right.
             is_authenticated |= command.name() == b"AUTH"
-                && digest(&SHA256, command.latest()).as_ref()
-                    == digest(&SHA256, password.as_bytes()).as_ref();
+                && passwords.iter().any(|password| {
+                    digest(&SHA256, command.latest()).as_ref()
+                        == digest(&SHA256, password.as_bytes()).as_ref()
+                });
+            if command.word(1) == b"IP-ADDRESS" {
+                feeder.announced = String::from_utf8_lossy(command.latest()).into_owned();
+            }
             match command.name() {
                 b"PING" => feeder.write(b"+PONG\r\n")?,
                 _ if !is_authenticated => return Err(lost("its password is missing or wrong")),
@@ -74,6 +87,21 @@ impl<'a, S: Read + Write> Feeder<'a, S> {
                 _ => feeder.write(b"+OK\r\n")?,
             }
         }
+    }
+
+    /// The name that the replica has announced.
+    pub(super) fn announced(&self) -> &str {
+        &self.announced
+    }
+
+    /// Whether the replica has followed the stream `id`.
+    pub(super) fn follows(&self, id: &str) -> bool {
+        self.position.as_ref().is_some_and(|(own, _)| own == id)
+    }
+
+    /// Tells a replica that the response to its `PSYNC` is still to come.
+    pub(super) fn keep_waiting(&mut self) -> Result<()> {
+        self.write(b"\n")
     }
 
     /// Continues the stream `id` if the replica has followed it before, and returns the offset after which the caller must send.
@@ -102,6 +130,17 @@ impl<'a, S: Read + Write> Feeder<'a, S> {
     /// # Errors
     /// When the file is unreadable, or the replica rejects it.
     pub fn send_base(&mut self, id: &str, offset: u64, file: &mut dyn Read) -> Result<()> {
+        let marker = self.stage_base(id, offset, file)?;
+        self.commit_base(&marker)
+    }
+
+    /// Sends an RDB file without its end, which it returns. A replica that stores the file first still has its data.
+    pub(super) fn stage_base(
+        &mut self,
+        id: &str,
+        offset: u64,
+        file: &mut dyn Read,
+    ) -> Result<String> {
         // The length of a decompressed file is not known in advance, so a marker of 40 characters ends it.
         let marker = format!("{:0>40}", random_word().map_err(lost)?);
         self.write(format!("+FULLRESYNC {id} {offset}\r\n$EOF:{marker}\r\n").as_bytes())?;
@@ -112,10 +151,15 @@ impl<'a, S: Read + Write> Feeder<'a, S> {
         {
             self.write(&buffer[..count])?;
         }
-        self.write(marker.as_bytes())?;
         self.sent = offset;
+        Ok(marker)
+    }
+
+    /// Ends a staged file, and waits until the replica has loaded it.
+    pub(super) fn commit_base(&mut self, marker: &str) -> Result<()> {
+        self.write(marker.as_bytes())?;
         // The replica would take commands that follow the marker at once for a part of the file.
-        self.await_applied(offset)
+        self.await_applied(self.sent)
     }
 
     /// Sends the next bytes of the stream.
@@ -141,11 +185,26 @@ impl<'a, S: Read + Write> Feeder<'a, S> {
     pub fn await_applied(&mut self, offset: u64) -> Result<()> {
         self.progressed = Instant::now();
         while self.applied < Some(offset) {
-            self.receive()?;
-            let command = &self.parser.command;
-            if command.word(1) == b"ACK" && command.number(2) > self.applied {
-                (self.applied, self.progressed) = (command.number(2), Instant::now());
-            }
+            self.receive_report()?;
+        }
+        Ok(())
+    }
+
+    /// Waits up to the link's read timeout for a report of the replica, which shows that it is alive.
+    pub(super) fn idle(&mut self) -> Result<()> {
+        let filled = self.link.fill_buf().map(drop);
+        if self.attempt(filled)?.is_some() {
+            self.progressed = Instant::now();
+            self.receive_report()?;
+        }
+        Ok(())
+    }
+
+    fn receive_report(&mut self) -> Result<()> {
+        self.receive()?;
+        let command = &self.parser.command;
+        if command.word(1) == b"ACK" && command.number(2) > self.applied {
+            (self.applied, self.progressed) = (command.number(2), Instant::now());
         }
         Ok(())
     }

@@ -5,6 +5,7 @@
 
 mod backlogs;
 mod bases;
+mod handover;
 mod pacing;
 mod queue;
 mod session;
@@ -31,6 +32,11 @@ pub fn run(control: &Control, site: &dyn Site) {
     let reporter = Reporter::new(site);
     let (mut may_resume, mut pacing) = (true, Pacing::new(site.settings().tick));
     while !site.is_stopping() {
+        if handover::rest(&reporter) {
+            // The next chain shows the other site that this one is a primary again, so it must not wait.
+            (may_resume, pacing) = (false, Pacing::new(site.settings().tick));
+            continue;
+        }
         let started = start(control, &reporter, may_resume, &mut pacing);
         reporter.outcome("start", &started);
         match started {
@@ -78,6 +84,10 @@ fn start<'a>(
     }
     // A log is of no use before its base, so the servers are not even read until then.
     while let Some(wait) = pacing.wait(now()) {
+        if handover::rest(reporter) {
+            *pacing = Pacing::new(site.settings().tick);
+            return Ok(None);
+        }
         backlogs::adjust_all(reporter)?;
         let deadline = Instant::now() + wait.min(site.settings().tick);
         if threads::poll(control, deadline, &mut || Ok(site.is_stopping()))? {

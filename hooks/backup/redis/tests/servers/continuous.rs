@@ -7,6 +7,7 @@ mod latest;
 mod property;
 mod recorder;
 mod replay;
+mod standby;
 
 use midships_backup_redis::continuous::history::{Effect, Search};
 use midships_backup_redis::continuous::point::Moment;

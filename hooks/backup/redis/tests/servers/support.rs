@@ -142,6 +142,20 @@ impl Server {
             .then_some(server)
     }
 
+    /// Kills the server, and starts it from its files.
+    pub fn crash(&mut self) {
+        self.process.kill().unwrap();
+        self.process.wait().unwrap();
+        let mut command = Command::new(program());
+        self.process = command
+            .arg("conf")
+            .current_dir(&self.directory)
+            .stdout(Stdio::null())
+            .spawn()
+            .unwrap();
+        until(|| self.connect().and_then(|mut it| it.call(&["PING"])).is_ok());
+    }
+
     pub fn address(&self) -> String {
         format!("127.0.0.1:{}", self.port)
     }

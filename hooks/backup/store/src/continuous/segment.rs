@@ -116,7 +116,7 @@ pub(super) fn directory(number: u64) -> String {
     format!("log-{}", number / PER_DIRECTORY)
 }
 
-fn file(number: u64) -> String {
+pub(super) fn file(number: u64) -> String {
     format!("{}/{number}", directory(number))
 }
 
@@ -183,7 +183,11 @@ impl Chain {
     }
 }
 
-fn frames(content: &mut dyn Read, number: u64, visit: &mut dyn FnMut(Frame)) -> io::Result<()> {
+pub(super) fn frames(
+    content: &mut dyn Read,
+    number: u64,
+    visit: &mut dyn FnMut(Frame),
+) -> io::Result<()> {
     let (mut input, mut bytes) = (Hashed::new(BufReader::new(content), number), Vec::new());
     if take(&mut input)? != MAGIC {
         return Err(io::Error::other("not a log segment"));

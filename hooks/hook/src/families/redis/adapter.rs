@@ -8,12 +8,14 @@ use indicatif::HumanBytes;
 use midships_client_kubernetes::{self as kubernetes, TIMEOUT};
 use midships_client_redis as client;
 use midships_client_redis::migration::{Moved, Tally, Task, carry};
+use midships_client_redis::site_role;
 use midships_engine::step::{Problem, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_model::redis::settings::field;
+use midships_operations_redis::cluster_standby::SiteCommand;
 use midships_operations_redis::{Answer, Command, Desired, Query};
 
-use super::source;
+use super::{site_state, source};
 use crate::engine::adapter::{self, Adapter, CallFault as _};
 use crate::engine::log_saver::pods_removed_by;
 use crate::output::log;
@@ -199,7 +201,7 @@ impl Redis {
 impl Adapter for Redis {
     type Query = Query;
     type Answer = Answer;
-    type Command = Command;
+    type Command = SiteCommand;
 
     async fn ask(
         &self,
@@ -231,15 +233,46 @@ impl Adapter for Redis {
         }
     }
 
-    fn removed_pods(command: &Command) -> Vec<String> {
+    fn removed_pods(command: &SiteCommand) -> Vec<String> {
         match command {
-            Command::Restart(clearance) => vec![clearance.pod().to_owned()],
-            Command::Change(change) => pods_removed_by(change),
+            SiteCommand::Usual(Command::Restart(clearance)) => vec![clearance.pod().to_owned()],
+            SiteCommand::Usual(Command::Change(change)) => pods_removed_by(change),
             _ => Vec::new(),
         }
     }
 
     async fn perform(
+        &self,
+        kubernetes: &kubernetes::Client,
+        command: &SiteCommand,
+    ) -> Result<(), CommandFault> {
+        match command {
+            SiteCommand::Usual(command) => self.perform_usual(kubernetes, command).await,
+            SiteCommand::Order {
+                address,
+                run_id,
+                order,
+            } => {
+                let given = async {
+                    site_role::give(&mut self.client.connect(address).await?, run_id, order).await
+                };
+                given.await.map_err(|error| error.of_command(address))
+            }
+            SiteCommand::Record { cluster, entries } => {
+                site_state::write(kubernetes, cluster, entries)
+                    .await
+                    .map_err(|error| CommandFault::Unanswered(error.unanswered()))
+            }
+            _ => Err(CommandFault::Declined(Unanswered {
+                object: "the hook".to_owned(),
+                why: format!("does not support {command:?}"),
+            })),
+        }
+    }
+}
+
+impl Redis {
+    async fn perform_usual(
         &self,
         kubernetes: &kubernetes::Client,
         command: &Command,

@@ -10,7 +10,7 @@ use midships_client_redis::{Answer, CallError, Client, Failover, Information, Re
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
 use midships_operations_members::{Group, Kind, Lineage, Member, Order, Role};
-use midships_operations_redis::{Desired, Server, standby};
+use midships_operations_redis::{Desired, Kind as DesiredKind, Server, standby};
 
 use crate::engine::members::{Servers, declined};
 
@@ -20,6 +20,9 @@ const PREFERRED: &str = "1";
 
 /// Keeps a replica of a cluster from starting a failover.
 const NO_FAILOVER: &str = "cluster-replica-no-failover";
+
+/// By how many bytes two servers of a cluster's standby may differ while both follow the feeder.
+const FEEDER_BURST: u64 = 16 << 20;
 
 type Fields = BTreeMap<String, String>;
 
@@ -130,15 +133,26 @@ impl RedisMembers {
                     .filter(|other| *other != index && members[*other].is_ready)
                     .max_by_key(|other| members[*other].offset)
             };
-            let holder = master
-                .or_else(peer)
-                .and_then(|holder| reports[holder].as_ref());
+            let place = master.or_else(peer);
+            let holder = place.and_then(|holder| reports[holder].as_ref());
             members[index].lineage = reports[index]
                 .as_ref()
                 .zip(holder)
                 .map_or(Lineage::Unknown, |(own, holder)| {
                     standby::lineage(own, holder)
                 });
+            // A link to the feeder does not show that the recording can fill a new volume, so only a peer's copy counts.
+            if self.desired.kind == DesiredKind::Cluster
+                && self.desired.is_standby()
+                && reports[index].is_some()
+            {
+                let theirs = place
+                    .and_then(|peer| members[peer].offset)
+                    .map(|offset| offset + FEEDER_BURST);
+                let is_in_sync =
+                    members[index].lineage == Lineage::Shared && theirs >= members[index].offset;
+                members[index].role = Role::Replica { is_in_sync };
+            }
         }
         reports
             .iter()

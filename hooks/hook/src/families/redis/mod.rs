@@ -5,12 +5,13 @@ mod agent;
 mod arguments;
 pub mod backup;
 mod check;
-mod credentials;
+pub mod credentials;
 mod interventions;
 mod members;
 mod preflight;
 mod queries;
 mod release;
+mod site_state;
 pub mod source;
 mod takeover;
 mod tls;
@@ -79,10 +80,12 @@ impl FamilyCommand for RedisCommand {
     }
 }
 
-fn desired(file: &File) -> Result<Desired, Error> {
+pub fn desired(file: &File) -> Result<Desired, Error> {
     Ok(match file.chart() {
         redis::CHART => Desired::of_single(&file.typed()?, file.revision),
-        redis_cluster::CHART => Desired::of(&file.typed()?, file.revision),
+        redis_cluster::CHART => {
+            Desired::of(&file.typed()?, file.revision).at_site(&file.rendering.values.replication)
+        }
         _ => Desired::of_watched(&file.typed()?, file.revision),
     })
 }

@@ -12,7 +12,7 @@ pub async fn refusal(
     disabled_commands: &[String],
 ) -> Option<Problem> {
     let replication = &desired.requirements.replication;
-    if replication.role == Role::Standby {
+    if replication.role == Role::Standby && !replication.primary_host.is_empty() {
         let primary = format!("{}:{}", replication.primary_host, replication.primary_port);
         return rejected_writes(client, &primary, disabled_commands).await;
     }

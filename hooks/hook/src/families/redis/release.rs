@@ -7,7 +7,7 @@ use midships_engine::step::Problem;
 use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX};
 use midships_model::redis::replication::Role;
 use midships_operations_guards::Workload;
-use midships_operations_redis::{Desired, Shown, release};
+use midships_operations_redis::{Desired, Shown, cluster_standby, release};
 use serde_json::Value;
 
 use super::adapter::Redis;
@@ -46,7 +46,7 @@ impl Release for Desired {
         self.servers()
             .chain(sentinels)
             .map(|server| server.address.clone())
-            .chain((replication.role == Role::Standby).then_some(primary))
+            .chain((!replication.primary_host.is_empty()).then_some(primary))
             .collect()
     }
 
@@ -114,12 +114,14 @@ impl Release for Desired {
             Redis::new(credentials, encryption).with_source(&desired),
             (desired.namespace.clone(), desired.full_name.clone()),
         );
+        let replication = context.manifest.replication.clone();
         context.session((&place.0, &place.1), adapter, move |phase| {
             let phase = phase.around_an_upgrade();
             Work {
-                operations: phase
-                    .map_or_else(Vec::new, |phase| release::operations(&desired, phase)),
-                repairs: release::repairs(&desired),
+                operations: phase.map_or_else(Vec::new, |phase| {
+                    cluster_standby::operations(&desired, &replication, phase)
+                }),
+                repairs: cluster_standby::repairs(&desired),
                 surveys: phase.map_or(Surveys::InTurn, release::surveys),
             }
         })

@@ -101,10 +101,11 @@ const fn family(
     }
 }
 
-pub const FAMILIES: [Family; 6] = [
+pub const FAMILIES: [Family; 7] = [
     family("Redis", "redis", Kind::Fixed, 1, 1),
     family("Sentinel", "redis-sentinel", Kind::Monitored, 1, 3),
     family("Redis Cluster", "redis-cluster", Kind::Coordinated, 2, 2),
+    family("Redis Cluster standby", "redis-cluster", Kind::Peers, 2, 2),
     family("RocketMQ", "rocketmq", Kind::Fixed, 1, 2),
     family("RocketMQ with controllers", "rocketmq", Kind::Elected, 2, 2),
     family("RabbitMQ", "rabbitmq", Kind::Voters, 1, 3),
@@ -219,6 +220,8 @@ impl Release {
             }
             // Controllers reset such a replica by themselves.
             State::ReplicaAhead | State::ReplicaDiverged if kind == Kind::Elected => return None,
+            // The servers of a standby apply one recording.
+            State::ReplicaDiverged if kind == Kind::Peers => return None,
             State::ReplicaAhead | State::ReplicaDiverged => {
                 for pod in [replica?, "g0-0"]
                     .into_iter()

@@ -92,7 +92,7 @@ impl Servers {
             name: format!("g{group}-{index}"),
             group,
             pod: Pod::Running,
-            is_master: index == 0,
+            is_master: index == 0 && kind != Kind::Peers,
             log: Vec::new(),
             is_blank: false,
             is_claim_deleted: false,
@@ -136,10 +136,16 @@ impl Servers {
         self.next_write
     }
 
+    /// On a standby, the most advanced server stands for the recording, which may have nothing more.
     fn master(&self, group: usize) -> Option<&Server> {
-        self.all
+        let mut responding = self
+            .all
             .iter()
-            .find(|server| server.group == group && server.is_master && server.responds())
+            .filter(|server| server.group == group && server.responds());
+        if self.kind == Kind::Peers {
+            return responding.max_by_key(|server| server.log.len());
+        }
+        responding.find(|server| server.is_master)
     }
 
     fn follows(&self, server: &Server) -> bool {
@@ -182,7 +188,16 @@ impl Servers {
             }
         }
         for index in 0..self.all.len() {
-            if self.is_busy && self.all[index].accepts_writes(now) {
+            let server = &self.all[index];
+            let longest = self
+                .all
+                .iter()
+                .filter(|other| other.group == server.group)
+                .max_by_key(|other| other.log.len());
+            let is_fed = self.kind == Kind::Peers
+                && server.responds()
+                && longest.is_some_and(|it| it.name == server.name);
+            if self.is_busy && (is_fed || server.accepts_writes(now)) {
                 let write = self.write();
                 // A quorum has every write before it is acknowledged.
                 let holds = |(other, server): &(usize, &mut Server)| {
@@ -298,8 +313,16 @@ impl Servers {
                     .collect();
             } else if server.responds() {
                 let master = self.master(server.group);
-                let is_in_sync =
-                    self.follows(server) || (self.kind == Kind::Fixed && master.is_some());
+                let has_copy = |other: &Server| {
+                    other.group == server.group
+                        && other.name != server.name
+                        && other.responds()
+                        && other.log.starts_with(&server.log)
+                };
+                let is_in_sync = match self.kind {
+                    Kind::Peers => self.all.iter().any(has_copy),
+                    kind => self.follows(server) || (kind == Kind::Fixed && master.is_some()),
+                };
                 member.role = if server.is_master {
                     Role::Master
                 } else {
@@ -413,7 +436,7 @@ impl Servers {
             if server.is_claim_deleted {
                 let is_candidate = !server.is_master
                     && !server.is_excluded
-                    && !matches!(self.kind, Kind::Fixed | Kind::Voters);
+                    && !matches!(self.kind, Kind::Fixed | Kind::Voters | Kind::Peers);
                 assert!(was_doomed || !is_candidate, "{server:?} can be promoted");
             } else {
                 assert!(

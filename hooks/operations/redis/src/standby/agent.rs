@@ -6,9 +6,10 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::Information;
+use midships_client_redis::size::Size;
 
 use super::status::Status;
-use crate::fitting::{MEBIBYTE, number};
+use crate::fitting::number;
 
 const DECLINED: &str = "declined";
 const CONFIRMATION_USED: &str = "confirmationUsed";
@@ -176,25 +177,8 @@ const DIVERGED: &str = "the standby has rejected replicated commands, so its dat
 ///
 /// A restart from an AOF also starts a new history, so that alone is no evidence.
 fn loss(own: Status<'_>, peer: Status<'_>) -> Option<String> {
-    let (mine, theirs) = (own.permanent_keys(), peer.permanent_keys());
-    if 2 * peer.keys() < own.keys() {
-        return Some(format!(
-            "it had {} keys, and this standby {}",
-            peer.keys(),
-            own.keys()
-        ));
-    }
-    if mine.saturating_sub(theirs) > (mine / 10).max(10) {
-        return Some(format!(
-            "it had {theirs} keys without an expiry, and this standby {mine}"
-        ));
-    }
-    // The figure includes some overhead, so small amounts say nothing.
-    let [mine, theirs] = [own, peer].map(|one| number(one.0, "used_memory_dataset") / MEBIBYTE);
-    if 2 * theirs + 8 < mine && peer.0.text("used_memory_dataset").is_some() {
-        return Some(format!(
-            "it had {theirs} MiB of data, and this standby {mine}"
-        ));
+    if let Some(evidence) = Size::of(own.0).loss_in(Size::of(peer.0)) {
+        return Some(evidence);
     }
     // A standby notices a silent failure only after `repl-timeout`.
     let down: u64 = own.0.value("master_link_down_since_seconds")?;

@@ -74,13 +74,6 @@ impl<'a> Status<'a> {
         self.databases().map(|(_, keys)| keys).sum()
     }
 
-    /// The number of keys without an expiry.
-    pub fn permanent_keys(self) -> u64 {
-        self.databases()
-            .map(|(number, _)| self.counts(number).1)
-            .sum()
-    }
-
     /// The number of all keys in a database, and of those without an expiry.
     pub fn counts(self, database: u32) -> (u64, u64) {
         let line = self.0.text(&format!("db{database}")).unwrap_or_default();

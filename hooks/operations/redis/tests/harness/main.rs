@@ -14,6 +14,7 @@ mod recorded;
 mod replicas;
 mod restarts;
 mod settings;
+mod sites;
 mod slots;
 
 use std::collections::BTreeMap;

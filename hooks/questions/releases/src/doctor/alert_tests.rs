@@ -49,7 +49,10 @@ const FINDINGS: &[(&[&str], Kind)] = &[
         Kind::ReplicationBroken,
     ),
     (&["ReplicationLag"], Kind::ReplicationLag),
-    (&["StandbyDisconnected"], Kind::StandbyDisconnected),
+    (
+        &["StandbyDisconnected", "ClusterStandbyInterrupted"],
+        Kind::StandbyDisconnected,
+    ),
     (
         &["WritesRejected", "NoWritableBroker", "ReplicationFailing"],
         Kind::WritesRejected,
@@ -80,6 +83,7 @@ const FINDINGS: &[(&[&str], Kind)] = &[
     (&["HooksSkipped"], Kind::HooksSkipped),
     (&["OperationFailed"], Kind::OperationFailed),
     (&["BackupTooOld", "BackupNeverSucceeded"], Kind::BackupOld),
+    (&["ClusterStandbyBehind"], Kind::ReplicationLag),
     (&["RecordingBehind"], Kind::RecordingBehind),
     (&["RecordingGap"], Kind::RecordingGap),
     (

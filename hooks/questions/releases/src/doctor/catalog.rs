@@ -129,6 +129,7 @@ kinds! {
     BackupFailed,        "backup-failed",        Warning,  Other,   "The last backup failed",               "最近一次备份失败";
     BackupSuspended,     "backup-suspended",     Warning,  Other,   "Backups are suspended",                "备份已暂停";
     BackupOld,           "backup-old",           Warning,  Other,   "There is no recent backup",            "没有近期备份";
+    SiteRole,            "site-role",            Notice,   Other,   "The release is one of two sites",      "该 Release 是两个站点之一";
     RecordingBehind,     "recording-behind",     Warning,  Other,   "The continuous backup is behind",      "持续备份滞后";
     RecordingGap,        "recording-gap",        Warning,  Other,   "The continuous backup has a gap",      "持续备份存在缺口";
     SingleNode,          "single-node",          Warning,  Other,   "All copies are on one node",           "所有副本位于同一节点";

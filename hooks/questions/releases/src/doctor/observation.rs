@@ -17,6 +17,7 @@ use midships_client_kubernetes::release::Revision;
 use midships_client_kubernetes::{Client, diagnosis};
 use midships_engine::journal::hash;
 use midships_model::desired::Desired;
+use midships_model::manifest::values::ClusterReplication;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -88,6 +89,8 @@ pub(super) struct Observation {
     /// The hash of `desired.json`.
     pub digest: String,
     pub is_stopped: bool,
+    /// `replication` of a Redis Cluster, which `desired` lacks.
+    pub replication: ClusterReplication,
     /// The Helm revision that rendered the applied manifests.
     pub revision: Option<u64>,
     /// The release's ConfigMaps of the hook, with its journal and lease.
@@ -173,6 +176,7 @@ impl Observation {
             desired,
             digest: hash(&applied.text),
             is_stopped: applied.rendering.is_stopped(),
+            replication: applied.rendering.values.replication.clone(),
             revision: applied.revision,
             maps,
             pods,

@@ -10,6 +10,7 @@ use midships_questions_redis::topology::{Part, Server};
 use midships_questions_redis::{Query, Servers, Topology};
 
 use super::catalog::{Kind, Severity};
+use super::cluster_standby;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use super::redis_inspection::{self, Inspection, Write};
@@ -73,7 +74,7 @@ pub(super) async fn query(
 }
 
 pub(super) fn is_standby(seen: &Observation) -> bool {
-    seen.text("/replication/role") == "Standby"
+    seen.text("/replication/role") == "Standby" || cluster_standby::is_standby(seen)
 }
 
 pub(super) fn examine(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
@@ -86,6 +87,13 @@ pub(super) fn examine(seen: &Observation, reports: &Reports, found: &mut Diagnos
             }
             Err(error) => unresponsive(seen, pod, error, found),
         }
+    }
+    let servers = reports
+        .servers
+        .iter()
+        .filter_map(|(pod, it)| Some((pod.as_str(), &it.as_ref().ok()?.information)));
+    if cluster_standby::examine_roles(seen, servers, found) {
+        return;
     }
     for server in reports
         .topology

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use midships_engine::journal::hash;
+use midships_model::redis::replication::Role;
 use midships_model::redis::settings::field;
 use midships_model::{redis, redis_cluster};
 use midships_operations_redis::configure_servers::enforced_settings;
@@ -32,7 +33,7 @@ impl Wanted {
     pub fn of(seen: &Observation) -> Result<Self> {
         let desired = match seen.desired.chart.as_str() {
             redis::CHART => Desired::of_single(&seen.typed()?, None),
-            redis_cluster::CHART => Desired::of(&seen.typed()?, None),
+            redis_cluster::CHART => Desired::of(&seen.typed()?, None).at_site(&seen.replication),
             _ => Desired::of_watched(&seen.typed()?, None),
         };
         let configured = &seen.desired.values["tuning"]["configuration"];
@@ -51,6 +52,7 @@ impl Wanted {
         let enforced = enforced_settings(&desired);
         if !enforced.contains_key(MIN_REPLICAS)
             && ["", "None"].contains(&seen.text("/replication/role"))
+            && seen.replication.role == Role::None
         {
             others
                 .entry(MIN_REPLICAS.to_owned())

@@ -14,9 +14,16 @@ use crate::api::labelled;
 /// Whether an object is a Service that clients or servers connect to.
 pub(super) fn is_for_clients(object: &Object) -> bool {
     object.kind == "Service"
-        && !["-metrics", "-expiry", "-recorder", "-console"]
-            .iter()
-            .any(|end| object.name.ends_with(end))
+        && ![
+            "-metrics",
+            "-expiry",
+            "-recorder",
+            "-standby",
+            "-feeder",
+            "-console",
+        ]
+        .iter()
+        .any(|end| object.name.ends_with(end))
 }
 
 /// Finds the Services without a ready endpoint. While pods are missing, other findings explain that.

@@ -6,6 +6,7 @@ mod addresses;
 mod graph;
 mod pairs;
 mod read;
+mod recordings;
 mod site;
 mod switchover;
 #[cfg(test)]

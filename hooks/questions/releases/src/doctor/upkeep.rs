@@ -9,6 +9,7 @@ use midships_model::monitoring::common::CommonThresholds;
 use midships_model::{rabbitmq, redis};
 
 use super::catalog::{Kind, Severity};
+use super::cluster_standby;
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
@@ -25,8 +26,11 @@ const GAP_NOTICE: SignedDuration = SignedDuration::from_hours(24);
 const STOPPING: SignedDuration = SignedDuration::from_mins(15);
 
 pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
-    backups(seen, found);
-    recording(seen, found);
+    if !cluster_standby::is_standby(seen) {
+        backups(seen, found);
+        recording(seen, found);
+    }
+    cluster_standby::examine(seen, found);
     certificates(seen, found);
     if let Some(why) = seen
         .maps

@@ -5,6 +5,7 @@ use std::time::Duration;
 use midships_client_redis as redis;
 use midships_model::desired::Desired;
 use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY};
+use midships_model::redis::cluster_standby::{FEEDER_PORT, FEEDER_SERVICE};
 use midships_model::redis::{CHART, PORT, TLS_PORT};
 use midships_model::{redis_cluster, redis_restore, redis_sentinel};
 use midships_questions_redis as of_redis;
@@ -222,6 +223,24 @@ pub(crate) async fn with_sentinels(
     topology
         .problems
         .retain(|problem| problem.object != STANDBY);
+    // The feeder of a cluster's standby is not a server, and such a site has no master by design.
+    let feeder = format!(
+        "{}-{FEEDER_SERVICE}:{FEEDER_PORT}",
+        access.desired.full_name
+    );
+    topology.servers.retain(|server| server.address != feeder);
+    if topology
+        .servers
+        .iter()
+        .any(|server| server.master.as_ref() == Some(&feeder))
+    {
+        let servers = &topology.servers;
+        topology.problems.retain(|problem| {
+            servers
+                .iter()
+                .any(|server| server.address == problem.object)
+        });
+    }
     topology
 }
 

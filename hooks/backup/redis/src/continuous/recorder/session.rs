@@ -10,6 +10,7 @@ use midships_engine::task::Control;
 
 use super::backlogs;
 use super::bases::Bases;
+use super::handover::BECAME_STANDBY;
 use super::pacing::{Pacing, microseconds};
 use super::queue::Queue;
 use super::site::Reporter;
@@ -87,6 +88,7 @@ impl<'a> Session<'a> {
         }
         let mut head = Head::default();
         (head.installation, head.cursors) = (installation, shards.iter().map(cursor).collect());
+        head.site_mut().origin = reporter.site.origin();
         let id = Archive::new_id();
         reporter.log(&format!("starting chain {id}"));
         Self::new(reporter, id, head, &[])
@@ -197,6 +199,17 @@ impl<'a> Session<'a> {
         let (time, before) = (now(), self.queue.state().head.cursors.clone());
         let servers = self.reporter.site.servers()?;
         let (found, shards) = servers.survey(Some(PATIENCE));
+        if found.iter().any(Server::is_fed) {
+            self.queue.state().end(BECAME_STANDBY);
+            return Ok(false);
+        }
+        let fence = self.queue.state().head.site().fence;
+        if found
+            .iter()
+            .any(|server| server.own_slots().is_some() && server.fence() != fence)
+        {
+            self.queue.state().head.site_mut().fence = None;
+        }
         backlogs::adjust(self.reporter, &servers, &found);
         let is_known = |slots: String| {
             before
@@ -254,6 +267,9 @@ impl<'a> Session<'a> {
         state
             .head
             .confirm(time, shards.iter().map(Shard::keys).sum(), cutoff);
+        let fence = shards.first().and_then(|shard| shard.head.fence());
+        state.head.site_mut().fence =
+            fence.filter(|_| shards.iter().all(|shard| shard.head.fence() == fence));
         Ok(true)
     }
 }

@@ -64,6 +64,24 @@ pub struct Status {
     pub gap: Option<Gap>,
     /// What is failing now, by activity.
     pub problems: BTreeMap<&'static str, String>,
+    pub(super) drained: Option<(u64, String)>,
+    pub(super) sealed: Option<String>,
+}
+
+impl Status {
+    /// The fence of a demotion, and the chain that has every write from before it.
+    #[must_use]
+    pub fn drained(&self) -> Option<(u64, &str)> {
+        self.drained
+            .as_ref()
+            .map(|(fence, chain)| (*fence, chain.as_str()))
+    }
+
+    /// The chain that has every write, and tells the other site that this one is now a standby.
+    #[must_use]
+    pub fn sealed(&self) -> Option<&str> {
+        self.sealed.as_deref()
+    }
 }
 
 /// The recorder's surroundings. It asks repeatedly, so that it follows new credentials and new servers.
@@ -86,6 +104,11 @@ pub trait Site: Sync {
     /// Whether the user has configured `repl-backlog-size`. Any size other than the server's default is left alone anyway.
     fn has_configured_backlog(&self) -> bool {
         false
+    }
+
+    /// The other site's chain that a promotion has included completely; empty if there is none.
+    fn origin(&self) -> String {
+        String::new()
     }
 
     /// Whether the recorder must store what it has and return.

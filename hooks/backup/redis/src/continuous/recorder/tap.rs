@@ -14,7 +14,7 @@ use super::queue::Queue;
 use super::site::Reporter;
 use crate::connection::{Connection, put_command, unavailable};
 use crate::threads::locked;
-use crate::topology::{Server, Servers, Shard};
+use crate::topology::{GOOD_REPLICAS, Server, Servers, Shard, status};
 
 /// A server that does not respond within this time is skipped.
 pub(super) const PATIENCE: Duration = Duration::from_millis(1_500);
@@ -35,9 +35,9 @@ fn has_history(info: &Information, cursor: &Cursor) -> bool {
         && info.value("repl_backlog_first_byte_offset") <= next
 }
 
-/// A master reports this field only with `min-replicas-to-write`, which every connected replica satisfies.
+/// Every connected replica counts for `min-replicas-to-write`.
 fn would_count(info: &Information) -> bool {
-    info.text("role") == Some("master") && info.text("min_slaves_good_slaves").is_some()
+    info.text("role") == Some("master") && info.text(GOOD_REPLICAS).is_some()
 }
 
 /// Sends `PSYNC`. The invalid port keeps Sentinel and `FAILOVER` from choosing this connection.
@@ -191,11 +191,11 @@ impl<'a> Tap<'a> {
     fn attach(&self, address: &str) -> Result<Option<(Connection, bool)>> {
         let (client, cursor) = (self.reporter.site.servers()?.client, self.cursor());
         let mut connection = Connection::open_within(&client, address, Some(PATIENCE))?;
-        let (mut info, began) = (connection.info()?, Instant::now());
+        let (mut info, began) = (status(&mut connection)?, Instant::now());
         let is_behind = |info: &Information| info.value("master_repl_offset") < Some(cursor.offset);
         while has_history(&info, &cursor) && is_behind(&info) && began.elapsed() < POLL {
             sleep(BATCH);
-            info = connection.info()?;
+            info = status(&mut connection)?;
         }
         // Asking any other server would make it fork for a full sync.
         if !has_history(&info, &cursor)

@@ -49,8 +49,11 @@ impl Uploads<'_> {
                         .filter(|ready| *ready <= head.through)
                         .map(|_| head.through);
                     drop(state);
-                    self.reporter
-                        .update(|status| status.recoverable = status.recoverable.max(recoverable));
+                    let fence = recoverable.and(head.site().fence);
+                    self.reporter.update(|status| {
+                        status.recoverable = status.recoverable.max(recoverable);
+                        status.drained = fence.map(|fence| (fence, self.chain.to_owned()));
+                    });
                 }
                 Ok(false) => return state.end("another recorder took over the chain"),
                 Err(_) if is_closed && self.reporter.site.is_stopping() => return,

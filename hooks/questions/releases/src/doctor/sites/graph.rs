@@ -56,6 +56,9 @@ pub struct Link {
     pub is_up: Option<bool>,
     /// The lag; null if it is unknown, or if the link carries no data.
     pub lag: Option<Lag>,
+    /// For a Redis Cluster standby, the age of its data in seconds, including its delay.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lag_seconds: Option<u64>,
 }
 
 /// Sites that belong together.
@@ -88,7 +91,10 @@ impl fmt::Display for Group {
             let lag = match link.lag {
                 Some(Lag::Bytes(count)) => format!(", lag {count} bytes"),
                 Some(Lag::Messages(count)) => format!(", lag {count} messages"),
-                None => String::new(),
+                None => link
+                    .lag_seconds
+                    .map(|count| format!(", lag {count} s"))
+                    .unwrap_or_default(),
             };
             let (from, to) = (&self.nodes[link.from].label, &self.nodes[link.to].label);
             writeln!(formatter, "  {from} -> {to}: {:?}, {state}{lag}", link.kind)?;
@@ -234,6 +240,7 @@ fn draw(members: &[&Site]) -> Group {
                 to,
                 is_up,
                 lag,
+                lag_seconds: site.recordings.as_ref().and_then(|it| it.lag_seconds),
             });
         }
     }

@@ -34,10 +34,13 @@ pub(super) fn judge(members: &[&Site], group: &mut Group) {
         [primary] => {
             for link in broken.filter(|link| link.kind == LinkKind::Replication) {
                 let site = members[link.from];
-                let remedy = Remedy::inspect(
-                    "Check the network between the sites, and the standby's findings.",
-                    site.inspect.clone(),
-                );
+                let advice = match site.recordings {
+                    Some(_) => {
+                        "Check the primary's recorder, the storage, and the standby's findings."
+                    }
+                    None => "Check the network between the sites, and the standby's findings.",
+                };
+                let remedy = Remedy::inspect(advice, site.inspect.clone());
                 found.add(
                     Kind::StandbyDisconnected,
                     format!(

@@ -10,13 +10,14 @@ use midships_client_redis::Information;
 use midships_client_rocketmq::{Reply, Request};
 use midships_model::desired::Desired;
 use midships_model::model::release_reference;
-use midships_model::{rabbitmq, redis, redis_sentinel, rocketmq};
+use midships_model::{rabbitmq, redis, redis_cluster, redis_sentinel, rocketmq};
 use midships_questions_rocketmq::Servers;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 
 use super::addresses::{amqp_peer, of_services, peer};
+use super::recordings;
 use super::site::{FLAGS, Follower, LinkKind, Peer, Replication, Role, Site};
 use crate::access::{Access, TLS_SECRET, text};
 use crate::api::{Api, DynApi, Place, Refusal, Result, resources};
@@ -24,7 +25,7 @@ use crate::details::CLUSTER;
 use crate::doctor::catalog::{Kind, Severity};
 use crate::doctor::finding::Diagnosis;
 use crate::doctor::observation::Observation;
-use crate::doctor::{self, rollout, workloads};
+use crate::doctor::{self, cluster_standby, rollout, workloads};
 use crate::families;
 use crate::inventory::{AT_ONCE, objects_of, own, with_values};
 use crate::partial::{Unknown, known};
@@ -201,6 +202,9 @@ fn describe(cluster: Option<&str>, release: &Release, desired: &Desired<Value>) 
     site.confirmations = confirmations
         .map(|name| format!("replication.{name}"))
         .collect();
+    if release.chart == redis_cluster::CHART && site.role != Role::None {
+        recordings::describe(desired, &mut site);
+    }
     if values["takeover"]["enabled"] == true {
         site.obstacles
             .push("takeover.enabled is true; finish the migration first".to_owned());
@@ -269,6 +273,7 @@ async fn query(api: &dyn DynApi, site: &mut Site, nodes: &mut Vec<String>) -> Re
             let is_operating = rollout::examine(&observed, &mut found);
             workloads::examine(&observed, is_operating, &mut found);
             doctor::redis::examine(&observed, &reports, &mut found);
+            cluster_standby::examine(&observed, &mut found);
             add_obstacles(&found.ranked(), site);
             let servers: Vec<_> = reports
                 .servers
@@ -277,6 +282,7 @@ async fn query(api: &dyn DynApi, site: &mut Site, nodes: &mut Vec<String>) -> Re
                 .map(|it| &it.information)
                 .collect();
             add_replication(&servers, site);
+            recordings::add_status(&observed, site);
         }
     }
     Ok(())

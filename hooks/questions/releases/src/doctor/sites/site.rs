@@ -83,6 +83,25 @@ pub(super) struct Replication {
     pub max_memory: Option<u64>,
 }
 
+/// The recordings that link a Redis Cluster to other sites.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Recordings {
+    /// Where its own recording is; empty if it has none.
+    pub own: String,
+    /// Where the recording is that its values name as the source.
+    pub source: String,
+    /// The values with which another site finds its recording.
+    pub location: Vec<String>,
+    /// The values with which it reads another site's recording.
+    pub credentials: Vec<String>,
+    pub is_encrypted: bool,
+    pub has_key: bool,
+    pub shards: u64,
+    /// How old a standby's data is.
+    pub lag_seconds: Option<u64>,
+}
+
 /// A consumer at another site, as its RocketMQ name server or RabbitMQ upstream knows it.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -114,6 +133,8 @@ pub struct Site {
     /// The primary that a promoted standby still has in its values.
     pub(super) former_primary: Option<Peer>,
     pub(super) replication: Option<Replication>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) recordings: Option<Recordings>,
     /// The broker name prefix or RabbitMQ cluster name under which other sites know it.
     pub(super) identity: String,
     pub(super) followers: Option<Vec<Follower>>,
@@ -136,10 +157,16 @@ impl Site {
 
     /// The assignments for a role change, and the Helm command with them.
     pub(super) fn change(&self, wanted: &[String]) -> (Vec<String>, Option<String>) {
-        let cleared = self
-            .confirmations
-            .iter()
-            .map(|field| format!("{field}=false"));
+        let cleared = self.confirmations.iter().map(|field| {
+            format!(
+                "{field}={}",
+                if field.ends_with("promoteAt") {
+                    ""
+                } else {
+                    "false"
+                }
+            )
+        });
         let all: Vec<_> = wanted.iter().cloned().chain(cleared).collect();
         let flags: Vec<_> = all
             .iter()
@@ -161,6 +188,9 @@ impl Site {
 
     /// Whether an address that another release connects to is one of this release's.
     pub(super) fn listens_at(&self, peer: &Peer, from: &Self) -> bool {
+        if let Some(recordings) = &self.recordings {
+            return peer.port == 0 && recordings.own == peer.host;
+        }
         let host = peer.host.trim_end_matches('.');
         let mut own = self.addresses.iter().filter(|it| it.port == peer.port);
         own.any(|address| match address.reach {
@@ -187,7 +217,10 @@ impl Site {
 
 impl Peer {
     pub fn address(&self) -> String {
-        if self.host.contains(':') {
+        // A recording has no port.
+        if self.port == 0 {
+            self.host.clone()
+        } else if self.host.contains(':') {
             format!("[{}]:{}", self.host, self.port)
         } else {
             format!("{}:{}", self.host, self.port)

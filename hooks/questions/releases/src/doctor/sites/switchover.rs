@@ -5,6 +5,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::recordings;
 use super::site::{Address, Reach, Role, Site};
 
 /// The Job stops writes for at most 30 seconds, in which the standby must catch up.
@@ -91,6 +92,9 @@ fn step(site: &Site, values: &[String]) -> Step {
 
 /// The step that makes a site follow another.
 fn follow(site: &Site, primary: &Site) -> Option<Step> {
+    if let Some((own, theirs)) = site.recordings.as_ref().zip(primary.recordings.as_ref()) {
+        return Some(step(site, &recordings::follow(own, theirs)));
+    }
     let Address { host, port, .. } = route(site, primary)?;
     let values = [
         "role=Standby".to_owned(),
@@ -111,6 +115,7 @@ pub(super) fn plan(primary: &Site, standby: &Site, standbys: &[&Site]) -> Switch
     });
     let mut obstacles: Vec<_> = own.collect();
     obstacles.extend(mismatch(primary, standby));
+    obstacles.extend(recordings::obstacle(primary, standby));
     let others = standbys
         .iter()
         .filter(|other| !std::ptr::eq(**other, standby));

@@ -77,6 +77,7 @@ is_forgotten() {
   [ "$answered" = yes ]
 }
 
+[ ! -e /data/midships-standby ] || exit 0
 greet
 if [ -n "$(ask cluster nodes | slots_of_itself)" ]; then
   hand_over

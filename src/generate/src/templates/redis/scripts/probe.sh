@@ -39,6 +39,8 @@ case "$answer" in
       (. /scripts/users.sh && refresh_users) || true
     fi
 <% if isCluster %>
+    # A standby serves no clients. Its feeder reports whether it is up to date.
+    [ ! -e /data/midships-standby ] || exit 0
     if [ "$1" = alive ]; then
       refresh_time_series || true
       refresh_master_address || true

@@ -9,6 +9,7 @@ set -eu
 . /scripts/gate.sh
 <% if isCluster %>
 . /scripts/cluster.sh
+. /scripts/site.sh
 <% else %>
 . /scripts/standby.sh
 <% endif %>
@@ -42,7 +43,10 @@ is gone for good, add it to persistence.storage.lostNodes"
 done
 
 kept="$(kept_passwords)"
-<% if not isCluster %>
+<% if isCluster %>
+cd /data
+take_site_role
+<% else %>
 upstream="$(standby_upstream)"
 <% endif %>
 (umask 077 && : >"$configuration")
@@ -88,6 +92,9 @@ module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configurat
 
 cd /data
 <% if isCluster %>
+if is_standby; then
+  MIDSHIPS_KEEPS=snapshots
+fi
 begin_anew
 forget_foreign_addresses
 rm -f "$refreshed"
@@ -102,6 +109,10 @@ if grep -q '^tls-port ' "$configuration"; then
   sh /scripts/certificates.sh &
 fi
 <% if isCluster %>
+if is_standby; then
+  standby_lines >>"$configuration"
+  run_server
+fi
 announce >>"$configuration"
 if knew_others; then
   # Beside the server, which takes the place of this shell.

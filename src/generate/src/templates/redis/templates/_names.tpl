@@ -28,7 +28,9 @@ announcesTlsPort: << version.announcesTlsPort >>
 <% import "shared/redis-access" as access %>
 <% import "shared/redis-standby" as standby %>
 << access.definitions() >>
-<% if not isCluster %>
+<% if isCluster %>
+<< standby.role_definition() >>
+<% else %>
 << standby.definitions() >>
 <% endif %>
 

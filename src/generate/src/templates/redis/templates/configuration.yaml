@@ -138,7 +138,7 @@ data:
     {{- include "<< chart >>.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
   {{- /* `--reuse-values` can keep a hook image that cannot admit clients. Values of that age lack the checksum field. */}}
   {{- $hookAdmits := dig "restore" "source" "s3" "checksum" "" .midships.hookValues }}
-  {{- if and .Values.restore.enabled $hookAdmits (include "<< chart >>.implied" . | fromYaml).hasUsers<% if not isCluster %> (ne (include "<< chart >>.siteRole" .) "Standby")<% endif %> }}
+  {{- if and .Values.restore.enabled $hookAdmits (include "<< chart >>.implied" . | fromYaml).hasUsers (ne (include "<< chart >>.siteRole" .) "Standby") }}
   await-restore: "true"
   {{- end }}
 <% if not isCluster %>
@@ -153,6 +153,9 @@ data:
   {{- end }}
 <% endif %>
 <% if isCluster %>
+  {{- if eq (include "<< chart >>.siteRole" .) "Standby" }}
+  standby: "true"
+  {{- end }}
   # Whom a server looks for that has got a new address.
   servers: |
     {{- range $shard := until (int .Values.shards.count) }}

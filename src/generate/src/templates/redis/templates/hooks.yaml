@@ -64,7 +64,21 @@ kind: Role
 << object(phase, needs, 2) >>
 rules:
 << common_rules(phase) >>
-<% if not isCluster %>
+<% if isCluster %>
+  {{- if include "<< chart >>.siteRole" $ }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-standby"]
+    verbs: [get, patch]
+  {{- end }}
+  {{- if eq (include "<< chart >>.siteRole" $) "Standby" }}
+  # A demotion waits until the recorder has stored every write.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-recorder"]
+    verbs: [get]
+  {{- end }}
+<% else %>
   {{- if eq (include "<< chart >>.siteRole" $) "Standby" }}
   - apiGroups: [""]
     resources: [configmaps]

@@ -3,9 +3,12 @@
 <% if isCluster %>
 {{- $replicas := int .Values.shards.replicasPerShard }}
 {{- $servers := mul .Values.shards.count (add1 $replicas) }}
+{{- $isStandby := eq (include "<< chart >>.siteRole" .) "Standby" }}
 features:
-  cluster: true
-  replicas: {{ gt $replicas 0 }}
+  cluster: {{ not $isStandby }}
+  feeder: {{ $isStandby }}
+  links: {{ not $isStandby }}
+  replicas: {{ and (gt $replicas 0) (not $isStandby) }}
 sizes:
   replicaCount: {{ $replicas }}
   serverCount: {{ $servers }}
@@ -14,6 +17,7 @@ sizes:
 {{- $replicas := int .Values.servers.replicas }}
 features:
   sentinel: true
+  links: true
   standby: {{ eq (include "<< chart >>.siteRole" .) "Standby" }}
   # A standby has no master, and its Sentinels monitor nothing.
   failover: {{ ne (toString (get .Values "replication" | default (dict)).role) "Standby" }}
@@ -25,6 +29,7 @@ sizes:
   podCount: {{ add 1 $replicas .Values.sentinels.count }}
 <% else %>
 features:
+  links: true
   standby: {{ eq (include "<< chart >>.siteRole" .) "Standby" }}
 sizes:
   serverCount: 1

@@ -31,6 +31,15 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $fullName }}-journal"]
     verbs: [get]
+<% if isCluster %>
+  {{- if include "<< chart >>.siteRole" . }}
+  # It names the recording that a promoted standby continues.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $fullName }}-standby"]
+    verbs: [get]
+  {{- end }}
+<% endif %>
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

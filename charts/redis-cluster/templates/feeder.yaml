@@ -1,0 +1,258 @@
+{{- include "redis-cluster.prepare" . -}}
+{{/* The feeder of a standby, which reads the primary's recording and plays the master for every server. */}}
+{{- $fullName := include "redis-cluster.fullName" . }}
+{{- $name := print $fullName "-standby" }}
+{{- if include "redis-cluster.siteRole" . }}
+{{- if or .midships.hasOlderHook (eq .midships.hookVersion "0.3") }}
+{{- fail "replication.role: the hook image is too old for a standby. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+{{- end }}
+# The feeder and the hook Jobs keep the state of the site here.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+{{- end }}
+{{- if eq .Values.replication.role "Standby" }}
+{{- $replication := .Values.replication }}
+{{- $feed := dict "root" $ "command" "feed" "flags" (list "--port" "9121") "account" $name "desired" (print $fullName "-after") "location" $replication.source "identity" $replication.identitySecretName "minutes" 0 }}
+{{- $pod := set (include "redis-cluster.storeJob" $feed | fromYaml).template.spec "restartPolicy" "Always" }}
+{{- $hook := set (first $pod.containers) "ports" (list (dict "name" "metrics" "containerPort" 9121) (dict "name" "replication" "containerPort" 6390)) }}
+{{- $_ := set $hook "readinessProbe" (dict "tcpSocket" (dict "port" "metrics")) }}
+{{- /* The servers connect to it with TLS, so it needs the private key. */}}
+{{- range $pod.volumes }}
+{{- if eq .name "certificates" }}
+{{- $_ := set .secret "items" (append .secret.items (dict "key" "tls.key" "path" "tls.key")) }}
+{{- end }}
+{{- end }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with include "redis-cluster.serviceAccountAnnotations" $ | fromJson }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}"]
+    verbs: [get, patch]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}
+    namespace: {{ .Release.Namespace | quote }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $fullName }}-feeder
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    midships/metrics: {{ $name }}
+  ports:
+    - name: tcp-replication
+      port: 6390
+      targetPort: 6390
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  replicas: {{ ternary 0 1 $.Values.stopped }}
+  # Two feeders would stop the shards at different times.
+  strategy:
+    type: Recreate
+  selector:
+    matchLabels:
+      midships/metrics: {{ $name }}
+  template:
+    metadata:
+      labels:
+        {{- include "redis-cluster.podLabels" . | nindent 8 }}
+        midships/component: hook
+        midships/metrics: {{ $name }}
+        {{- with .Values.hook.labels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      annotations:
+        {{- if not .Values.metrics.serviceMonitor.enabled }}
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "9121"
+        prometheus.io/path: /metrics
+        {{- end }}
+        {{- $settings := list $replication.source $replication.primaryRelease (int $replication.delayMinutes) (int .Values.shards.count) (int .Values.shards.replicasPerShard) }}
+        {{- merge (dict "midships/configuration" (toJson $settings | sha256sum)) .Values.hook.annotations | toYaml | nindent 8 }}
+    spec:
+      {{- toYaml $pod | nindent 6 }}
+{{- if .Values.networkPolicy.enabled }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  podSelector:
+    matchLabels:
+      midships/metrics: {{ $name }}
+  policyTypes:
+    - Ingress
+  ingress:
+    - from:
+        - namespaceSelector: {}
+      ports:
+        - port: 9121
+    {{- if .midships.serviceMesh }}
+        - port: 15008
+        - port: 4143
+    # Istio ambient mode rewrites the source of kubelet probes to these addresses.
+    - from:
+        - ipBlock:
+            cidr: 169.254.7.127/32
+        - ipBlock:
+            cidr: fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128
+    {{- end }}
+{{- end }}
+{{- if .Values.networkPolicy.enabled }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $fullName }}-feeder
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  podSelector:
+    matchLabels:
+      midships/metrics: {{ $name }}
+  policyTypes:
+    - Ingress
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              midships/cluster: {{ $fullName }}
+              midships/component: server
+      ports:
+        - port: 6390
+{{- end }}
+---
+{{- $name := printf "%s-standby" (include "redis-cluster.fullName" .) }}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+    midships/metrics: {{ include "redis-cluster.fullName" $ }}-standby
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  clusterIP: None
+  selector:
+    midships/metrics: {{ include "redis-cluster.fullName" . }}-standby
+  ports:
+    - name: metrics
+      port: 9121
+      targetPort: 9121
+{{- if .Values.metrics.serviceMonitor.enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- merge (dict) .Values.metrics.serviceMonitor.labels (include "redis-cluster.labels" . | fromYaml) | toYaml | nindent 4 }}
+  {{- with .Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  endpoints:
+    - port: metrics
+      interval: {{ int .Values.metrics.serviceMonitor.intervalSeconds }}s
+  selector:
+    matchLabels:
+      midships/metrics: {{ include "redis-cluster.fullName" . }}-standby
+{{- end }}
+{{- end }}

@@ -1,0 +1,231 @@
+//! Chooses the chain to follow. A newer chain replaces the standby's data, so it must pass every check first.
+
+use std::sync::Arc;
+
+use midships_backup::continuous::{Base, Chain};
+use midships_backup::manifest::Object;
+use midships_client_redis::size::Size;
+use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, Trouble};
+
+use super::observation::{Data, Observation};
+use crate::backup::PERMANENT_KEYS;
+use crate::usage::{Usage, detail};
+
+/// A chain that has grown within this time belongs to a running primary.
+const LIVE: i64 = 60_000_000;
+
+#[derive(Default)]
+pub(super) struct Choice<'a> {
+    pub chain: Option<&'a Arc<Chain>>,
+    /// The time that the shards must reach.
+    pub goal: i64,
+    /// Why a newer chain is not followed.
+    pub declined: Option<Trouble>,
+    /// Whether a newer chain cannot be checked, because servers do not respond.
+    pub is_undecided: bool,
+}
+
+/// The end of what a standby may apply. The last writes before a demotion can arrive after `through`.
+pub(super) fn end(chain: &Chain) -> i64 {
+    if chain.head.site().is_complete() {
+        chain.head.through.max(chain.head.last_frame)
+    } else {
+        chain.head.through
+    }
+}
+
+pub(super) fn is_live(seen: &Observation, chain: &Chain) -> bool {
+    chain.head.ended.is_empty() && seen.now - chain.head.until < LIVE
+}
+
+/// The newest base that is consistent by a time.
+pub(super) fn base_at(chain: &Chain, time: i64) -> Option<&Base> {
+    chain
+        .bases
+        .iter()
+        .rfind(|base| base.ready <= time.min(chain.head.through))
+}
+
+/// The newest acceptable chain that has started by `limit`, or else the one that the servers hold.
+pub(super) fn choose<'a>(seen: &Observation<'a>, limit: i64) -> Choice<'a> {
+    let held = seen.held().map(|stream| stream.chain.as_str());
+    let mut choice = Choice::default();
+    for chain in seen.recording.chains.iter().rev() {
+        let Some((start, _)) = chain.window().filter(|_| held <= Some(&chain.id)) else {
+            continue;
+        };
+        // A standby without a copy takes the oldest base even if its delay has not passed.
+        let goal = end(chain).min(limit.max(start));
+        if held != Some(&chain.id) {
+            if held.is_some() && start > limit {
+                continue;
+            }
+            if seen.approved != Some(&chain.id) {
+                match base_at(chain, goal)
+                    .map_or(Check::Irrelevant, |base| check(seen, chain, base))
+                {
+                    Check::Passed => {}
+                    Check::Irrelevant => continue,
+                    Check::Undecided => {
+                        choice.is_undecided = true;
+                        continue;
+                    }
+                    Check::Failed(trouble) => {
+                        choice.declined.get_or_insert(trouble);
+                        if held.is_none() {
+                            break;
+                        }
+                        continue;
+                    }
+                }
+            }
+        }
+        (choice.chain, choice.goal) = (Some(chain), goal);
+        break;
+    }
+    choice
+}
+
+enum Check {
+    Passed,
+    Irrelevant,
+    Undecided,
+    Failed(Trouble),
+}
+
+fn check(seen: &Observation, chain: &Chain, base: &Base) -> Check {
+    let held = seen.held();
+    let best = |shard| {
+        let all = seen
+            .shard(shard)
+            .filter_map(|(_, server)| server.data.as_ref());
+        all.max_by_key(|data| {
+            (
+                data.stream.as_ref().map(|it| (&it.chain, data.offset)),
+                data.size.keys,
+            )
+        })
+    };
+    let copy: Option<Vec<&Data>> = (0..held.map_or(seen.settings().shards(), |it| it.shards))
+        .map(best)
+        .collect();
+    // Before the first sync, any server may have data of its own.
+    let Some(copy) =
+        copy.filter(|_| held.is_some() || seen.servers.iter().all(|it| it.data.is_some()))
+    else {
+        return Check::Undecided;
+    };
+    let has_local_data = held.is_none()
+        && seen
+            .servers
+            .iter()
+            .flat_map(|it| &it.data)
+            .any(|it| it.size.keys > 0);
+    let handover = seen.record.handover.as_ref().filter(|_| held.is_none());
+    let origin = &chain.head.site().origin;
+    let continues = !origin.is_empty()
+        && (handover.is_some_and(|it| it.chain == *origin)
+            || seen.streams().any(|it| it.chain == *origin));
+    // Such a chain is from before this site was the primary.
+    if (has_local_data || handover.is_some()) && !continues && !is_live(seen, chain) {
+        return Check::Irrelevant;
+    }
+    let is_first_sync = held.is_none() && !has_local_data && handover.is_none();
+    if let Some(trouble) = misfit(seen, base, is_first_sync) {
+        return Check::Failed(trouble);
+    }
+    let accepted = seen.record.accepted.as_deref();
+    let (why, keep) =
+        if accepted == Some(&chain.id) || (accepted == Some(ANY_CHAIN) && held.is_none()) {
+            return Check::Passed;
+        } else if has_local_data && !continues {
+            (
+                "the servers may have writes that the primary lacks, so the sync was declined"
+                    .to_owned(),
+                "To keep this data",
+            )
+        } else if let Some(evidence) = loss(seen, &copy, base) {
+            (
+                format!("the primary has lost data ({evidence}), so the sync was declined"),
+                "To keep this copy",
+            )
+        } else {
+            return Check::Passed;
+        };
+    let again = if seen.record.accepted.is_some() {
+        "false, and in a second upgrade to "
+    } else {
+        ""
+    };
+    let remedy = format!(
+        "{keep}, set replication.role to Primary and replication.forcePromotion to true. To discard it, set \
+         replication.discardLocalData to {again}true"
+    );
+    let mut trouble = Trouble::new(Cause::Declined, "replication", why, remedy);
+    trouble.chain.clone_from(&chain.id);
+    Check::Failed(trouble)
+}
+
+/// Why the servers cannot load a base.
+fn misfit(seen: &Observation, base: &Base, is_first_sync: bool) -> Option<Trouble> {
+    let (contents, own) = (&base.manifest.contents, seen.settings().shards());
+    let misconfigured = |field, why: String, remedy: String| {
+        Some(Trouble::new(Cause::Misconfigured, field, why, remedy))
+    };
+    if contents
+        .objects
+        .iter()
+        .any(|it| !it.details.contains_key("slots"))
+    {
+        let remedy = "name a redis-cluster release".to_owned();
+        return misconfigured(
+            "replication.primaryRelease",
+            "the recording is not of a Redis Cluster".to_owned(),
+            remedy,
+        );
+    }
+    // Spare shards let a running standby scale out before its primary, and in after it.
+    let shards = contents.objects.len();
+    if shards > own || (is_first_sync && shards < own) {
+        let why = format!("the primary has {shards} shards, and this standby {own}");
+        return misconfigured("shards.count", why, format!("set shards.count to {shards}"));
+    }
+    let mut servers = seen.servers.iter().flat_map(|it| &it.data);
+    let why = servers.find_map(|data| {
+        seen.site
+            .incompatibility(&data.info, &contents.product, &contents.version)
+    })?;
+    misconfigured(
+        "version",
+        why,
+        "set version to that of the primary, or a later one".to_owned(),
+    )
+}
+
+fn size_of(object: &Object) -> Size {
+    let keys = object.items.unwrap_or(u64::from(u32::MAX));
+    Size::new(
+        keys,
+        detail(object, PERMANENT_KEYS),
+        Usage::recorded(object).map(|usage| usage.data),
+    )
+}
+
+/// The evidence that a base lacks data of the standby. One empty shard among many shows only while the slots have not moved.
+fn loss(seen: &Observation, copy: &[&Data], base: &Base) -> Option<String> {
+    let objects = &base.manifest.contents.objects;
+    let total: Size = copy.iter().map(|data| data.size).sum();
+    total
+        .loss_in(objects.iter().map(size_of).sum())
+        .or_else(|| {
+            let layout = seen.status.layouts.get(&seen.held()?.chain)?;
+            let mut shards = copy.iter().zip(layout).zip(objects).enumerate();
+            shards.find_map(|(shard, ((data, slots), object))| {
+                let evidence = data
+                    .size
+                    .loss_in(size_of(object))
+                    .filter(|_| object.details.get("slots") == Some(slots))?;
+                Some(format!("in shard {shard}, {evidence}"))
+            })
+        })
+}

@@ -1,0 +1,357 @@
+//! Sends one server its base and its shard's stream, as far as the plan allows.
+
+use std::net::{Shutdown, TcpStream};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use midships_backup::Result;
+use midships_backup::codec::damaged;
+use midships_backup::continuous::{Base, Chain};
+use midships_backup::source::Source;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use midships_model::redis::cluster_standby::Stream;
+use secrecy::ExposeSecret;
+
+use super::shared::{Applied, Plan, Progress, Shared, offset_in};
+use super::site::{Link, Member};
+use crate::connection::Connection;
+use crate::continuous::feeder::{Feeder, REPLICA};
+use crate::continuous::parser::Parser;
+use crate::threads::locked;
+
+const POLL: Duration = Duration::from_millis(100);
+/// In ticks: how long a link sends before it reports its progress, and how long it waits after a base has failed.
+const BATCH: u32 = 5;
+const BASE_RETRY: u32 = 10;
+/// Each transfer holds buffers for the download and the decoders, so only this many run at once.
+static TRANSFERS: [Mutex<()>; 3] = [const { Mutex::new(()) }; 3];
+
+fn closed(why: impl std::fmt::Display) -> Problem {
+    Problem::new(REPLICA, why, "")
+}
+
+/// Serves a connection until it fails, or the server needs another stream. The server then connects again.
+pub(super) fn serve(control: &Control, shared: &Shared, socket: TcpStream) {
+    let settings = shared.site.settings();
+    let mut session = match Session::accept(control, shared, socket) {
+        Ok(session) => session,
+        Err(problem) => return (settings.log)(&format!("rejected a connection: {}", problem.why)),
+    };
+    let Err(problem) = session.run();
+    (settings.log)(&format!(
+        "{}: the link is closed: {}",
+        session.member.pod, problem.why
+    ));
+    let _ = session.socket.shutdown(Shutdown::Both);
+    session.update(|link| {
+        (link.socket, link.staged, link.is_committed, link.applied) = (None, None, false, None)
+    });
+}
+
+struct Session<'a> {
+    control: &'a Control,
+    shared: &'a Shared<'a>,
+    feeder: Feeder<'a, Box<dyn Link>>,
+    socket: Arc<TcpStream>,
+    index: usize,
+    member: &'a Member,
+}
+
+/// A link's place in the log.
+#[derive(Default)]
+struct Cursor {
+    /// The next segment; `None` until the server's offset has been found.
+    segment: Option<u64>,
+    /// The server has been sent every frame up to this time.
+    time: i64,
+    parser: Parser,
+    is_in_transaction: bool,
+    /// The end of the last whole command or transaction. A replica applies nothing after it.
+    settled: u64,
+}
+
+impl Cursor {
+    /// Notes bytes that end at the offset `end`.
+    fn pass(&mut self, mut bytes: &[u8], end: u64) -> Option<()> {
+        while self.parser.advance(&mut bytes).ok()? {
+            let command = &self.parser.command;
+            if command.is_complete() {
+                self.is_in_transaction = command.name() == b"MULTI"
+                    || (self.is_in_transaction && command.name() != b"EXEC");
+                if !self.is_in_transaction {
+                    self.settled = end - bytes.len() as u64;
+                }
+            }
+        }
+        Some(())
+    }
+}
+
+impl<'a> Session<'a> {
+    fn accept(control: &'a Control, shared: &'a Shared<'a>, socket: TcpStream) -> Result<Self> {
+        let configured = socket.set_nonblocking(false).and_then(|()| {
+            socket.set_nodelay(true)?;
+            socket.set_read_timeout(Some(POLL))?;
+            socket.set_write_timeout(Some(POLL))?;
+            socket.try_clone()
+        });
+        let link = shared.site.secure(configured.map_err(closed)?)?;
+        let credentials = shared.site.client()?.credentials;
+        let passwords = credentials
+            .iter()
+            .flat_map(|it| it.previous.iter().chain([&it.password]));
+        let passwords: Vec<&str> = passwords.map(ExposeSecret::expose_secret).collect();
+        let feeder = Feeder::accept_any(control, link, &passwords)?;
+        let mut members = shared.site.settings().members.iter().enumerate();
+        let (index, member) = members
+            .find(|(_, member)| member.pod == feeder.announced())
+            .ok_or_else(|| {
+                closed(format!(
+                    "{:?} is not a server of this release",
+                    feeder.announced()
+                ))
+            })?;
+        let socket = Arc::new(socket);
+        let link = &mut locked(&shared.links)[index];
+        if let Some(old) = link.socket.replace(socket.clone()) {
+            let _ = old.shutdown(Shutdown::Both);
+        }
+        (link.staged, link.is_committed, link.applied) = (None, false, None);
+        Ok(Self {
+            control,
+            shared,
+            feeder,
+            socket,
+            index,
+            member,
+        })
+    }
+
+    /// Accesses the link's state, unless a newer connection of the server has replaced this one.
+    fn update<T>(&self, change: impl FnOnce(&mut Progress) -> T) -> Option<T> {
+        let link = &mut locked(&self.shared.links)[self.index];
+        let is_current = link
+            .socket
+            .as_ref()
+            .is_some_and(|it| Arc::ptr_eq(it, &self.socket));
+        (is_current && !self.shared.site.is_stopping()).then(|| change(link))
+    }
+
+    /// The plan, if it has this server's shard.
+    fn plan(&self) -> Result<Option<Arc<Plan>>> {
+        self.update(|_| ())
+            .ok_or_else(|| closed("it was replaced"))?;
+        Ok(self
+            .shared
+            .plan()
+            .filter(|plan| self.member.shard < plan.shards()))
+    }
+
+    fn stream(&self, plan: &Plan) -> String {
+        let source = &self.shared.site.settings().source;
+        Stream::new(source, &plan.chain.id, self.member.shard, plan.shards()).id()
+    }
+
+    /// The plan can be a tick older than the last load.
+    fn is_new(&self, base: &Base) -> bool {
+        self.update(|link| link.loaded.as_ref() != Some(&base.manifest.id)) == Some(true)
+    }
+
+    /// Records whether the recording could be read. Only a problem of the connection is passed on.
+    fn note<T>(&self, result: Result<T>) -> Result<Option<T>> {
+        match result {
+            Err(problem) if problem.object == REPLICA => Err(problem),
+            Err(problem) => {
+                self.update(|link| {
+                    let since = link
+                        .failure
+                        .take()
+                        .map_or_else(Instant::now, |(_, since)| since);
+                    link.failure = Some((problem, since));
+                });
+                Ok(None)
+            }
+            Ok(value) => {
+                self.update(|link| link.failure = None);
+                Ok(Some(value))
+            }
+        }
+    }
+
+    fn run(&mut self) -> Result<std::convert::Infallible> {
+        let tick = self.shared.site.settings().tick;
+        loop {
+            if let Some(plan) = self.plan()? {
+                let id = self.stream(&plan);
+                if let Some(base) = plan
+                    .loads
+                    .get(&self.index)
+                    .filter(|base| !self.feeder.follows(&id) || self.is_new(base))
+                {
+                    let loaded = self.load(&plan.chain, &id, base);
+                    if self.note(loaded)?.is_none() {
+                        self.control.pause(tick * BASE_RETRY)?;
+                        return Err(closed("the base is unreadable"));
+                    }
+                    return self.follow(&plan.chain.id);
+                }
+                if self.feeder.resume(&id, ..)?.is_some() {
+                    return self.follow(&plan.chain.id);
+                }
+            }
+            self.feeder.keep_waiting()?;
+            self.control.pause(tick / 5)?;
+        }
+    }
+
+    /// The server drops its data only after the base and the log that makes it consistent are verified, and the plan allows it.
+    fn load(&mut self, chain: &Chain, id: &str, base: &Base) -> Result<()> {
+        let (identities, name) = (self.shared.identities(), &base.manifest.id);
+        for number in base.first_segment()..chain.head.segments {
+            let segment = self.shared.log.segment(chain, &identities, number)?;
+            if segment
+                .frames()
+                .last()
+                .is_some_and(|frame| frame.time > base.ready)
+            {
+                break;
+            }
+        }
+        let source = Source::backup(&chain.base_store(), name, identities)?;
+        let object = source
+            .objects
+            .get(self.member.shard)
+            .ok_or_else(|| damaged(name, "a shard is missing"))?;
+        let offset = offset_in(base, self.member.shard);
+        let marker = {
+            let _turn = locked(&TRANSFERS[self.member.shard % TRANSFERS.len()]);
+            (self.shared.site.settings().log)(&format!(
+                "{}: sending {} of base {name}",
+                self.member.pod, object.name
+            ));
+            source.read(self.control, object, |file| {
+                self.feeder.stage_base(id, offset, file)
+            })?
+        };
+        self.update(|link| link.staged = Some(name.clone()));
+        while self.update(|link| link.is_committed) != Some(true) {
+            if self.plan()?.is_none_or(|plan| {
+                plan.loads
+                    .get(&self.index)
+                    .is_none_or(|it| it.manifest.id != *name)
+            }) {
+                return Err(closed("the base is no longer needed"));
+            }
+            self.control.pause(POLL / 5)?;
+        }
+        self.feeder.commit_base(&marker)?;
+        // The count of rejected commands describes the data that is now gone.
+        let reset = self.shared.site.client().and_then(|client| {
+            Connection::open(&client, &self.member.address)?.call(&["CONFIG", "RESETSTAT"])
+        });
+        self.update(|link| {
+            (link.staged, link.is_committed, link.loaded) = (None, false, Some(name.clone()));
+            link.diverged = link.diverged.filter(|_| reset.is_err());
+        });
+        Ok(())
+    }
+
+    fn follow(&mut self, chain: &str) -> Result<std::convert::Infallible> {
+        let settings = self.shared.site.settings();
+        let mut cursor = Cursor {
+            settled: self.feeder.offset(),
+            ..Cursor::default()
+        };
+        (settings.log)(&format!(
+            "{}: following chain {chain} from offset {}",
+            self.member.pod, cursor.settled
+        ));
+        loop {
+            // Without a plan the link stays, so that a forced promotion finds the server where it was.
+            let Some(plan) = self.plan()? else {
+                self.feeder.idle()?;
+                continue;
+            };
+            if plan.chain.id != chain
+                || plan
+                    .loads
+                    .get(&self.index)
+                    .is_some_and(|base| self.is_new(base))
+            {
+                return Err(closed("the server needs a new base"));
+            }
+            let sent = self.send(&plan, &mut cursor);
+            let is_caught_up = self.note(sent)?;
+            self.feeder.await_applied(cursor.settled)?;
+            let applied = Applied {
+                chain: chain.to_owned(),
+                time: cursor.time,
+                offset: cursor.settled,
+            };
+            self.update(|link| link.applied = Some(applied).filter(|it| it.time > 0));
+            match is_caught_up {
+                Some(false) => {}
+                Some(true) => self.feeder.idle()?,
+                None => self.control.pause(settings.tick)?,
+            }
+        }
+    }
+
+    /// Sends frames for a few ticks at most, and returns whether it has reached the goal.
+    fn send(&mut self, plan: &Plan, cursor: &mut Cursor) -> Result<bool> {
+        let (chain, shard, log) = (&plan.chain, self.member.shard, &self.shared.log);
+        let (identities, began, mut bytes) = (self.shared.identities(), Instant::now(), Vec::new());
+        let broken = |why: &str| {
+            damaged(
+                format!("chain {}", chain.id),
+                format!("the log of shard {shard} {why}"),
+            )
+        };
+        if cursor.segment.is_none() {
+            let base = chain
+                .bases
+                .iter()
+                .rfind(|base| offset_in(base, shard) <= cursor.settled);
+            let base =
+                base.ok_or_else(|| broken("no longer reaches back to the server's offset"))?;
+            let (segment, time) = log.locate(
+                chain,
+                &identities,
+                shard,
+                cursor.settled,
+                base.first_segment(),
+            )?;
+            (cursor.segment, cursor.time) = (Some(segment), time.unwrap_or(0));
+        }
+        'log: while let Some(number) = cursor.segment.filter(|next| *next < chain.head.segments) {
+            if began.elapsed() > self.shared.site.settings().tick * BATCH {
+                return Ok(false);
+            }
+            let segment = log.segment(chain, &identities, number)?;
+            for frame in segment.frames() {
+                if frame.time > plan.goal {
+                    break 'log;
+                }
+                let end = frame.offset + frame.length as u64;
+                if frame.shard == shard && end > self.feeder.offset() {
+                    let known = self
+                        .feeder
+                        .offset()
+                        .checked_sub(frame.offset)
+                        .and_then(|known| usize::try_from(known).ok());
+                    let known = known.ok_or_else(|| broken("has a hole"))?;
+                    segment.read(frame, &mut bytes)?;
+                    cursor
+                        .pass(&bytes[known..], end)
+                        .ok_or_else(|| broken("has an invalid command"))?;
+                    self.feeder.send(&bytes[known..])?;
+                }
+                cursor.time = cursor.time.max(frame.time);
+            }
+            cursor.segment = Some(number + 1);
+        }
+        cursor.time = cursor.time.max(plan.goal);
+        Ok(true)
+    }
+}

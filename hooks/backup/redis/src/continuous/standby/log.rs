@@ -1,0 +1,136 @@
+//! Downloads each segment once for all links, and finds a replication offset in the log.
+
+use std::collections::VecDeque;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+
+use midships_backup::Result;
+use midships_backup::codec::Identities;
+use midships_backup::continuous::{Chain, VerifiedSegment};
+
+use crate::threads::locked;
+
+/// The limits of the cache, which is on disk. One download takes up to a quarter of each.
+const MAX_SEGMENTS: usize = 64;
+const MAX_BYTES: u64 = 64 << 20;
+/// A search passes over this many unreadable segments, because the offset may lie after them.
+const MAX_SKIPPED: usize = 3;
+
+pub(super) struct Log {
+    directory: PathBuf,
+    cache: Mutex<VecDeque<(String, u64, Arc<VerifiedSegment>)>>,
+    /// One download at a time bounds the memory.
+    download: Mutex<()>,
+}
+
+impl Log {
+    pub fn new(directory: PathBuf) -> Self {
+        Self {
+            directory,
+            cache: Mutex::default(),
+            download: Mutex::default(),
+        }
+    }
+
+    /// A segment for a reader that continues with the next ones.
+    pub fn segment(
+        &self,
+        chain: &Chain,
+        identities: &Identities,
+        number: u64,
+    ) -> Result<Arc<VerifiedSegment>> {
+        self.fetch(chain, identities, number, MAX_SEGMENTS as u64 / 4)
+    }
+
+    fn fetch(
+        &self,
+        chain: &Chain,
+        identities: &Identities,
+        number: u64,
+        count: u64,
+    ) -> Result<Arc<VerifiedSegment>> {
+        let cached = || {
+            let cache = locked(&self.cache);
+            let entry = cache
+                .iter()
+                .find(|(id, known, _)| *known == number && *id == chain.id);
+            entry.map(|(.., segment)| segment.clone())
+        };
+        if let Some(segment) = cached() {
+            return Ok(segment);
+        }
+        let _turn = locked(&self.download);
+        if let Some(segment) = cached() {
+            return Ok(segment);
+        }
+        let end = chain.head.segments.clamp(number + 1, number + count);
+        let (mut first, mut bytes) = (None, 0);
+        for (next, segment) in
+            (number..).zip(chain.download(identities, number..end, &self.directory))
+        {
+            let segment = match (segment, &first) {
+                (Ok(segment), _) => Arc::new(segment),
+                (Err(problem), None) => return Err(problem),
+                (Err(_), Some(_)) => break,
+            };
+            bytes += segment.bytes();
+            first.get_or_insert_with(|| segment.clone());
+            let mut cache = locked(&self.cache);
+            cache.push_back((chain.id.clone(), next, segment));
+            while cache.len() > MAX_SEGMENTS
+                || cache.iter().map(|(.., it)| it.bytes()).sum::<u64>() > MAX_BYTES
+            {
+                cache.pop_front();
+            }
+            if bytes > MAX_BYTES / 4 {
+                break;
+            }
+        }
+        first.ok_or_else(|| midships_backup::codec::damaged(&chain.id, "a segment is missing"))
+    }
+
+    /// The last segment from `first` on in which a shard's stream begins before `offset`, or else `first`. The time is that of the last
+    /// frame from before the offset.
+    pub fn locate(
+        &self,
+        chain: &Chain,
+        identities: &Identities,
+        shard: usize,
+        offset: u64,
+        first: u64,
+    ) -> Result<(u64, Option<i64>)> {
+        let (mut low, mut high, mut found, mut skipped) =
+            (first, chain.head.segments, (first, None), 0);
+        while low < high {
+            let middle = low.midpoint(high);
+            let mut hit = None;
+            // An idle shard has no frame in most segments.
+            for number in middle..high {
+                let segment = match self.fetch(chain, identities, number, 1) {
+                    Ok(segment) => segment,
+                    Err(problem) if skipped >= MAX_SKIPPED => return Err(problem),
+                    Err(_) => {
+                        skipped += 1;
+                        continue;
+                    }
+                };
+                let mut own = segment
+                    .frames()
+                    .iter()
+                    .filter(|frame| frame.shard == shard)
+                    .peekable();
+                if own.peek().is_some() {
+                    hit = own
+                        .rfind(|frame| frame.offset < offset)
+                        .map(|frame| (number, Some(frame.time)));
+                    break;
+                }
+            }
+            match hit {
+                Some(hit) => (low, found) = (hit.0 + 1, hit),
+                None => high = middle,
+            }
+        }
+        Ok(found)
+    }
+}

@@ -1,0 +1,170 @@
+//! What the coordinator knows at one tick.
+
+use std::time::{Duration, Instant};
+
+use midships_backup::Result;
+use midships_backup::continuous::now;
+use midships_client_redis::size::Size;
+use midships_client_redis::{Client, Information};
+use midships_model::redis::cluster_standby::{Record, Status, Stream};
+
+use super::shared::{Applied, Progress, Recording, Shared};
+use super::site::{Member, Settings, Site};
+use crate::connection::Connection;
+use crate::threads::{self, locked};
+use crate::topology::PROBES;
+use crate::usage::Usage;
+
+const PATIENCE: Duration = Duration::from_millis(1_500);
+/// The ticks after which a server without a link is told to connect again.
+const RECONNECT: u32 = 5;
+
+/// The data of a standby server that is not loading.
+pub(super) struct Data {
+    pub info: Information,
+    /// `None` for data that no feeder has sent.
+    pub stream: Option<Stream>,
+    pub offset: u64,
+    pub size: Size,
+}
+
+pub(super) struct Server<'a> {
+    pub member: &'a Member,
+    /// `None` while it is down, loading, or a cluster node.
+    pub data: Option<Data>,
+    pub link: Progress,
+}
+
+impl<'a> Server<'a> {
+    /// Queries all servers, and repairs the link of those that need it.
+    pub fn observe_all(shared: &Shared<'a>) -> Vec<Self> {
+        let (settings, client) = (shared.site.settings(), shared.site.client().ok());
+        let observe = |index: usize, member: &'a Member| {
+            let data = client
+                .as_ref()
+                .and_then(|client| query(shared, client, index).ok().flatten());
+            let link = &mut locked(&shared.links)[index];
+            if data
+                .as_ref()
+                .is_some_and(|it| it.info.value("unexpected_error_replies") > Some(0_u64))
+            {
+                link.diverged.get_or_insert_with(now);
+            }
+            Ok(Self {
+                member,
+                data,
+                link: link.clone(),
+            })
+        };
+        threads::map(&settings.members, PROBES, observe).unwrap_or_default()
+    }
+
+    /// Its data, if that is its own shard of a chain.
+    pub fn holding(&self, chain: &str) -> Option<&Data> {
+        self.data
+            .as_ref()
+            .filter(|data| data.stream.as_ref().is_some_and(|it| it.chain == chain))
+    }
+
+    pub fn applied(&self, chain: &str) -> Option<&Applied> {
+        self.link.applied.as_ref().filter(|it| it.chain == chain)
+    }
+}
+
+fn query(shared: &Shared, client: &Client, index: usize) -> Result<Option<Data>> {
+    let settings = shared.site.settings();
+    let member = &settings.members[index];
+    let mut connection = Connection::open_within(client, &member.address, Some(PATIENCE))?;
+    let info = connection.info()?;
+    let is_settled =
+        info.truth("cluster_enabled") == Some(false) && info.truth("loading") == Some(false);
+    let is_lost = {
+        let link = &mut locked(&shared.links)[index];
+        link.unlinked = (is_settled && link.socket.is_none())
+            .then(|| link.unlinked.unwrap_or_else(Instant::now));
+        link.unlinked
+            .take_if(|since| since.elapsed() > settings.tick * RECONNECT)
+            .is_some()
+    };
+    if is_lost {
+        // A server does not notice that the node of the previous feeder is gone, because it waits long for a base.
+        let (host, port) = (&settings.feeder.0, &settings.feeder.1.to_string());
+        for words in [
+            &["MULTI"][..],
+            &["REPLICAOF", "127.0.0.1", "1"],
+            &["REPLICAOF", host, port],
+            &["EXEC"],
+        ] {
+            connection.call(words)?;
+        }
+    }
+    let mut size = Size::of(&info);
+    size.bytes = Some(Usage::of(&info).data);
+    Ok(is_settled.then(|| Data {
+        stream: info
+            .text("master_replid")
+            .and_then(Stream::parse)
+            .filter(|it| it.shard == member.shard),
+        offset: info.value("master_repl_offset").unwrap_or(0),
+        size,
+        info,
+    }))
+}
+
+pub(super) struct Observation<'a> {
+    pub site: &'a dyn Site,
+    pub now: i64,
+    pub recording: &'a Recording,
+    pub servers: &'a [Server<'a>],
+    pub record: &'a Record,
+    /// The chain of the previous plan, which has passed the checks.
+    pub approved: Option<&'a str>,
+    /// The previous status.
+    pub status: &'a Status,
+}
+
+impl<'a> Observation<'a> {
+    pub fn settings(&self) -> &'a Settings {
+        self.site.settings()
+    }
+
+    /// The servers of a shard, with their indexes.
+    pub fn shard(&self, shard: usize) -> impl Iterator<Item = (usize, &'a Server<'a>)> {
+        self.servers
+            .iter()
+            .enumerate()
+            .filter(move |(_, server)| server.member.shard == shard)
+    }
+
+    pub fn streams(&self) -> impl Iterator<Item = &'a Stream> {
+        self.servers
+            .iter()
+            .filter_map(|server| server.data.as_ref()?.stream.as_ref())
+    }
+
+    /// The newest chain of this recording that a server holds.
+    pub fn held(&self) -> Option<&'a Stream> {
+        self.streams()
+            .filter(|it| it.is_of(&self.settings().source))
+            .max_by_key(|it| &it.chain)
+    }
+
+    /// The latest time that the delay allows.
+    pub fn delayed(&self) -> i64 {
+        match i64::try_from(self.settings().delay.as_micros()) {
+            // The clocks of the sites differ, so no delay must mean no limit.
+            Ok(0) | Err(_) => i64::MAX,
+            Ok(delay) => self.now - delay,
+        }
+    }
+
+    /// What the most advanced server of each shard has confirmed, if each shard has a link.
+    pub fn applied(&self, chain: &str, shards: usize) -> Option<Vec<&'a Applied>> {
+        let best = |shard| {
+            self.shard(shard)
+                .filter_map(|(_, it)| it.applied(chain))
+                .max_by_key(|it| it.time)
+        };
+        (0..shards).map(best).collect()
+    }
+}

@@ -1,0 +1,68 @@
+//! Reads the heads of the primary's recording, in a thread of its own because an unreachable store blocks for minutes.
+
+use std::sync::Arc;
+use std::thread::sleep;
+use std::time::Instant;
+
+use midships_backup::Result;
+use midships_backup::continuous::Archive;
+
+use super::shared::{Recording, Shared};
+use crate::continuous::is_stale;
+use crate::threads::locked;
+
+/// The ticks between two listings of all chains and bases, while the newest chain grows and while it does not.
+const LISTING_WHILE_LIVE: u32 = 60;
+const LISTING_OTHERWISE: u32 = 3;
+
+pub(super) fn watch(shared: &Shared) {
+    let (tick, mut recording) = (shared.site.settings().tick, Recording::default());
+    while !shared.site.is_stopping() {
+        let is_live = recording.problem.is_none()
+            && recording.chains.last().is_some_and(|it| {
+                it.window().is_some() && it.head.ended.is_empty() && !is_stale(it)
+            });
+        let is_stuck = locked(&shared.links)
+            .iter()
+            .any(|link| link.failure.is_some());
+        let interval = tick
+            * if is_live && !is_stuck {
+                LISTING_WHILE_LIVE
+            } else {
+                LISTING_OTHERWISE
+            };
+        let is_due = recording
+            .listed
+            .is_none_or(|time| time.elapsed() > interval);
+        let read = if shared.take_listing_request() || is_due || recording.problem.is_some() {
+            list(shared, &mut recording)
+        } else {
+            refresh(&mut recording)
+        };
+        recording.problem = read.err();
+        *locked(&shared.recording) = Some(Arc::new(recording.clone()));
+        sleep(if recording.problem.is_some() {
+            tick
+        } else {
+            tick / 2
+        });
+    }
+}
+
+fn list(shared: &Shared, recording: &mut Recording) -> Result<()> {
+    let (began, (store, identities)) = (Instant::now(), shared.site.source()?);
+    let mut timeline = Archive::beside(&store)?.timeline()?;
+    recording.damage = timeline.problems.pop();
+    recording.chains = timeline.chains.into_iter().map(Arc::new).collect();
+    (recording.identities, recording.listed) = (identities, Some(began));
+    Ok(())
+}
+
+fn refresh(recording: &mut Recording) -> Result<()> {
+    if let Some(chain) = recording.chains.last_mut()
+        && let Some(head) = chain.read_head()?
+    {
+        Arc::make_mut(chain).head = head;
+    }
+    Ok(())
+}

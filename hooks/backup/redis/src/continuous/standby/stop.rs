@@ -1,0 +1,245 @@
+//! Responds to the request that begins a promotion: refuses it, or stops all shards at one recorded time.
+
+use std::time::Instant;
+
+use jiff::Timestamp;
+use midships_backup::continuous::{Chain, shown};
+use midships_model::redis::cluster_standby::{Cause, Stop, Stopped, Trouble};
+
+use super::choice::{Choice, choose, end};
+use super::observation::Observation;
+use super::status;
+
+/// The ticks for which a request waits for the store, or for a link.
+const PATIENCE: u32 = 5;
+const FORCE: &str = "If the primary is lost, set replication.forcePromotion to true";
+
+enum Response<'a> {
+    /// Nothing changes yet.
+    Waiting,
+    /// The shards must reach the goal of this choice.
+    Approaching(Choice<'a>),
+    /// The servers are promoted with what they have.
+    AsTheyAre,
+}
+
+fn refusal(field: &str, why: String, remedy: &str) -> Trouble {
+    Trouble::new(Cause::Declined, field, why, remedy)
+}
+
+/// What the links follow at this tick, and the response to the stop request. `since` is when that was first seen.
+pub(super) fn decide<'a>(
+    seen: &Observation<'a>,
+    since: Option<Instant>,
+) -> (Choice<'a>, Option<Stopped>) {
+    let Some((stop, since)) = seen.record.stop.as_ref().zip(since) else {
+        return (choose(seen, seen.delayed()), None);
+    };
+    let mut stopped = seen.status.stop.clone().unwrap_or_default();
+    stopped.id = stop.id;
+    if !stopped.is_final {
+        match respond(seen, stop, stopped.time, since) {
+            Ok(Response::Waiting) => return (Choice::default(), Some(stopped)),
+            Ok(Response::Approaching(choice)) => {
+                stopped.time = Some(choice.goal);
+                arrive(seen, &choice, &mut stopped);
+                if !stopped.is_final {
+                    return (choice, Some(stopped));
+                }
+            }
+            Ok(Response::AsTheyAre) => {
+                (stopped.is_final, stopped.time) = (true, status::applied(seen, &seen.status.chain))
+            }
+            Err(trouble) => (stopped.is_final, stopped.refusal) = (true, Some(trouble)),
+        }
+    }
+    let choice = match (&stopped.refusal, stopped.time) {
+        (Some(_), _) => choose(seen, seen.delayed()),
+        // The other servers of each shard catch up too, in case the chosen one fails.
+        (None, time) => Choice {
+            chain: seen
+                .recording
+                .chains
+                .iter()
+                .find(|chain| chain.id == stopped.chain),
+            goal: time.unwrap_or(0),
+            ..Choice::default()
+        },
+    };
+    (choice, Some(stopped))
+}
+
+/// `pinned` is the goal of an earlier tick, which must not move on with a running primary.
+fn respond<'a>(
+    seen: &Observation<'a>,
+    stop: &Stop,
+    pinned: Option<i64>,
+    since: Instant,
+) -> Result<Response<'a>, Trouble> {
+    let invalid = |error: jiff::Error| {
+        refusal(
+            "replication.promoteAt",
+            error.to_string(),
+            "correct the time",
+        )
+    };
+    let named = (!stop.time.is_empty())
+        .then(|| stop.time.parse::<Timestamp>())
+        .transpose()
+        .map_err(invalid)?;
+    let named = named.map(Timestamp::as_microsecond);
+    let is_late = since.elapsed() > seen.settings().tick * PATIENCE;
+    let unless_forced = |mut trouble: Trouble| {
+        if stop.is_forced && named.is_none() {
+            return Ok(Response::AsTheyAre);
+        }
+        if trouble.cause != Cause::Declined {
+            let way_out = if stop.is_forced {
+                "To promote the data that the servers have, clear replication.promoteAt"
+            } else {
+                FORCE
+            };
+            trouble.remedy = format!("{}. {way_out}", trouble.remedy);
+        }
+        Err(trouble)
+    };
+    if seen.recording.listed < Some(since) || seen.recording.problem.is_some() {
+        return if is_late {
+            unless_forced(status::unreadable(seen))
+        } else {
+            Ok(Response::Waiting)
+        };
+    }
+    // A delayed standby must not catch up for a request that is then refused.
+    let choice = choose(seen, pinned.or(named).unwrap_or(i64::MAX));
+    if !stop.is_forced {
+        check_demoted(seen, &choice)?;
+        if let Some(trouble) = choice.declined.clone().or_else(|| status::diverged(seen)) {
+            return unless_forced(trouble);
+        }
+    }
+    if choice.is_undecided && !(is_late && stop.is_forced) {
+        return Ok(Response::Waiting);
+    }
+    let Some(chain) = choice.chain else {
+        let is_demoted = seen.record.handover.is_some() && seen.held().is_none();
+        return if is_demoted && named.is_none() {
+            Ok(Response::AsTheyAre)
+        } else {
+            unless_forced(status::without_chain(seen))
+        };
+    };
+    if let Some(time) = named {
+        check_time(seen, chain, time, &choice)?;
+    }
+    let is_blocked = |shard| {
+        seen.shard(shard)
+            .all(|(_, it)| it.link.failure.is_some() || it.link.socket.is_none())
+    };
+    let is_reached = seen
+        .applied(&chain.id, chain.head.cursors.len())
+        .is_some_and(|all| all.iter().all(|it| it.time >= choice.goal));
+    match (0..chain.head.cursors.len()).find(|shard| is_late && !is_reached && is_blocked(*shard)) {
+        Some(shard) => unless_forced(status::failure(seen, chain).unwrap_or_else(|| {
+            Trouble::new(
+                Cause::Interrupted,
+                "servers",
+                format!("no server of shard {shard} is connected to the feeder"),
+                "check its pods",
+            )
+        })),
+        None => Ok(Response::Approaching(choice)),
+    }
+}
+
+/// Refuses unless the other site is a standby whose every write is in the chosen chain.
+fn check_demoted(seen: &Observation, choice: &Choice) -> Result<(), Trouble> {
+    let refuse = |why: String, remedy: &str| {
+        Err(refusal(
+            "replication.role",
+            why,
+            &format!("{remedy}. {FORCE}"),
+        ))
+    };
+    if let Some(damage) = &seen.recording.damage {
+        return refuse(
+            format!(
+                "the other site cannot be checked: {}: {}",
+                damage.object, damage.why
+            ),
+            "repair the recording",
+        );
+    }
+    let Some(newest) = seen.recording.chains.last() else {
+        return Ok(());
+    };
+    if !newest.head.site().is_standby {
+        let why = format!(
+            "the other site is still a primary, whose recording ends at {}",
+            shown(newest.head.until)
+        );
+        return refuse(
+            why,
+            "demote it first. If you did not intend a promotion, set replication.role to Standby",
+        );
+    }
+    match choice.chain {
+        Some(chain)
+            if !choice.is_undecided
+                && choice.declined.is_none()
+                && (chain.id != newest.id || !chain.head.site().is_complete()) =>
+        {
+            refuse(
+                "the other site became a standby without storing its last writes".to_owned(),
+                "promote the other site instead",
+            )
+        }
+        _ => Ok(()),
+    }
+}
+
+fn check_time(
+    seen: &Observation,
+    chain: &Chain,
+    time: i64,
+    choice: &Choice,
+) -> Result<(), Trouble> {
+    let reached = seen
+        .servers
+        .iter()
+        .filter_map(|it| it.applied(&chain.id))
+        .map(|it| it.time)
+        .max();
+    let (why, remedy) = if let Some(reached) = reached
+        .filter(|reached| *reached > time)
+        .or(Some(choice.goal).filter(|goal| *goal > time))
+    {
+        (
+            format!("the standby is already at {}", shown(reached)),
+            "choose a later time, or restore the earlier one with `backup restore --to`".to_owned(),
+        )
+    } else if time > end(chain) {
+        (
+            format!("the recording has no data for {}", shown(time)),
+            format!("choose {} or an earlier time", shown(end(chain))),
+        )
+    } else {
+        return Ok(());
+    };
+    Err(refusal("replication.promoteAt", why, &remedy))
+}
+
+/// Completes the response once each shard has a server at the goal.
+fn arrive(seen: &Observation, choice: &Choice, stopped: &mut Stopped) {
+    let Some(chain) = choice.chain else {
+        return;
+    };
+    if let Some(all) = seen.applied(&chain.id, chain.head.cursors.len())
+        && all.iter().all(|it| it.time >= choice.goal)
+    {
+        stopped.offsets = all.iter().map(|it| it.offset).collect();
+        stopped.chain.clone_from(&chain.id);
+        stopped.is_complete = chain.head.site().is_complete() && choice.goal == end(chain);
+        stopped.is_final = true;
+    }
+}

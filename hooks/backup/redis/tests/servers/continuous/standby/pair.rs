@@ -1,0 +1,240 @@
+//! A recorded cluster, and a standby whose feeder runs on a thread.
+
+use std::net::{TcpListener, TcpStream};
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+use midships_backup::Result;
+use midships_backup::codec::Identities;
+use midships_backup::continuous::now;
+use midships_backup::store::Store;
+use midships_backup_redis::continuous::standby::{self, Link, Member, Settings, Site};
+use midships_client_redis::{Client, Information};
+use midships_model::redis::cluster_standby::{Record, Status, Stop, Stopped, Trouble};
+
+use crate::continuous::recorder::Recorder;
+use crate::support::{Server, cluster, in_task, until};
+
+pub struct Surroundings {
+    settings: Settings,
+    store: Store,
+    pub record: Mutex<Record>,
+    is_stopping: AtomicBool,
+}
+
+impl Site for Surroundings {
+    fn settings(&self) -> &Settings {
+        &self.settings
+    }
+
+    fn client(&self) -> Result<Client> {
+        Ok(Client::default())
+    }
+
+    fn source(&self) -> Result<(Store, Identities)> {
+        Ok((self.store.clone(), Identities::default()))
+    }
+
+    fn secure(&self, socket: TcpStream) -> Result<Box<dyn Link>> {
+        Ok(Box::new(socket))
+    }
+
+    fn incompatibility(&self, _: &Information, _: &str, _: &str) -> Option<String> {
+        None
+    }
+
+    fn record(&self) -> Option<Record> {
+        Some(self.record.lock().unwrap().clone())
+    }
+
+    fn report(&self, status: &Status) {
+        self.record.lock().unwrap().status = Some(status.clone());
+    }
+
+    fn is_stopping(&self) -> bool {
+        self.is_stopping.load(Ordering::Relaxed)
+    }
+}
+
+pub struct Pair {
+    pub recorder: Recorder,
+    pub nodes: Vec<Server>,
+    /// Shard by shard.
+    pub servers: Vec<Server>,
+    pub site: Arc<Surroundings>,
+    listener: Arc<TcpListener>,
+    thread: Option<JoinHandle<()>>,
+}
+
+impl Pair {
+    /// A primary of two shards with some keys. The feeder is not running yet.
+    pub fn new(shards: usize, per_shard: usize, delay: Duration, base_interval: Duration) -> Self {
+        let nodes = cluster(2);
+        nodes.iter().for_each(|node| {
+            drop(node.run("CONFIG SET repl-diskless-sync-delay 0 repl-backlog-size 32mb"))
+        });
+        let recorder = Recorder::start(&nodes.iter().collect::<Vec<_>>(), |settings| {
+            settings.base_interval = base_interval
+        });
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let port = listener.local_addr().unwrap().port();
+        let start = |index| {
+            Server::start(&format!(
+                "replicaof 127.0.0.1 {port}\nreplica-announce-ip pod-{index}\nrepl-timeout 86400\nrepl-diskless-load disabled"
+            ))
+        };
+        let servers: Vec<_> = (0..shards * per_shard).map(start).collect();
+        let members = servers.iter().enumerate().map(|(index, it)| {
+            Member::new(format!("pod-{index}"), it.address(), index / per_shard)
+        });
+        let directory = servers[0].directory.path().to_owned();
+        let mut settings = Settings::new(
+            members.collect(),
+            ("127.0.0.1".to_owned(), port),
+            directory,
+            |line| println!("feeder: {line}"),
+        );
+        (settings.tick, settings.delay) = (Duration::from_millis(200), delay);
+        let store = recorder.site.destination.lock().unwrap().store.clone();
+        let site = Surroundings {
+            settings,
+            store,
+            record: Mutex::default(),
+            is_stopping: false.into(),
+        };
+        let pair = Self {
+            recorder,
+            nodes,
+            servers,
+            site: Arc::new(site),
+            listener: Arc::new(listener),
+            thread: None,
+        };
+        (0..200).for_each(|number| pair.write(&format!("SET key:{number} {number}")));
+        pair
+    }
+
+    pub fn following(per_shard: usize) -> Self {
+        let mut pair = Self::new(2, per_shard, Duration::ZERO, Duration::from_hours(1));
+        pair.resume();
+        pair.await_equal();
+        pair
+    }
+
+    pub fn write(&self, command: &str) {
+        let is_accepted = |node: &Server| {
+            !["MOVED", "EXECABORT"]
+                .iter()
+                .any(|error| node.run(command).starts_with(error))
+        };
+        assert!(self.nodes.iter().any(is_accepted), "{command}");
+    }
+
+    pub fn resume(&mut self) {
+        let (site, listener) = (self.site.clone(), self.listener.clone());
+        site.is_stopping.store(false, Ordering::Relaxed);
+        self.thread = Some(std::thread::spawn(move || {
+            in_task(|control| standby::run(control, &*site, &listener))
+        }));
+    }
+
+    pub fn stop(&mut self) {
+        self.site.is_stopping.store(true, Ordering::Relaxed);
+        if let Some(thread) = self.thread.take() {
+            thread.join().unwrap();
+        }
+    }
+
+    pub fn status(&self) -> Status {
+        self.site
+            .record
+            .lock()
+            .unwrap()
+            .status
+            .clone()
+            .unwrap_or_default()
+    }
+
+    pub fn await_trouble(&self, text: &str) -> Trouble {
+        let mut found = None;
+        until(|| {
+            found = self.status().trouble.filter(|it| it.why.contains(text));
+            found.is_some()
+        });
+        found.unwrap()
+    }
+
+    /// The digest of each standby server.
+    pub fn digests(&self) -> Vec<String> {
+        self.servers
+            .iter()
+            .map(|it| it.run("DEBUG DIGEST"))
+            .collect()
+    }
+
+    /// The digests that a current standby would have.
+    pub fn expected(&self) -> Vec<String> {
+        self.site
+            .settings
+            .members
+            .iter()
+            .map(|it| self.nodes[it.shard].run("DEBUG DIGEST"))
+            .collect()
+    }
+
+    pub fn await_equal(&self) {
+        let time = now();
+        until(|| {
+            let status = self.status();
+            status.is_synced && status.applied > Some(time) && self.digests() == self.expected()
+        });
+    }
+
+    /// Asks for a promotion, and returns the final response.
+    pub fn request_stop(&self, is_forced: bool, time: Option<i64>) -> Stopped {
+        let mut stop = Stop::default();
+        (stop.id, stop.is_forced) = (fastrand::u64(..), is_forced);
+        stop.time = time
+            .map(midships_backup::continuous::shown)
+            .unwrap_or_default();
+        self.site.record.lock().unwrap().stop = Some(stop.clone());
+        let response = || {
+            self.status()
+                .stop
+                .filter(|it| it.id == stop.id && it.is_final)
+        };
+        until(|| response().is_some());
+        response().unwrap()
+    }
+
+    /// The directory of the newest chain.
+    pub fn chain(&self) -> PathBuf {
+        std::fs::read_dir(self.recorder.chains())
+            .unwrap()
+            .map(|it| it.unwrap().path())
+            .max()
+            .unwrap()
+    }
+
+    /// Ends the chain by moving an empty slot, and waits for the next one.
+    pub fn start_new_chain(&self, slot: u16) {
+        let (old, owner) = (self.chain(), self.nodes[1].run("CLUSTER MYID"));
+        for node in self.nodes.iter().rev() {
+            assert_eq!(
+                node.run(&format!("CLUSTER SETSLOT {slot} NODE {owner}")),
+                "OK"
+            );
+        }
+        until(|| self.chain() != old);
+        self.recorder.settle();
+    }
+}
+
+impl Drop for Pair {
+    fn drop(&mut self) {
+        self.stop();
+    }
+}

@@ -1,0 +1,113 @@
+//! Segments on local disk, for readers that must not act on a frame before its checksum is known.
+
+use std::fs::File;
+use std::io::{self, BufWriter, Write};
+use std::ops::Range;
+use std::os::unix::fs::FileExt;
+use std::path::Path;
+
+use midships_engine::step::Problem;
+
+use super::Chain;
+use super::segment::{file, frames};
+use crate::Result;
+use crate::codec::{Identities, damaged};
+
+/// A frame without its bytes.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct FramePlace {
+    /// The index of the shard.
+    pub shard: usize,
+    /// The arrival time.
+    pub time: i64,
+    /// The replication offset before the first byte.
+    pub offset: u64,
+    /// The number of bytes.
+    pub length: usize,
+    position: u64,
+}
+
+/// A decoded segment whose checksum matches. Its file has no name, so a killed process leaves nothing behind.
+#[derive(Debug)]
+pub struct VerifiedSegment {
+    file: File,
+    frames: Vec<FramePlace>,
+}
+
+impl VerifiedSegment {
+    /// Its frames, in the order of their arrival.
+    #[must_use]
+    pub fn frames(&self) -> &[FramePlace] {
+        &self.frames
+    }
+
+    /// The size of its file.
+    #[must_use]
+    pub fn bytes(&self) -> u64 {
+        self.frames
+            .last()
+            .map_or(0, |last| last.position + last.length as u64)
+    }
+
+    /// Replaces the content of `buffer` with the bytes of a frame.
+    ///
+    /// # Errors
+    /// When the disk fails.
+    pub fn read(&self, frame: &FramePlace, buffer: &mut Vec<u8>) -> Result<()> {
+        buffer.resize(frame.length, 0);
+        self.file
+            .read_exact_at(buffer, frame.position)
+            .map_err(no_room)
+    }
+}
+
+fn no_room(error: io::Error) -> Problem {
+    Problem::new(
+        "scratch space",
+        error,
+        "free some disk space, or raise the limit for ephemeral storage",
+    )
+}
+
+impl Chain {
+    /// Downloads and verifies segments into `directory`. It requests a few of them ahead.
+    pub fn download<'a>(
+        &'a self,
+        identities: &'a Identities,
+        numbers: Range<u64>,
+        directory: &'a Path,
+    ) -> impl Iterator<Item = Result<VerifiedSegment>> + 'a {
+        let stored = self.store.open_each(numbers.clone().map(file));
+        numbers.zip(stored).map(move |(number, stored)| {
+            let (mut stored, name) = (stored?, self.store.child(&file(number)).to_string());
+            let mut writer = BufWriter::new(tempfile::tempfile_in(directory).map_err(no_room)?);
+            let (mut places, mut position, mut written) = (Vec::new(), 0, Ok(()));
+            frames(
+                &mut identities.decoder(&mut stored, &name)?,
+                number,
+                &mut |frame| {
+                    places.push(FramePlace {
+                        shard: frame.shard as usize,
+                        time: frame.time,
+                        offset: frame.offset,
+                        length: frame.bytes.len(),
+                        position,
+                    });
+                    position += frame.bytes.len() as u64;
+                    if written.is_ok() {
+                        written = writer.write_all(frame.bytes);
+                    }
+                },
+            )
+            .map_err(|error| damaged(name, error))?;
+            let file = written
+                .and_then(|()| Ok(writer.into_inner()?))
+                .map_err(no_room)?;
+            Ok(VerifiedSegment {
+                file,
+                frames: places,
+            })
+        })
+    }
+}

@@ -1,0 +1,162 @@
+//! The role of a Redis Cluster among sites that share only a bucket.
+//!
+//! The servers of a standby are plain replicas of its feeder. A role change restarts them, and the sites check each other through their
+//! recordings. The operations here surround the usual ones of [`crate::release`], and share their journal.
+
+mod command;
+mod demotion;
+mod following;
+mod joining;
+mod plans;
+mod promotion;
+mod site;
+mod step;
+
+use midships_client_redis::Information;
+use midships_engine::step::{Limits, Operation, Phase, Planning};
+use midships_model::manifest::values::ClusterReplication;
+use midships_model::redis::replication::Role;
+
+pub use self::command::SiteCommand;
+use self::plans::{Plan, SiteOperation};
+use self::site::Site;
+pub use self::site::configuration;
+pub use self::step::{OwnStep, SiteStep};
+use crate::desired::{Desired, Kind};
+use crate::formats::Line;
+use crate::query::{Observation, Query};
+use crate::release;
+use crate::steps::RedisStep;
+
+type Operations = Vec<Box<dyn Operation<Step = SiteStep>>>;
+
+/// The operations of a phase for any Redis release.
+#[must_use]
+pub fn operations(desired: &Desired, replication: &ClusterReplication, phase: Phase) -> Operations {
+    let usual = release::operations(desired, phase);
+    if desired.kind != Kind::Cluster {
+        return wrap(usual, |_| None);
+    }
+    let site = Site::of(desired, replication);
+    // Before a promotion, only the operations that also run on a standby can evaluate the servers.
+    let mut as_standby = desired.clone();
+    as_standby.requirements.replication.role = Role::Standby;
+    let neutral: Vec<_> = release::operations(&as_standby, phase)
+        .iter()
+        .map(|it| it.name())
+        .collect();
+    let is_gated = |name: &str| {
+        phase == Phase::Before && site.role == Role::Primary && !neutral.contains(&name)
+    };
+    let mut all = wrap(usual, |name| is_gated(name).then(|| site.clone()));
+    let (early, late): (&[Plan], &[Plan]) = match (site.role, phase) {
+        (Role::None, _) => (&[Plan::RefuseStandby], &[]),
+        (Role::Primary, Phase::Before) => (&[Plan::Promote, Plan::Join], &[]),
+        (Role::Primary, Phase::After) => (&[Plan::Promote, Plan::Join], &[Plan::Join]),
+        (Role::Standby, Phase::Before) => (&[Plan::Demote], &[]),
+        (Role::Standby, Phase::After) => (&[Plan::Demote], &[Plan::Demote, Plan::Follow]),
+    };
+    let bind = |plan: &Plan| -> Box<dyn Operation<Step = SiteStep>> {
+        Box::new(SiteOperation {
+            plan: *plan,
+            desired: desired.clone(),
+            site: site.clone(),
+            phase,
+        })
+    };
+    // The Job reaches the servers only after broken pods are replaced and the passwords match.
+    let place = all
+        .iter()
+        .position(|it| it.name() == "rotate_passwords")
+        .map_or(0, |index| index + 1);
+    all.splice(place..place, early.iter().map(bind));
+    all.extend(late.iter().map(bind));
+    all
+}
+
+/// The repairs of a scheduled run, which never change a role.
+#[must_use]
+pub fn repairs(desired: &Desired) -> Operations {
+    wrap(release::repairs(desired), |_| None)
+}
+
+/// Why a running server cannot load the files of a product and version, if it cannot.
+#[must_use]
+pub fn incompatibility(server: &Information, product: &str, version: &str) -> Option<String> {
+    let (reader, writer) = (Line::running(server)?, Line::recorded(product, version)?);
+    (!reader.reads(writer))
+        .then(|| format!("the primary runs {writer}, whose files {reader} cannot load"))
+}
+
+fn wrap(
+    usual: Vec<Box<dyn Operation<Step = RedisStep>>>,
+    gate: impl Fn(&str) -> Option<Site>,
+) -> Operations {
+    let wrap =
+        |operation: Box<dyn Operation<Step = RedisStep>>| -> Box<dyn Operation<Step = SiteStep>> {
+            Box::new(Usual {
+                gate: gate(operation.name()),
+                operation,
+            })
+        };
+    usual.into_iter().map(wrap).collect()
+}
+
+/// A usual operation. With a gate, it is skipped while that site is being promoted.
+struct Usual {
+    operation: Box<dyn Operation<Step = RedisStep>>,
+    gate: Option<Site>,
+}
+
+impl Usual {
+    fn is_skipped(&self, seen: &Observation) -> bool {
+        self.gate
+            .as_ref()
+            .is_some_and(|site| site.is_being_promoted(seen))
+    }
+}
+
+impl Operation for Usual {
+    type Step = SiteStep;
+
+    fn name(&self) -> &'static str {
+        self.operation.name()
+    }
+
+    fn phase(&self) -> &'static str {
+        self.operation.phase()
+    }
+
+    fn fingerprint(&self) -> String {
+        self.operation.fingerprint()
+    }
+
+    fn limits(&self) -> Limits {
+        self.operation.limits()
+    }
+
+    fn observe(&self, seen: &Observation) -> Vec<Query> {
+        let mut queries = seen.unasked(self.gate.iter().flat_map(Site::first_queries));
+        if !self.is_skipped(seen) {
+            queries.extend(self.operation.observe(seen));
+        }
+        queries
+    }
+
+    fn plan(&self, seen: &Observation) -> Planning<SiteStep> {
+        if self.is_skipped(seen) {
+            return Planning::Nothing {
+                why: "the standby is being promoted".to_owned(),
+            };
+        }
+        match self.operation.plan(seen) {
+            Planning::Steps(steps) => {
+                Planning::Steps(steps.into_iter().map(SiteStep::Usual).collect())
+            }
+            Planning::Nothing { why } => Planning::Nothing { why },
+            Planning::Absent { why } => Planning::Absent { why },
+            Planning::Wait { why, otherwise } => Planning::Wait { why, otherwise },
+            Planning::Refused(problem) => Planning::Refused(problem),
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! The steps that turn a cluster into a standby. Its data stays on the servers until the feeder may replace it.
+
+use midships_client_redis::SLOTS;
+use midships_client_redis::site_role::Order;
+use midships_engine::remedy::Remedy::Upgrade;
+use midships_engine::step::{Problem, Verdict};
+use midships_model::redis::cluster_standby::{
+    DRAINED, Dataset, HANDOVER, Holder, PROMOTED, PROMOTION, SEALED, STATUS, STOP,
+};
+use midships_operations_workloads::verdict::{act, wait};
+
+use super::command::{remove, set};
+use super::site::{Assessment, Member, Site};
+use crate::query::Observation;
+use crate::view::View;
+
+/// Stops the writes of every server. Replicas are included, because a failover could promote one.
+pub(super) fn writes_stopped(site: &Site, fence: u64, seen: &Observation) -> Assessment {
+    site.all_respond(seen)?;
+    let open = site.members(seen).filter(|one| one.fence() != Some(fence));
+    Ok(act(open.map(|one| one.set_fence(fence)), "stopping writes"))
+}
+
+pub(super) fn writes_resumed(site: &Site, seen: &Observation) -> Assessment {
+    let fenced = site.members(seen).filter(|one| one.fence().is_some());
+    let verdict = act(fenced.map(|one| one.set_fence(0)), "resuming writes");
+    if matches!(verdict, Verdict::Done) {
+        site.all_respond(seen)?;
+    }
+    Ok(verdict)
+}
+
+/// A server forgets the fence when it restarts.
+fn reopened(site: &Site, fence: u64, seen: &Observation) -> Option<Problem> {
+    let may_take_writes = |one: &Member| {
+        !one.is_standby() && one.info.text("role") == Some("master") && one.fence() != Some(fence)
+    };
+    let one = site.members(seen).find(may_take_writes)?;
+    Some(Problem::new(
+        format!("pod {}", one.server.pod),
+        "it restarted during the demotion, and may have accepted writes that are not recorded",
+        format!(
+            "do not promote the other site. To keep this site, {Upgrade} with replication.role=Primary, then start again"
+        ),
+    ))
+}
+
+/// Records which server has each shard. With `drains`, it first waits until the recorder has stored every write.
+pub(super) fn handover_recorded(
+    site: &Site,
+    id: u64,
+    drains: bool,
+    seen: &Observation,
+) -> Assessment {
+    if site.record(seen)?.handover.is_some_and(|it| it.id == id) {
+        return Ok(Verdict::Done);
+    }
+    let (mut handover, landscape) = (Dataset::default(), View::new(seen).answering(&site.shards));
+    handover.id = id;
+    if landscape.owned().len() == SLOTS {
+        for master in landscape
+            .shards()
+            .iter()
+            .filter_map(|shard| landscape.owner(shard))
+        {
+            let mut holder = Holder::default();
+            (holder.pod, holder.slots) =
+                (master.server.pod.clone(), master.myself().slots.to_string());
+            holder.keys = site
+                .member(&holder.pod, seen)
+                .map_or(0, Member::permanent_keys);
+            handover.holders.push(holder);
+        }
+    }
+    if drains {
+        if let Some(problem) = reopened(site, id, seen) {
+            return Ok(Verdict::Fail(problem));
+        }
+        site.all_respond(seen)?;
+        let drained = site
+            .recorder(DRAINED, seen)?
+            .and_then(|text| text.strip_prefix(&format!("{id} ")));
+        let Some(chain) = drained.filter(|_| !handover.holders.is_empty()) else {
+            return Ok(wait(format!(
+                "the recorder, deployment/{}-recorder, has not stored the last writes yet",
+                site.cluster
+            )));
+        };
+        chain.clone_into(&mut handover.chain);
+    }
+    let mut entries = remove(&[PROMOTION, PROMOTED, STATUS, STOP]);
+    entries.push(set(HANDOVER, &handover));
+    Ok(site.write(entries, "recording which server has each shard"))
+}
+
+pub(super) fn handover_removed(site: &Site, id: u64, seen: &Observation) -> Assessment {
+    let is_recorded = site.record(seen)?.handover.is_some_and(|it| it.id == id);
+    Ok(if is_recorded {
+        site.write(remove(&[HANDOVER]), "canceling the demotion")
+    } else {
+        Verdict::Done
+    })
+}
+
+/// Restarts the servers as a standby. With a fence, no master may have lost it.
+pub(super) fn servers_demoted(site: &Site, fence: Option<u64>, seen: &Observation) -> Assessment {
+    if let Some(problem) = fence.and_then(|fence| reopened(site, fence, seen)) {
+        return Ok(Verdict::Fail(problem));
+    }
+    let nodes = site.members(seen).filter(|one| !one.is_standby());
+    let orders: Vec<_> = nodes
+        .filter(|one| !one.is_loading())
+        .map(|one| one.order(Order::Demote))
+        .collect();
+    if orders.is_empty() {
+        site.all_respond(seen)?;
+        if let Some(one) = site.members(seen).find(|one| !one.is_standby()) {
+            return Ok(wait(format!("pod {} is loading its data", one.server.pod)));
+        }
+    }
+    let why = format!("restarting {} servers as a standby", orders.len());
+    Ok(act(orders, why))
+}
+
+/// Waits until the recording tells the other site that it may be promoted.
+pub(super) fn recording_sealed(site: &Site, seen: &Observation) -> Assessment {
+    let chain = site.record(seen)?.handover.map(|it| it.chain);
+    Ok(if site.recorder(SEALED, seen)? == chain.as_deref() {
+        Verdict::Done
+    } else {
+        wait(format!(
+            "the recorder, deployment/{}-recorder, has not stored the demotion yet",
+            site.cluster
+        ))
+    })
+}

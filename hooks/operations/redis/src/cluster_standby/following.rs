@@ -1,0 +1,72 @@
+//! The step that waits until a standby follows its primary, and passes on the confirmation to discard data.
+
+use midships_engine::step::Verdict;
+use midships_model::redis::cluster_standby::{ACCEPTED, ANY_CHAIN, Cause, PROMOTION, STOP};
+use midships_operations_workloads::verdict::wait;
+
+use super::command::{remove, set};
+use super::site::{Assessment, Site, failure, now, wait_up_to};
+use crate::query::Observation;
+
+/// As the accepted chain, it uses up the confirmation.
+pub(super) const USED: &str = "used";
+/// A store that fails for this many seconds is not merely busy.
+const GRACE_SECONDS: i64 = 15;
+
+pub(super) fn standby_following(site: &Site, seen: &Observation) -> Assessment {
+    let record = site.record(seen)?;
+    if record.stop.is_some() || record.promotion.is_some() {
+        return Ok(site.write(
+            remove(&[STOP, PROMOTION]),
+            "canceling an unfinished promotion",
+        ));
+    }
+    if !site.is_confirmed && record.accepted.is_some() {
+        return Ok(site.write(
+            remove(&[ACCEPTED]),
+            "resetting replication.discardLocalData",
+        ));
+    }
+    let status = record
+        .status
+        .filter(|it| it.is_current(now(seen)) && it.configuration == site.configuration);
+    let Some(status) = status else {
+        return Ok(wait(format!(
+            "the feeder, deployment/{}-standby, has not reported yet",
+            site.cluster
+        )));
+    };
+    let trouble = status.trouble.as_ref();
+    let declined = trouble
+        .filter(|it| it.cause == Cause::Declined)
+        .map(|it| it.chain.as_str());
+    if site.is_confirmed && record.accepted.is_none() {
+        let chain = if status.chain.is_empty() {
+            Some(ANY_CHAIN)
+        } else {
+            declined.or(status.is_synced.then_some(USED))
+        };
+        if let Some(chain) = chain {
+            return Ok(site.write(
+                vec![set(ACCEPTED, &chain)],
+                "confirming replication.discardLocalData",
+            ));
+        }
+    }
+    let accepted = record.accepted.as_deref();
+    let is_accepted = declined.is_some()
+        && (accepted == declined || (accepted == Some(ANY_CHAIN) && status.chain.is_empty()));
+    Ok(match trouble {
+        _ if is_accepted => wait("the feeder has not seen the confirmation yet"),
+        Some(trouble) if trouble.cause == Cause::Misconfigured => {
+            wait_up_to(GRACE_SECONDS, trouble.why.as_str(), seen)
+                .unwrap_or_else(|| failure(trouble))
+        }
+        Some(trouble) if declined.is_some() && status.chain.is_empty() => failure(trouble),
+        _ if status.is_synced || status.awaits_promotion => Verdict::Done,
+        // The standby has a copy, and the fault is at the other site. It must not block changes here.
+        Some(_) if status.applied.is_some() => Verdict::Done,
+        Some(trouble) => wait(trouble.why.as_str()),
+        None => wait("the servers are syncing from the recording"),
+    })
+}

@@ -1,0 +1,71 @@
+//! The steps that prepare the servers of a promoted standby for the usual steps that form a cluster.
+
+use midships_client_redis::SLOTS;
+use midships_client_redis::site_role::Order;
+use midships_engine::step::Verdict;
+use midships_operations_workloads::verdict::{act, wait};
+
+use super::site::{Assessment, Member, Site};
+use crate::query::Observation;
+use crate::shard_slots::ShardSlots;
+use crate::view::{Standing, View};
+
+/// A server claims every slot in which it has a key. A stray key must not take a slot from the shard that has its data.
+pub(super) fn stray_slots_dropped(
+    masters: &Site,
+    slots: &[ShardSlots],
+    seen: &Observation,
+) -> Assessment {
+    let (landscape, mut orders) = (View::new(seen).landscape(&masters.shards)?, Vec::new());
+    for (shard, master) in landscape.numbered() {
+        let own = slots.iter().find(|it| it.shard == shard);
+        let stray = own
+            .map(|own| master.myself().slots.without(&own.slots))
+            .filter(|it| !it.is_empty());
+        orders.extend(
+            masters
+                .member(&master.server.pod, seen)
+                .zip(stray)
+                .map(|(one, stray)| one.order(Order::DropSlots(stray))),
+        );
+    }
+    Ok(act(orders, "giving up the slots of stray keys"))
+}
+
+/// Whether a server has data and is outside the cluster: it is still a standby, or was promoted and then replaced.
+pub(super) fn is_left_over(one: Member, seen: &Observation) -> bool {
+    let is_alone = |nodes| {
+        Standing {
+            server: one.server,
+            nodes,
+        }
+        .is_alone()
+    };
+    one.is_standby() || (one.has_keys() && View::new(seen).nodes(one.server).is_ok_and(is_alone))
+}
+
+/// Whether the servers other than these own every slot.
+pub(super) fn others_serve(site: &Site, pods: &[String], seen: &Observation) -> bool {
+    let others = site.only(|server| !pods.contains(&server.pod));
+    View::new(seen).answering(&others.shards).owned().len() == SLOTS
+}
+
+/// Restarts servers without their data, because only an empty node can become a replica.
+pub(super) fn servers_reset(site: &Site, pods: &[String], seen: &Observation) -> Assessment {
+    let listed = site.only(|server| pods.contains(&server.pod));
+    let orders: Vec<_> = listed
+        .members(seen)
+        .filter(|one| is_left_over(*one, seen))
+        .map(|one| one.order(Order::Join))
+        .collect();
+    if orders.is_empty() {
+        return listed.all_respond(seen).map(|()| Verdict::Done);
+    }
+    if !others_serve(site, pods, seen) {
+        return Ok(wait(
+            "a promoted master does not respond, so the other copies are kept",
+        ));
+    }
+    let why = format!("restarting {} servers as empty replicas", orders.len());
+    Ok(act(orders, why))
+}

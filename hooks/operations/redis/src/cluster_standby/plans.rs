@@ -1,0 +1,455 @@
+//! Plans the role changes of a site from its servers and its stored state.
+
+use midships_client_kubernetes::growth;
+use midships_client_redis::{SLOTS, Slots};
+use midships_engine::remedy::Remedy::{Rollback, Upgrade};
+use midships_engine::step::{Limits, Operation, Phase, Planning, Problem, Verdict};
+use midships_model::redis::cluster_standby::{
+    ACCEPTED, Dataset, FIRST_FENCE, HANDOVER, PROMOTED, PROMOTION, Record, STATUS, STOP,
+};
+
+use super::command::{remove, set};
+use super::following::{USED, standby_following};
+use super::joining::{is_left_over, others_serve};
+use super::promotion::{describe, masters_restarted, newest_copy};
+use super::site::{Member, Site};
+use super::step::{Goal, SiteStep};
+use crate::desired::Desired;
+use crate::layout;
+use crate::query::{Observation, Query};
+use crate::shard_slots::ShardSlots;
+use crate::steps::RedisStep;
+use crate::steps::condition::Pending;
+use crate::view::{View, ask_config_map, ask_stateful_sets};
+
+const ROLE: &str = "replication.role";
+/// How long a plan waits for servers that are restarting.
+const PATIENCE_SECONDS: u64 = 120;
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Plan {
+    RefuseStandby,
+    Demote,
+    Follow,
+    Promote,
+    Join,
+}
+
+pub(super) struct SiteOperation {
+    pub plan: Plan,
+    pub desired: Desired,
+    pub site: Site,
+    pub phase: Phase,
+}
+
+/// Why there are no steps.
+enum Obstacle {
+    Waiting(String),
+    Refused(Problem),
+}
+
+impl From<Pending> for Obstacle {
+    fn from(Pending(why): Pending) -> Self {
+        Self::Waiting(why)
+    }
+}
+
+type Steps = Result<Vec<SiteStep>, Obstacle>;
+
+fn refuse<T>(object: &str, why: &str, remedy: impl std::fmt::Display) -> Result<T, Obstacle> {
+    Err(Obstacle::Refused(Problem::new(object, why, remedy)))
+}
+
+fn recorded(site: &Site, entries: super::command::Entries, why: &str) -> SiteStep {
+    Goal::StateRecorded {
+        entries,
+        why: why.to_owned(),
+    }
+    .at(site)
+}
+
+/// Identifies an attempt. It also serves as a fence, so it must fit `min-replicas-to-write`.
+fn attempt(seen: &Observation) -> u64 {
+    FIRST_FENCE + seen.now % FIRST_FENCE
+}
+
+impl SiteOperation {
+    /// Before the apply, the site with the servers that exist.
+    fn standing(&self, seen: &Observation) -> Result<Site, Pending> {
+        let mut site = self.site.clone();
+        if self.phase == Phase::Before {
+            let shards = self
+                .desired
+                .standing(View::new(seen).stateful_sets(&site.cluster)?);
+            // An earlier attempt may have deleted StatefulSets for Helm to recreate.
+            let missing = site
+                .shards
+                .iter()
+                .filter(|shard| shards.iter().all(|it| it.number != shard.number));
+            site.shards = shards.iter().cloned().chain(missing.cloned()).collect();
+            site.shards.sort_by_key(|shard| shard.number);
+        }
+        Ok(site)
+    }
+
+    /// A rollback must not repeat a confirmation that an old revision contains.
+    fn is_rollback(&self, seen: &Observation) -> Result<bool, Pending> {
+        Ok(self.phase == Phase::Before
+            && growth::is_rollback(
+                self.desired.revision,
+                View::new(seen).config_map(&self.desired.after_config_map())?,
+            ))
+    }
+
+    /// The site for the steps, which must have the servers that exist.
+    fn unscaled(&self, seen: &Observation) -> Result<Site, Obstacle> {
+        if self.standing(seen)?.shards != self.site.shards {
+            return refuse(
+                "shards",
+                "the servers cannot be removed or added during a role change",
+                "change replication.role and shards in separate upgrades",
+            );
+        }
+        let mut site = self.site.clone();
+        if self.is_rollback(seen)? {
+            (site.is_confirmed, site.promote_at) = (false, String::new());
+        }
+        Ok(site)
+    }
+
+    fn refuse_standby(&self, seen: &Observation) -> Steps {
+        if self.site.members(seen).any(Member::is_standby) {
+            return refuse(
+                ROLE,
+                "it is None, but servers of this release are a standby",
+                "set it to Standby, or to Primary to promote them. If you did not intend a change, your values lack the field",
+            );
+        }
+        Ok(Vec::new())
+    }
+
+    fn demote(&self, seen: &Observation) -> Steps {
+        let standing = self.standing(seen)?;
+        let nodes: Vec<_> = standing
+            .members(seen)
+            .filter(|one| !one.is_standby())
+            .collect();
+        let Some(record) = self.site.stored(seen)? else {
+            let remedy = "set it to Primary in a separate upgrade first";
+            return if nodes.is_empty() {
+                Ok(Vec::new())
+            } else {
+                refuse(ROLE, "it cannot change from None to Standby", remedy)
+            };
+        };
+        let is_stale =
+            self.site.is_confirmed && record.accepted.is_none() && self.is_rollback(seen)?;
+        // It comes last, because the steps before a step without an undo are not undone either.
+        let used = is_stale.then(|| {
+            recorded(
+                &self.site,
+                vec![set(ACCEPTED, &USED)],
+                "ignoring replication.discardLocalData in a rollback",
+            )
+        });
+        if nodes.is_empty() {
+            self.check_scale_in(&standing, &record, seen)?;
+            return Ok(Vec::from_iter(used));
+        }
+        if record.promotion.is_some() && self.phase == Phase::After {
+            return refuse(
+                ROLE,
+                "it is Standby, but an upgrade that did not finish has promoted the servers",
+                format!(
+                    "{Upgrade} with replication.role=Primary to finish it, or {Rollback} to demote them"
+                ),
+            );
+        }
+        let site = self.unscaled(seen)?;
+        if !site.is_confirmed {
+            site.all_respond(seen)?;
+        }
+        let (site, id) = (site.responding(seen), attempt(seen));
+        let has_standby = site.members(seen).any(Member::is_standby);
+        let owned = View::new(seen).answering(&site.shards).owned();
+        let records = site.recorder("recoverable", seen)?.is_some();
+        let goals = match record
+            .handover
+            .filter(|_| has_standby && record.promotion.is_none())
+        {
+            Some(begun) if begun.chain.is_empty() || site.is_confirmed || owned.is_empty() => {
+                vec![Goal::ServersDemoted { fence: None }]
+            }
+            Some(begun) => vec![
+                Goal::ServersDemoted {
+                    fence: Some(begun.id),
+                },
+                Goal::RecordingSealed,
+            ],
+            None if records && !site.is_confirmed && !has_standby && owned.len() == SLOTS => vec![
+                Goal::WritesStopped { fence: id },
+                Goal::HandoverRecorded { id, drains: true },
+                Goal::ServersDemoted { fence: Some(id) },
+                Goal::RecordingSealed,
+            ],
+            None if owned.is_empty() && !nodes.iter().any(|one| one.has_keys()) => {
+                vec![Goal::ServersDemoted { fence: None }]
+            }
+            None if site.is_confirmed || !nodes.iter().any(|one| one.has_keys()) => {
+                vec![
+                    Goal::HandoverRecorded { id, drains: false },
+                    Goal::ServersDemoted { fence: None },
+                ]
+            }
+            None => {
+                let why = if records {
+                    "the cluster is not complete"
+                } else {
+                    "it has no continuous backup"
+                };
+                return refuse(
+                    ROLE,
+                    &format!("this site has data that the other site cannot get, because {why}"),
+                    "keep the role Primary until `doctor` shows a healthy cluster with backup.continuous. To give up the data \
+                     instead, set replication.discardLocalData to true",
+                );
+            }
+        };
+        Ok(goals
+            .into_iter()
+            .map(|goal| goal.at(&site))
+            .chain(used)
+            .collect())
+    }
+
+    /// A standby may lose only servers whose data the others have.
+    fn check_scale_in(
+        &self,
+        standing: &Site,
+        record: &Record,
+        seen: &Observation,
+    ) -> Result<(), Obstacle> {
+        let removed = standing.only(|server| self.desired.servers().all(|it| it != server));
+        let is_empty = removed.all_respond(seen).is_ok()
+            && !removed
+                .members(seen)
+                .any(|one| one.has_keys() || one.stream().is_some());
+        let newest = removed
+            .members(seen)
+            .filter_map(Member::stream)
+            .map(|it| it.chain)
+            .max();
+        let is_covered =
+            newest_copy(&self.site, record, seen).is_some_and(|copy| newest <= Some(copy.chain));
+        if is_empty
+            || is_covered
+            || (self.site.is_confirmed && record.accepted.is_none() && !self.is_rollback(seen)?)
+        {
+            return Ok(());
+        }
+        refuse(
+            "shards",
+            "the remaining servers of this standby would not have a complete copy",
+            "scale in the primary first, and wait until `doctor` shows that the standby follows it",
+        )
+    }
+
+    fn follow(&self, seen: &Observation) -> Vec<SiteStep> {
+        let is_done = matches!(standby_following(&self.site, seen), Ok(Verdict::Done));
+        Vec::from_iter((!is_done).then(|| Goal::StandbyFollowing.at(&self.site)))
+    }
+
+    fn promote(&self, seen: &Observation) -> Steps {
+        let Some(record) = self.site.stored(seen)? else {
+            // The apply creates the ConfigMap, so the post-upgrade Job decides.
+            return Ok(Vec::new());
+        };
+        if !self.site.is_being_promoted(seen) {
+            // A demotion was abandoned before it restarted a server.
+            let is_fenced = self.site.members(seen).any(|one| one.fence().is_some());
+            if !is_fenced && (record.handover.is_none() || self.site.members(seen).next().is_none())
+            {
+                return Ok(Vec::new());
+            }
+            self.site.all_respond(seen)?;
+            return Ok(vec![
+                recorded(&self.site, remove(&[HANDOVER]), "canceling the demotion"),
+                Goal::WritesResumed.at(&self.site),
+            ]);
+        }
+        let site = self.unscaled(seen)?;
+        let nodes: Vec<_> = site.members(seen).filter(|one| !one.is_standby()).collect();
+        let has_cluster = nodes.iter().any(|one| one.has_keys())
+            || !View::new(seen).answering(&site.shards).owned().is_empty();
+        let choice = |skips_feeder| {
+            Goal::CopyChosen {
+                id: attempt(seen),
+                skips_feeder,
+            }
+            .at(&site)
+        };
+        let restart = Goal::MastersRestarted.at(&site);
+        Ok(match &record {
+            Record {
+                promotion: Some(copy),
+                ..
+            } => {
+                let is_done =
+                    copy.is_serving || matches!(masters_restarted(&site, seen), Ok(Verdict::Done));
+                Vec::from_iter((!is_done).then_some(restart))
+            }
+            // The standby servers are left over, and must never replace a cluster.
+            Record { handover: None, .. } if has_cluster => Vec::new(),
+            // A master that is still a node has kept the recorder from telling the other site.
+            _ if !nodes.is_empty() => {
+                let is_unsealed = record.handover.is_some() && record.status.is_none();
+                vec![
+                    Goal::ServersDemoted { fence: None }.at(&site.responding(seen)),
+                    choice(is_unsealed),
+                    restart,
+                ]
+            }
+            _ => vec![choice(false), restart],
+        })
+    }
+
+    fn join(&self, seen: &Observation) -> Steps {
+        let (site, promotion) = (
+            &self.site,
+            self.site.stored(seen)?.and_then(|record| record.promotion),
+        );
+        let forming = promotion.as_ref().filter(|copy| !copy.is_serving);
+        let is_holder =
+            |pod: &str| forming.is_some_and(|copy| copy.holders.iter().any(|it| it.pod == pod));
+        let left_over = site.members(seen).filter(|one| !is_holder(&one.server.pod));
+        let left_over = left_over
+            .filter(|one| one.is_standby() || (promotion.is_some() && is_left_over(*one, seen)));
+        let pods: Vec<_> = left_over.map(|one| one.server.pod.clone()).collect();
+        let mut steps = forming.map(|copy| form(site, copy)).unwrap_or_default();
+        if !pods.is_empty() && (forming.is_some() || others_serve(site, &pods, seen)) {
+            // After the apply, the usual operations attach them to their masters.
+            steps.push(Goal::ServersReset { pods }.at(&site.responding(seen)));
+        } else if !pods.is_empty() {
+            return Ok(steps);
+        }
+        if promotion.is_some() && self.phase == Phase::After && site.all_respond(seen).is_ok() {
+            steps.push(recorded(
+                site,
+                remove(&[STOP, PROMOTION, HANDOVER, ACCEPTED, STATUS]),
+                "all servers have left the standby",
+            ));
+        }
+        Ok(steps)
+    }
+}
+
+/// The steps that make a cluster of the restarted holders.
+fn form(site: &Site, copy: &Dataset) -> Vec<SiteStep> {
+    let masters = site.only(|server| copy.holders.iter().any(|it| it.pod == server.pod));
+    let known: Option<Vec<Slots>> = copy
+        .holders
+        .iter()
+        .map(|it| it.slots.parse().ok().filter(|_| !it.slots.is_empty()))
+        .collect();
+    // Without a layout, each master keeps the slots in which it has keys.
+    let ranges = known
+        .clone()
+        .unwrap_or_else(|| layout::fresh(copy.holders.len()));
+    let slots: Vec<_> = masters
+        .shards
+        .iter()
+        .zip(ranges)
+        .map(|(shard, slots)| ShardSlots {
+            shard: shard.number,
+            slots,
+        })
+        .collect();
+    let (mut served, shards) = (copy.clone(), masters.shards.clone());
+    served.is_serving = true;
+    let report = format!("promoted with {}", describe(copy));
+    let formation = [
+        RedisStep::SlotsAssigned {
+            shards: shards.clone(),
+            slots: slots.clone(),
+        },
+        RedisStep::NodesMet {
+            shards: shards.clone(),
+        },
+        RedisStep::ClusterServing { shards },
+    ];
+    let strays = known.map(|_| Goal::StraySlotsDropped { slots }.at(&masters));
+    let done = recorded(
+        &masters,
+        vec![set(PROMOTION, &served), set(PROMOTED, &report)],
+        &report,
+    );
+    strays
+        .into_iter()
+        .chain(formation.map(SiteStep::Usual))
+        .chain([done])
+        .collect()
+}
+
+impl Operation for SiteOperation {
+    type Step = SiteStep;
+
+    fn name(&self) -> &'static str {
+        match self.plan {
+            Plan::RefuseStandby | Plan::Demote | Plan::Promote => "change_site_role",
+            Plan::Follow => "await_standby",
+            Plan::Join => "form_promoted_cluster",
+        }
+    }
+
+    fn phase(&self) -> &'static str {
+        self.phase.as_str()
+    }
+
+    fn fingerprint(&self) -> String {
+        self.desired.digest.clone()
+    }
+
+    fn limits(&self) -> Limits {
+        Limits {
+            seconds: PATIENCE_SECONDS,
+            ..Limits::default()
+        }
+    }
+
+    fn observe(&self, seen: &Observation) -> Vec<Query> {
+        let mut queries = self.site.queries(seen);
+        if self.phase == Phase::Before && self.plan != Plan::RefuseStandby {
+            queries.extend([
+                ask_stateful_sets(&self.site.cluster),
+                ask_config_map(&self.desired.after_config_map()),
+            ]);
+            queries.extend(self.standing(seen).iter().flat_map(Site::first_queries));
+        }
+        seen.unasked(queries)
+    }
+
+    fn plan(&self, seen: &Observation) -> Planning<SiteStep> {
+        let steps = match self.plan {
+            Plan::RefuseStandby => self.refuse_standby(seen),
+            Plan::Demote => self.demote(seen),
+            Plan::Follow => Ok(self.follow(seen)),
+            Plan::Promote => self.promote(seen),
+            Plan::Join => self.join(seen),
+        };
+        match steps {
+            Ok(steps) if steps.is_empty() => Planning::Nothing {
+                why: "the servers have the site's role".to_owned(),
+            },
+            Ok(steps) => Planning::Steps(steps),
+            Err(Obstacle::Refused(problem)) => Planning::Refused(problem),
+            Err(Obstacle::Waiting(why)) => Planning::Wait {
+                otherwise: Problem::new(
+                    ROLE,
+                    format!("the role cannot change: {why}"),
+                    "check these objects with `kubectl describe`, and retry. Only replication.discardLocalData lets a demotion skip a server",
+                ),
+                why,
+            },
+        }
+    }
+}

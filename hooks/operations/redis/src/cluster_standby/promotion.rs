@@ -1,0 +1,346 @@
+//! The steps that choose one complete copy on a standby, and restart its servers as cluster masters.
+
+use std::collections::BTreeSet;
+
+use midships_client_redis::site_role::Order;
+use midships_engine::step::{Problem, Verdict};
+use midships_model::redis::cluster_standby::{
+    Dataset, Holder, ORIGIN, PROMOTION, Record, STOP, Stop, Stopped,
+};
+use midships_operations_workloads::verdict::{act, wait};
+
+use super::command::{SiteCommand, remove, set};
+use super::site::{Assessment, Member, Site, failure, now, wait_up_to};
+use crate::query::Observation;
+
+/// The seconds that a feeder may take to acknowledge a request, and that a server may be silent before another takes its place.
+const FEEDER_SECONDS: i64 = 10;
+const SERVER_SECONDS: i64 = 45;
+
+fn holder(one: Member, slots: String) -> Holder {
+    let mut holder = Holder::default();
+    (holder.pod, holder.slots) = (one.server.pod.clone(), slots);
+    (holder.keys, holder.offset) = (one.permanent_keys(), one.offset());
+    holder
+}
+
+/// The most advanced server of each shard of a chain. With `offsets`, it must be exactly there.
+fn of_chain(
+    site: &Site,
+    record: &Record,
+    chain: &str,
+    offsets: &[u64],
+    seen: &Observation,
+) -> Vec<Option<Holder>> {
+    let members = || {
+        site.members(seen)
+            .filter(|one| one.stream().is_some_and(|it| it.chain == chain))
+    };
+    let shards = members().find_map(Member::stream).map_or(1, |it| it.shards);
+    let best = |shard: usize| {
+        let fits = |one: &Member| {
+            one.shard as usize == shard && offsets.get(shard).is_none_or(|it| *it == one.offset())
+        };
+        let best = members()
+            .filter(fits)
+            .max_by_key(|one| (one.offset(), std::cmp::Reverse(&one.server.pod)))?;
+        Some(holder(best, slots(record, chain, shard)))
+    };
+    (0..shards).map(best).collect()
+}
+
+fn slots(record: &Record, chain: &str, shard: usize) -> String {
+    let layout = record
+        .status
+        .as_ref()
+        .and_then(|status| status.layouts.get(chain));
+    layout
+        .and_then(|it| it.get(shard))
+        .cloned()
+        .unwrap_or_default()
+}
+
+/// Whether a standby server has the data of a holder, in `chain` or else from before a demotion.
+fn has_data(one: Member, chain: &str, holder: &Holder) -> bool {
+    match one.stream() {
+        Some(stream) => stream.chain == chain && one.offset() >= holder.offset,
+        None => {
+            chain.is_empty()
+                && one.is_standby()
+                && !one.is_loading()
+                && one.permanent_keys() >= holder.keys
+        }
+    }
+}
+
+/// The other servers of a pod's shard.
+fn peers<'a>(
+    site: &'a Site,
+    pod: &'a str,
+    seen: &'a Observation,
+) -> impl Iterator<Item = Member<'a>> {
+    let set = |pod: &'a str| pod.rsplit_once('-').map(|(set, _)| set);
+    site.members(seen)
+        .filter(move |one| one.server.pod != pod && set(&one.server.pod) == set(pod))
+}
+
+/// The newest copy for which each shard has a responding server.
+pub(super) fn newest_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Dataset> {
+    let mut copy = Dataset::default();
+    let chains: BTreeSet<_> = site
+        .members(seen)
+        .filter_map(Member::stream)
+        .map(|it| it.chain)
+        .collect();
+    for chain in chains.into_iter().rev() {
+        if let Some(holders) = of_chain(site, record, &chain, &[], seen)
+            .into_iter()
+            .collect()
+        {
+            copy.time = record
+                .status
+                .as_ref()
+                .filter(|it| it.chain == chain)
+                .and_then(|it| it.applied);
+            (copy.chain, copy.holders) = (chain, holders);
+            return Some(copy);
+        }
+    }
+    let old = |old: &Holder| {
+        let mut candidates = site
+            .member(&old.pod, seen)
+            .into_iter()
+            .chain(peers(site, &old.pod, seen).filter(|_| site.is_confirmed));
+        candidates
+            .find(|one| has_data(*one, "", old))
+            .map(|one| holder(one, old.slots.clone()))
+    };
+    copy.holders = record
+        .handover
+        .as_ref()?
+        .holders
+        .iter()
+        .map(old)
+        .collect::<Option<_>>()?;
+    (!copy.holders.is_empty()).then_some(copy)
+}
+
+/// The newest chain, with an empty server for each shard that has lost it.
+fn partial_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Dataset> {
+    let mut copy = Dataset::default();
+    copy.chain = site
+        .members(seen)
+        .filter_map(Member::stream)
+        .map(|it| it.chain)
+        .max()?;
+    let found = of_chain(site, record, &copy.chain, &[], seen)
+        .into_iter()
+        .enumerate();
+    let fill = |(shard, found): (usize, Option<Holder>)| {
+        let empty = site
+            .members(seen)
+            .find(|one| one.shard as usize == shard && !one.has_keys());
+        found.or_else(|| Some(holder(empty?, slots(record, &copy.chain, shard))))
+    };
+    copy.holders = found.map(fill).collect::<Option<_>>()?;
+    Some(copy)
+}
+
+/// Asks the feeder to stop, and records the copy to promote. `skips_feeder` is for a demotion that the other site cannot have seen.
+pub(super) fn copy_chosen(
+    site: &Site,
+    id: u64,
+    skips_feeder: bool,
+    seen: &Observation,
+) -> Assessment {
+    let record = site.record(seen)?;
+    if record.promotion.as_ref().is_some_and(|it| it.id == id) {
+        return Ok(Verdict::Done);
+    }
+    let mut stop = Stop::default();
+    (stop.id, stop.is_forced, stop.time) = (id, site.is_confirmed, site.promote_at.clone());
+    if record.stop.as_ref() != Some(&stop) {
+        return Ok(site.write(
+            vec![set(STOP, &stop)],
+            "asking the feeder to stop all shards at one time",
+        ));
+    }
+    let may_guess = skips_feeder || (stop.is_forced && stop.time.is_empty());
+    let status = record.status.as_ref();
+    let is_running = status.is_some_and(|it| it.is_current(now(seen)));
+    let stopped = status
+        .and_then(|it| it.stop.as_ref())
+        .filter(|it| it.id == id && (it.is_final || is_running));
+    match stopped {
+        Some(Stopped {
+            refusal: Some(refusal),
+            ..
+        }) if !skips_feeder => Ok(failure(refusal)),
+        Some(Stopped {
+            is_final: false, ..
+        }) if !skips_feeder => Ok(wait("the shards are applying the rest of the recording")),
+        Some(stopped) => Ok(choose(site, id, &record, stopped, may_guess, seen)),
+        None => {
+            let seconds = if may_guess {
+                FEEDER_SECONDS * i64::from(is_running)
+            } else {
+                3 * FEEDER_SECONDS
+            };
+            Ok(
+                match wait_up_to(seconds, "the feeder has not responded yet", seen) {
+                    Some(waiting) => waiting,
+                    None if may_guess => choose(site, id, &record, &Stopped::default(), true, seen),
+                    None => Verdict::Fail(Problem::new(
+                        format!("Deployment {}-standby", site.cluster),
+                        "the feeder is not running, so the other site cannot be checked",
+                        "it runs while replication.role is Standby. To promote the data that the servers have, make sure that the other \
+                     site accepts no writes, then set replication.forcePromotion to true, without replication.promoteAt",
+                    )),
+                },
+            )
+        }
+    }
+}
+
+fn choose(
+    site: &Site,
+    id: u64,
+    record: &Record,
+    stopped: &Stopped,
+    may_guess: bool,
+    seen: &Observation,
+) -> Verdict<SiteCommand> {
+    let exact = of_chain(site, record, &stopped.chain, &stopped.offsets, seen)
+        .into_iter()
+        .collect::<Option<Vec<_>>>();
+    let (is_exact, is_loading) = (exact.is_some(), site.members(seen).any(Member::is_loading));
+    let copy = if let Some(holders) = exact {
+        let mut copy = Dataset::default();
+        (copy.chain, copy.time, copy.is_exact, copy.holders) =
+            (stopped.chain.clone(), stopped.time, true, holders);
+        Some(copy)
+    } else if is_loading {
+        return wait("a server is loading its data");
+    } else {
+        newest_copy(site, record, seen)
+            .filter(|copy| may_guess || (stopped.chain.is_empty() && copy.chain.is_empty()))
+    };
+    let lost =
+        || partial_copy(site, record, seen).filter(|_| may_guess && site.discards_lost_slots);
+    let Some(mut copy) = copy.or_else(lost) else {
+        let why = "no complete copy: a shard has no running server with the data";
+        return wait_up_to(SERVER_SECONDS, why, seen).unwrap_or_else(|| {
+            Verdict::Fail(Problem::new(
+                "servers",
+                why,
+                "get one pod of each shard running, and let it sync. If a shard's data is lost, set replication.forcePromotion and \
+                 shards.discardLostSlots to true",
+            ))
+        });
+    };
+    copy.id = id;
+    let mut entries = vec![set(PROMOTION, &copy)];
+    // After a canceled demotion, the data still continues the same chain as before.
+    if is_exact && stopped.is_complete {
+        entries.push(set(ORIGIN, &copy.chain));
+    } else if !copy.chain.is_empty() {
+        entries.extend(remove(&[ORIGIN]));
+    }
+    site.write(entries, format!("choosing {}", describe(&copy)))
+}
+
+/// Names the data of a promotion.
+pub(super) fn describe(copy: &Dataset) -> String {
+    match copy
+        .time
+        .and_then(|time| jiff::Timestamp::from_microsecond(time).ok())
+    {
+        Some(time) if copy.is_exact => format!("the data of {time}"),
+        Some(time) => format!(
+            "the data that the servers had, which the feeder last confirmed for {time}; the shards may differ"
+        ),
+        None if copy.chain.is_empty() => "the data from before the demotion".to_owned(),
+        None => "the data that the servers had, of an unknown time".to_owned(),
+    }
+}
+
+pub(super) fn copy_released(site: &Site, id: u64, seen: &Observation) -> Assessment {
+    let is_asked = site.record(seen)?.stop.is_some_and(|it| it.id == id);
+    Ok(if is_asked {
+        site.write(remove(&[STOP, PROMOTION]), "letting the feeder continue")
+    } else {
+        Verdict::Done
+    })
+}
+
+/// Restarts each holder as a cluster master. Another server of its shard replaces one that is lost.
+pub(super) fn masters_restarted(site: &Site, seen: &Observation) -> Assessment {
+    let Some(mut copy) = site.record(seen)?.promotion else {
+        return Ok(wait("the promotion is not recorded"));
+    };
+    let (mut orders, mut busy, mut lost) = (Vec::new(), None, None);
+    for (index, holder) in copy.holders.iter().enumerate() {
+        match site.member(&holder.pod, seen) {
+            Some(one) if one.is_loading() => {
+                busy = Some(format!("pod {} is loading its data", holder.pod))
+            }
+            // It may already serve, so the count only shows that its volume is still there.
+            Some(one) if !one.is_standby() && 2 * one.permanent_keys() >= holder.keys => {}
+            Some(one)
+                if one.is_standby()
+                    && (has_data(one, &copy.chain, holder)
+                        || !one.has_keys() && holder.offset == 0 && holder.keys == 0) =>
+            {
+                // The file must be complete before the order, because a crash could follow it.
+                if one.info.truth("rdb_bgsave_in_progress") == Some(true) {
+                    busy = Some(format!("pod {} is saving its data", holder.pod));
+                } else if one.info.value("rdb_changes_since_last_save") == Some(0_u64) {
+                    orders.push(one.order(Order::Promote));
+                } else {
+                    orders.push(one.order(Order::Save));
+                }
+            }
+            _ => lost = Some(index),
+        }
+    }
+    if !orders.is_empty() {
+        return Ok(act(
+            orders,
+            "saving one server of each shard, and restarting it as a master",
+        ));
+    }
+    let Some(index) = lost else {
+        return Ok(busy.map_or(Verdict::Done, wait));
+    };
+    let old = copy.holders[index].clone();
+    if let Some(waiting) = wait_up_to(
+        SERVER_SECONDS,
+        format!("pod {} has not returned with its data", old.pod),
+        seen,
+    ) {
+        return Ok(waiting);
+    }
+    let is_behind =
+        |one: &Member| site.is_confirmed && one.stream().is_some_and(|it| it.chain == copy.chain);
+    let candidates = peers(site, &old.pod, seen).chain(site.member(&old.pod, seen));
+    let Some(next) = candidates
+        .filter(|one| has_data(*one, &copy.chain, &old) || is_behind(one))
+        .max_by_key(|one| one.offset())
+    else {
+        return Ok(Verdict::Fail(Problem::new(
+            format!("pod {}", old.pod),
+            "it has not returned with its data, and no other server of its shard has the same",
+            "get it running and retry, or set replication.forcePromotion to true to accept a server that is behind",
+        )));
+    };
+    copy.is_exact &= next.offset() == old.offset;
+    copy.holders[index] = holder(next, old.slots.clone());
+    let mut entries = vec![set(PROMOTION, &copy)];
+    if !copy.is_exact && !copy.chain.is_empty() {
+        entries.extend(remove(&[ORIGIN]));
+    }
+    Ok(site.write(
+        entries,
+        format!("promoting pod {} in place of {}", next.server.pod, old.pod),
+    ))
+}

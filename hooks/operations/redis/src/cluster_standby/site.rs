@@ -1,0 +1,280 @@
+//! The servers and the stored state of one site, as every step of a role change observes them.
+
+use midships_client_redis::role::MIN_REPLICAS;
+use midships_client_redis::site_role::Order;
+use midships_client_redis::size::Size;
+use midships_client_redis::{self as redis, Information, Request};
+use midships_engine::journal::hash;
+use midships_engine::step::{Problem, Verdict};
+use midships_model::manifest::values::ClusterReplication;
+use midships_model::redis::cluster_standby::{FIRST_FENCE, Record, SUFFIX, Stream, Trouble};
+use midships_model::redis::replication::Role;
+use midships_operations_workloads::verdict::act;
+use serde::{Deserialize, Serialize};
+
+use super::command::{Entries, SiteCommand};
+use crate::desired::{Desired, Server, Shard};
+use crate::query::{Answer, Observation, Query};
+use crate::steps::condition::Pending;
+use crate::view::{View, ask_config_map};
+use crate::vocabulary::Command;
+
+pub(super) type Assessment = Result<Verdict<SiteCommand>, Pending>;
+
+const SINCE: &str = "since";
+
+/// A digest of the values that a feeder reads at its start.
+#[must_use]
+pub fn configuration(desired: &Desired, replication: &ClusterReplication) -> String {
+    let ClusterReplication {
+        source,
+        primary_release,
+        delay_minutes,
+        ..
+    } = replication;
+    hash(&format!(
+        "{source:?} {primary_release} {delay_minutes} {:?} {}",
+        desired.shards, replication.identity_secret_name
+    ))
+}
+
+/// One site of a Redis Cluster.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Site {
+    pub(super) cluster: String,
+    pub(super) role: Role,
+    pub(super) shards: Vec<Shard>,
+    /// `forcePromotion` on a primary, and `discardLocalData` on a standby.
+    pub(super) is_confirmed: bool,
+    pub(super) promote_at: String,
+    pub(super) discards_lost_slots: bool,
+    pub(super) configuration: String,
+    /// How long a server may take to restart, or to sync.
+    pub(super) seconds: u64,
+}
+
+/// A server that has responded.
+#[derive(Clone, Copy)]
+pub(super) struct Member<'a> {
+    pub server: &'a Server,
+    pub shard: u32,
+    pub info: &'a Information,
+}
+
+impl Member<'_> {
+    pub fn is_standby(self) -> bool {
+        self.info.truth("cluster_enabled") != Some(true)
+    }
+
+    pub fn is_loading(self) -> bool {
+        self.info.truth("loading") == Some(true)
+    }
+
+    /// The chain that its data comes from.
+    pub fn stream(self) -> Option<Stream> {
+        let stream = Stream::parse(self.info.text("master_replid")?)?;
+        (self.is_standby() && !self.is_loading() && stream.shard == self.shard as usize)
+            .then_some(stream)
+    }
+
+    pub fn offset(self) -> u64 {
+        self.info.value("master_repl_offset").unwrap_or(0)
+    }
+
+    pub fn has_keys(self) -> bool {
+        self.is_loading() || Size::of(self.info).keys > 0
+    }
+
+    pub fn permanent_keys(self) -> u64 {
+        Size::of(self.info).permanent.unwrap_or(0)
+    }
+
+    /// The fence with which a demotion has stopped its writes.
+    pub fn fence(self) -> Option<u64> {
+        self.info
+            .value(MIN_REPLICAS)
+            .filter(|fence| *fence >= FIRST_FENCE)
+    }
+
+    /// Stops its writes, or with 0 resumes them.
+    pub fn set_fence(self, fence: u64) -> SiteCommand {
+        let request = Request::Configure {
+            name: MIN_REPLICAS.to_owned(),
+            value: fence.to_string(),
+        };
+        SiteCommand::Usual(Command::redis(&self.server.address, request))
+    }
+
+    pub fn order(self, order: Order) -> SiteCommand {
+        SiteCommand::Order {
+            address: self.server.address.clone(),
+            run_id: self.info.text("run_id").unwrap_or_default().to_owned(),
+            order,
+        }
+    }
+}
+
+impl Site {
+    pub(super) fn of(desired: &Desired, replication: &ClusterReplication) -> Self {
+        Self {
+            cluster: desired.full_name.clone(),
+            role: replication.role,
+            shards: desired.shards.clone(),
+            is_confirmed: match replication.role {
+                Role::Standby => replication.discard_local_data,
+                _ => replication.force_promotion,
+            },
+            promote_at: replication.promote_at.clone(),
+            discards_lost_slots: desired.requirements.discards_lost_slots,
+            configuration: configuration(desired, replication),
+            seconds: desired.renewal_seconds.max(desired.patience_seconds),
+        }
+    }
+
+    /// The same with only these servers.
+    pub(super) fn only(&self, keeps: impl Fn(&Server) -> bool) -> Self {
+        let mut site = self.clone();
+        site.shards
+            .iter_mut()
+            .for_each(|shard| shard.servers.retain(&keeps));
+        site.shards.retain(|shard| !shard.servers.is_empty());
+        site
+    }
+
+    /// The same with only the servers that have responded.
+    pub(super) fn responding(&self, seen: &Observation) -> Self {
+        self.only(|server| self.member(&server.pod, seen).is_some())
+    }
+
+    fn config_map(&self, suffix: &str) -> String {
+        format!("{}-{suffix}", self.cluster)
+    }
+
+    /// The queries that show the role of each server.
+    pub(super) fn first_queries(&self) -> Vec<Query> {
+        let servers = self.shards.iter().flat_map(|shard| &shard.servers);
+        let state = (self.role != Role::None).then(|| ask_config_map(&self.config_map(SUFFIX)));
+        servers
+            .map(|server| Query::redis(&server.address, Request::RoleStatus))
+            .chain(state)
+            .collect()
+    }
+
+    pub(super) fn queries(&self, seen: &Observation) -> Vec<Query> {
+        let mut queries = self.first_queries();
+        let nodes = self
+            .members(seen)
+            .filter(|one| !one.is_standby() && self.role != Role::None);
+        queries.extend(nodes.map(|one| Query::redis(&one.server.address, Request::Nodes)));
+        queries.extend(
+            (self.role == Role::Standby).then(|| ask_config_map(&self.config_map("recorder"))),
+        );
+        seen.unasked(queries)
+    }
+
+    pub(super) fn members<'a>(&'a self, seen: &'a Observation) -> impl Iterator<Item = Member<'a>> {
+        let servers = self
+            .shards
+            .iter()
+            .flat_map(|shard| shard.servers.iter().map(|server| (shard.number, server)));
+        servers.filter_map(|(shard, server)| {
+            match seen.answer(&Query::redis(&server.address, Request::RoleStatus)) {
+                Some(Ok(Answer::Redis(redis::Answer::Information(info)))) => Some(Member {
+                    server,
+                    shard,
+                    info,
+                }),
+                _ => None,
+            }
+        })
+    }
+
+    pub(super) fn member<'a>(&'a self, pod: &str, seen: &'a Observation) -> Option<Member<'a>> {
+        self.members(seen).find(|one| one.server.pod == pod)
+    }
+
+    /// Requires that every server has responded.
+    pub(super) fn all_respond(&self, seen: &Observation) -> Result<(), Pending> {
+        let servers = self.shards.iter().flat_map(|shard| &shard.servers);
+        let silent: Vec<_> = servers
+            .map(|server| server.pod.as_str())
+            .filter(|pod| self.member(pod, seen).is_none())
+            .collect();
+        if silent.is_empty() {
+            Ok(())
+        } else {
+            Err(Pending(format!("no response from {}", silent.join(", "))))
+        }
+    }
+
+    /// The stored state; `None` if its ConfigMap does not exist.
+    pub(super) fn stored(&self, seen: &Observation) -> Result<Option<Record>, Pending> {
+        Ok(View::new(seen)
+            .config_map(&self.config_map(SUFFIX))?
+            .map(|map| Record::read(&map.data)))
+    }
+
+    pub(super) fn record(&self, seen: &Observation) -> Result<Record, Pending> {
+        self.stored(seen)?.ok_or_else(|| {
+            Pending(format!(
+                "ConfigMap {} does not exist",
+                self.config_map(SUFFIX)
+            ))
+        })
+    }
+
+    /// Whether the ConfigMap has these entries.
+    pub(super) fn has(&self, entries: &Entries, seen: &Observation) -> Result<bool, Pending> {
+        let map = View::new(seen).config_map(&self.config_map(SUFFIX))?;
+        Ok(entries
+            .iter()
+            .all(|(key, value)| map.and_then(|map| map.data.get(key)) == value.as_ref()))
+    }
+
+    pub(super) fn write(&self, entries: Entries, why: impl Into<String>) -> Verdict<SiteCommand> {
+        act(
+            [SiteCommand::Record {
+                cluster: self.cluster.clone(),
+                entries,
+            }],
+            why,
+        )
+    }
+
+    /// A key of the recorder's status.
+    pub(super) fn recorder<'a>(
+        &self,
+        key: &str,
+        seen: &'a Observation,
+    ) -> Result<Option<&'a str>, Pending> {
+        let map = View::new(seen).config_map(&self.config_map("recorder"))?;
+        Ok(map.and_then(|map| map.data.get(key)).map(String::as_str))
+    }
+
+    pub(super) fn is_being_promoted(&self, seen: &Observation) -> bool {
+        self.members(seen).any(Member::is_standby)
+            || self
+                .record(seen)
+                .is_ok_and(|record| record.promotion.is_some())
+    }
+}
+
+/// The time of an observation in microseconds.
+pub(super) fn now(seen: &Observation) -> i64 {
+    i64::try_from(seen.now).unwrap_or(0).saturating_mul(1_000)
+}
+
+/// Waits, until the step has waited in this way for some seconds. Then it returns `None`.
+pub(super) fn wait_up_to(
+    seconds: i64,
+    why: impl Into<String>,
+    seen: &Observation,
+) -> Option<Verdict<SiteCommand>> {
+    let since = seen.memory.get(SINCE).copied().unwrap_or(now(seen));
+    (now(seen) - since < seconds * 1_000_000)
+        .then(|| midships_operations_workloads::verdict::remembering(why, SINCE, since))
+}
+
+pub(super) fn failure(trouble: &Trouble) -> Verdict<SiteCommand> {
+    Verdict::Fail(Problem::new(&trouble.object, &trouble.why, &trouble.remedy))
+}

@@ -1,0 +1,189 @@
+//! Findings about a Redis Cluster that is one of two sites.
+
+use jiff::Timestamp;
+use midships_client_redis::Information;
+use midships_model::redis::cluster_standby::{Record, SUFFIX, Status};
+use midships_model::redis::replication::Role;
+use midships_model::redis_cluster;
+
+use super::catalog::Kind;
+use super::finding::{Diagnosis, Remedy};
+use super::observation::Observation;
+
+/// The same threshold as that of the alert.
+const MAX_LAG_SECONDS: u64 = 60;
+
+pub(super) fn is_standby(seen: &Observation) -> bool {
+    seen.replication.role == Role::Standby
+}
+
+fn record(seen: &Observation) -> Record {
+    let data = seen.map(SUFFIX).and_then(|map| map.data.as_ref());
+    data.map(Record::read).unwrap_or_default()
+}
+
+/// The status of a running feeder.
+pub(super) fn status(seen: &Observation) -> Option<Status> {
+    record(seen)
+        .status
+        .filter(|it| is_standby(seen) && it.is_current(seen.now.as_microsecond()))
+}
+
+/// How old the standby's data was when the feeder reported.
+pub(super) fn age_seconds(status: &Status) -> Option<u64> {
+    Some(u64::try_from(status.updated - status.applied?).unwrap_or(0) / 1_000_000)
+}
+
+fn shown(time: Option<i64>) -> String {
+    let time = time.and_then(|time| Timestamp::from_microsecond(time).ok());
+    time.map_or("an unknown time".to_owned(), |time| format!("{time:.0}"))
+}
+
+/// Reports the feeder's state. Its reason for not following is in an annotation, like that of any standby.
+pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
+    let log = |advice| seen.read_log(advice, &format!("deployment/{}", seen.object(SUFFIX)));
+    if let Some(report) = record(seen)
+        .promoted
+        .filter(|_| seen.replication.force_promotion)
+    {
+        let advice = "When the old site is a standby again, set replication.forcePromotion to false and clear replication.promoteAt.";
+        found.add(
+            Kind::SiteRole,
+            format!("this site was {report}"),
+            Remedy::inspect(advice, seen.cli("status", "")),
+        );
+    }
+    if !is_standby(seen) || seen.is_stopped {
+        return;
+    }
+    let Some(status) = status(seen) else {
+        let last = record(seen).status.and_then(|it| it.applied);
+        let evidence = format!(
+            "the feeder does not report; it last confirmed the writes up to {}",
+            shown(last)
+        );
+        found.add(
+            Kind::StandbyDisconnected,
+            evidence,
+            log("Get the feeder running. The servers keep their data."),
+        );
+        return;
+    };
+    let (age, delay) = (
+        age_seconds(&status),
+        u64::from(seen.replication.delay_minutes) * 60,
+    );
+    let mut evidence = match age {
+        Some(age) => format!(
+            "this standby has the writes up to {}, and is {age} s behind",
+            shown(status.applied)
+        ),
+        None if status.awaits_promotion => {
+            "this site is demoted, and waits for the promotion of the other one".to_owned()
+        }
+        None => "this standby has not finished its first sync".to_owned(),
+    };
+    if delay > 0 {
+        evidence = format!("{evidence}; its delay is {delay} s");
+    }
+    let is_late = age.map_or(!status.awaits_promotion, |age| {
+        age > delay + MAX_LAG_SECONDS
+    });
+    let kind = if is_late && status.trouble.is_none() {
+        Kind::ReplicationLag
+    } else {
+        Kind::SiteRole
+    };
+    found.add(kind, evidence, log("The feeder's log shows its progress."));
+}
+
+/// Reports the servers whose mode is not that of the site's role. Returns whether the findings about a cluster do not apply.
+pub(super) fn examine_roles<'a>(
+    seen: &Observation,
+    servers: impl Iterator<Item = (&'a str, &'a Information)>,
+    found: &mut Diagnosis,
+) -> bool {
+    if seen.desired.chart != redis_cluster::CHART {
+        return false;
+    }
+    let (standbys, nodes): (Vec<_>, Vec<_>) =
+        servers.partition(|(_, info)| info.truth("cluster_enabled") == Some(false));
+    let (kind, wrong, state) = match (is_standby(seen), nodes.is_empty()) {
+        (true, _) => (
+            Kind::TwoPrimaries,
+            &nodes,
+            "still cluster nodes that may accept writes",
+        ),
+        (false, true) => (Kind::NoMaster, &standbys, "still a standby"),
+        (false, false) => (Kind::ReplicationBroken, &standbys, "still a standby"),
+    };
+    if !wrong.is_empty() && !found.has(Kind::OperationRunning) {
+        let pods: Vec<_> = wrong.iter().map(|(pod, _)| *pod).collect();
+        let evidence = format!(
+            "replication.role is {:?}, but these servers are {state}: {}",
+            seen.replication.role,
+            pods.join(", ")
+        );
+        let advice = "Only a hook Job changes the role. If the values are right, run it; otherwise correct replication.role.";
+        found.add(
+            kind,
+            evidence,
+            Remedy::inspect(advice, seen.cli("reconcile", "")),
+        );
+    }
+    is_standby(seen) || (nodes.is_empty() && !standbys.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::doctor::fixtures::{healthy, ids, typed};
+
+    /// A standby whose feeder reported some seconds ago that its data had this age.
+    fn standby(silent: i64, age: i64, delay_minutes: u32) -> Observation {
+        let mut seen = healthy("redis-cluster", json!({}), &[("shard-0", "server", 1)]);
+        (seen.replication.role, seen.replication.delay_minutes) = (Role::Standby, delay_minutes);
+        let updated = seen.now.as_microsecond() - silent * 1_000_000;
+        let status = json!({"updated": updated, "applied": updated - age * 1_000_000}).to_string();
+        seen.maps.push(typed(
+            json!({"metadata": {"name": "r-redis-cluster-standby"}, "data": {"status": status}}),
+        ));
+        seen
+    }
+
+    #[test]
+    fn a_silent_feeder_and_a_lag_beyond_the_delay_are_findings() {
+        for (seen, expected) in [
+            (standby(5, 4, 0), "site-role"),
+            (standby(5, 3_630, 60), "site-role"),
+            (standby(5, 61, 0), "replication-lag"),
+            (standby(40, 4, 0), "standby-disconnected"),
+        ] {
+            let mut found = Diagnosis::default();
+            examine(&seen, &mut found);
+            assert_eq!(ids(&found), [expected]);
+        }
+    }
+
+    #[test]
+    fn servers_in_another_mode_than_the_role_are_named() {
+        for (role, modes, expected) in [
+            (Role::Standby, "00", None),
+            (Role::Standby, "01", Some("two-primaries")),
+            (Role::Primary, "00", Some("no-master")),
+            (Role::Primary, "10", Some("replication-broken")),
+            (Role::None, "11", None),
+        ] {
+            let (mut seen, mut found) = (standby(0, 0, 0), Diagnosis::default());
+            seen.replication.role = role;
+            let servers: Vec<_> = modes
+                .chars()
+                .map(|mode| Information::of(&format!("cluster_enabled:{mode}")))
+                .collect();
+            examine_roles(&seen, servers.iter().map(|it| ("pod", it)), &mut found);
+            assert_eq!(ids(&found), Vec::from_iter(expected), "{role:?} {modes}");
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! The link between two Redis Clusters, which is the primary's recording.
+
+use midships_model::backup::Location;
+use midships_model::backup::location::StoreType;
+use midships_model::desired::Desired;
+use midships_model::manifest::values::ClusterReplication;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::site::{LinkKind, Peer, Recordings, Role, Site};
+use crate::access::{items, text};
+use crate::doctor::cluster_standby;
+use crate::doctor::observation::Observation;
+
+/// The fields of a location that say where it is, and those that say how a site logs in.
+const PLACE: [&str; 7] = [
+    "type",
+    "prefix",
+    "claimName",
+    "s3.bucket",
+    "s3.endpoint",
+    "s3.region",
+    "s3.addressing",
+];
+const LOGIN: [&str; 7] = [
+    "s3.authentication",
+    "s3.secretName",
+    "s3.roleArn",
+    "s3.stsEndpoint",
+    "s3.audience",
+    "s3.caSecretName",
+    "s3.proxyUrl",
+];
+
+/// The endpoint is left out, because each site may reach the storage under another name.
+fn place(location: &Location, release: &str) -> String {
+    let root = match location.kind {
+        StoreType::S3 => format!("s3://{}", location.s3.bucket),
+        StoreType::Pvc => format!("pvc://{}", location.claim_name),
+    };
+    let parts = [root.as_str(), location.prefix.trim_matches('/'), release];
+    parts
+        .into_iter()
+        .filter(|part| !part.is_empty())
+        .collect::<Vec<_>>()
+        .join("/")
+}
+
+/// The assignments that give `replication.source` these fields of a location.
+fn assignments(fields: &[&str], location: &Location, keeps_default: bool) -> Vec<String> {
+    let (location, default) = (json!(location), json!(Location::default()));
+    let assign = |field: &&str| {
+        let pointer = format!("/{}", field.replace('.', "/"));
+        let value = text(&location, &pointer);
+        (value != text(&default, &pointer) || (keeps_default && *field == "prefix"))
+            .then(|| format!("replication.source.{field}={value}"))
+    };
+    fields.iter().filter_map(assign).collect()
+}
+
+/// Adds what the values of a Redis Cluster say.
+pub(super) fn describe(desired: &Desired<Value>, site: &mut Site) {
+    let backup = &desired.values["backup"];
+    let replication =
+        ClusterReplication::deserialize(&desired.values["replication"]).unwrap_or_default();
+    let destination = Location::deserialize(&backup["destination"]).unwrap_or_default();
+    let own = format!("{}/{}", desired.namespace, desired.full_name);
+    let has_source = replication.source != Location::default();
+    let mut recordings = Recordings {
+        own: if backup["enabled"] == true {
+            place(&destination, &own)
+        } else {
+            String::new()
+        },
+        source: place(
+            &replication.source,
+            &replication.release(&desired.namespace, &desired.full_name),
+        ),
+        location: assignments(&PLACE, &destination, true),
+        is_encrypted: items(&backup["encryption"]["recipients"]).next().is_some(),
+        has_key: !replication.identity_secret_name.is_empty(),
+        shards: desired.values["shards"]["count"].as_u64().unwrap_or(0),
+        ..Recordings::default()
+    };
+    recordings
+        .location
+        .push(format!("replication.primaryRelease={own}"));
+    // A site that has never been a standby most likely reads with the credentials that it writes with.
+    if !has_source {
+        recordings.credentials = assignments(&LOGIN, &destination, false);
+    }
+    let key = text(backup, "/encryption/identitySecretName");
+    if !recordings.has_key && !key.is_empty() {
+        recordings
+            .credentials
+            .push(format!("replication.identitySecretName={key}"));
+        recordings.has_key = true;
+    }
+    let source = has_source.then(|| Peer {
+        kind: LinkKind::Replication,
+        host: recordings.source.clone(),
+        port: 0,
+        is_up: None,
+    });
+    match site.role {
+        Role::Standby => site.peers.extend(source),
+        _ => site.former_primary = source,
+    }
+    if !replication.promote_at.is_empty() {
+        site.confirmations.push("replication.promoteAt".to_owned());
+    }
+    site.recordings = Some(recordings);
+}
+
+/// Replaces what the servers say about their links, which only lead to the feeder.
+pub(super) fn add_status(seen: &Observation, site: &mut Site) {
+    let (Some(recordings), Some(replication)) = (&mut site.recordings, &mut site.replication)
+    else {
+        return;
+    };
+    let (status, is_standby) = (cluster_standby::status(seen), site.role == Role::Standby);
+    if seen.map(crate::recorder::SUFFIX).is_none() {
+        site.obstacles.push(
+            "no site could follow it; set backup.enabled and backup.continuous.enabled".to_owned(),
+        );
+    }
+    let followed = if is_standby {
+        &recordings.source
+    } else {
+        &recordings.own
+    };
+    replication.histories = Vec::from_iter((!followed.is_empty()).then(|| followed.clone()));
+    // In an unfinished switchover, the site to promote is the one that has followed the other's demotion.
+    replication.offset = status
+        .as_ref()
+        .is_some_and(|it| it.is_primary_demoted)
+        .into();
+    recordings.lag_seconds = status.as_ref().and_then(cluster_standby::age_seconds);
+    for peer in &mut site.peers {
+        peer.is_up = Some(
+            status
+                .as_ref()
+                .is_some_and(|it| it.is_synced && it.trouble.is_none()),
+        );
+    }
+}
+
+/// The values that make a site follow another.
+pub(super) fn follow(site: &Recordings, primary: &Recordings) -> Vec<String> {
+    let mut values = vec!["replication.role=Standby".to_owned()];
+    if site.source != primary.own {
+        values.extend(primary.location.iter().cloned());
+    }
+    values.extend(site.credentials.iter().cloned());
+    values
+}
+
+/// Why the old primary could not follow the standby.
+pub(super) fn obstacle(primary: &Site, standby: &Site) -> Option<String> {
+    let (old, new) = (primary.recordings.as_ref()?, standby.recordings.as_ref()?);
+    if old.shards != new.shards {
+        Some(format!(
+            "the primary has {} shards and the standby {}; set the same shards.count",
+            old.shards, new.shards
+        ))
+    } else {
+        (new.is_encrypted && !old.has_key)
+            .then(|| format!("{} could not decrypt the new primary's recording; set its replication.identitySecretName", primary.label()))
+    }
+}
