@@ -14,6 +14,7 @@ from .chart_release import journal_entries
 from .fleet import Laptop
 from .object_store import ObjectStore, backup_command
 from .redis_cluster_site import ClusterSite, Ledger, Writer, age_key, source
+from .redis_load import Filling
 from .redis_point_in_time import await_recorded, flush
 from .second_cluster import access, second_cluster, write_kubeconfig
 from .trial import Trial, scenario, until
@@ -42,6 +43,7 @@ def standby(trial: Trial) -> None:
         west.install()
         ledger, laptop = Ledger(), Laptop(trial, Path(home))
         measure_lag(east, west, ledger)
+        check_standby(west)
         follow_changes(east, west, ledger)
         switch_over(laptop, east, west, ledger)
         east.change({"replication": {"role": "Standby", "source": source(store, "west"), "identitySecretName": "age"}})
@@ -60,6 +62,11 @@ def measure_lag(east: ClusterSite, west: ClusterSite, ledger: Ledger) -> None:
     trial.figure("writes per second", round(ledger.close(writer)["rate"]))
     trial.figure("highest reported lag, seconds", round(max(lags.values()), 1))
     trial.figure("peak memory of the feeder, MB", west.feeder_megabytes())
+
+
+def check_standby(west: ClusterSite) -> None:
+    """It rejects writes, is healthy, and is not promoted while its primary runs."""
+    trial = west.trial
     trial.check("READONLY" in west.cli(west.pod_names()[0], "SET", "a", "1"), "the standby accepted a write")
     trial.equal(list(west.findings()), ["site-role"], "the findings of a healthy standby")
     trial.check("still a primary" in west.failure("upgrade", {"replication": {"role": "Primary"}}), "promoted beside the primary")
@@ -136,6 +143,43 @@ def fail_over(east: ClusterSite, west: ClusterSite, ledger: Ledger) -> None:
     trial.figure("failover: RTO, seconds from the start of helm upgrade", round(first["first"] - began, 1))
     trial.check(lost >= -ledger.unknown.total() - sum(first["unknown"].values()), f"{-lost} increments were doubled")
     trial.check("promoted with the data of 20" in west.findings().get("site-role", ""), "the time of the promotion is not reported")
+
+
+@scenario("redis-cluster-standby-gigabyte", needs_power=True, alone=True, product="redis")
+def gigabyte(trial: Trial) -> None:
+    """Measures the lag and the feeder's memory with 1 GB of data, and a forced promotion against an install with a restore."""
+    with trial.bed.namespace("accept-redis-gigabyte") as namespace:
+        store = ObjectStore(trial, namespace)
+        east, west, restored = (ClusterSite(trial, namespace, "Redis 8.8", name) for name in ("east", "west", "restored"))
+        east.prepare(store, "east", age_key(store, "identity"))
+        east.change({"server": {"resources": {"limits": {"memory": "1280Mi"}}}, "persistence": {"storage": {"size": "5Gi"}}})
+        values, primary = east.values, f"{namespace}/{east.full_name}"
+        east.change({"replication": {"role": "Primary"}, "backup": {"continuous": {"enabled": False}}})
+        east.install()
+        filling = Filling(trial, east.target(), 1_000, (100, 16_384))
+        east.succeed("upgrade", {"backup": {"continuous": {"enabled": True}}})
+        await_recorded(east)
+        follow = {"role": "Standby", "source": source(store, "east"), "primaryRelease": primary, "identitySecretName": "age"}
+        west.change(merged(values, {"backup": {"destination": {"prefix": "west"}}, "replication": follow}))
+        trial.figure("install and first sync, seconds", round(west.succeed("install"), 1))
+        measure_lag(east, west, Ledger())
+        east.helm("uninstall", "--wait")
+
+        writer, began = Writer(west), time.time()
+        west.succeed("upgrade", FORCED)
+        promotion = writer.stop()["first"] - began
+        filling.check(west.target())
+        west.helm("uninstall", "--wait")
+
+        # The restore is the fastest one: a recent base, and no recorder in the new release.
+        restored.change(merged(values, {"backup": {"continuous": {"enabled": False}}}))
+        began = time.time()
+        restored.succeed("install")
+        backup_command(restored, "restore", "--from", primary, "--to", "latest")
+        restore = time.time() - began
+        trial.figure("writes succeed after a forced promotion, seconds", round(promotion, 1))
+        trial.figure("writes succeed after an install and a restore, seconds", round(restore, 1))
+        trial.figure("ratio", round(promotion / restore, 2))
 
 
 @scenario("redis-cluster-standby-mistakes", needs_power=True, product="redis")

@@ -310,8 +310,9 @@ class Filling:
         summary = self._run("fill")
         trial.note(f"{summary['keys']} keys with {summary['megabytes']} MB were written in {summary['seconds']} s")
 
-    def check(self) -> None:
-        """Reads everything back."""
+    def check(self, target: Target | None = None) -> None:
+        """Reads everything back, from now on from `target` if there is one."""
+        self._target = target or self._target
         summary = self._run("verify")
         found = {name: summary[name] for name in ("missing", "wrong")}
         self.trial.equal(found, {"missing": 0, "wrong": 0}, f"keys of the filling, first {summary['findings']}")

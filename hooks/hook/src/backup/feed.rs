@@ -80,9 +80,9 @@ impl Feeder {
             note,
         );
         let primary = replication.release(namespace, full_name);
-        settings.source = format!("{}/{primary}", replication.source.prefix.trim_matches('/'))
-            .trim_start_matches('/')
-            .to_owned();
+        let path = format!("{}/{primary}", replication.source.prefix.trim_matches('/'));
+        path.trim_start_matches('/')
+            .clone_into(&mut settings.source);
         settings.delay = Duration::from_mins(replication.delay_minutes.into());
         settings.configuration = configuration(&desired, &replication);
         let feeder = Self {

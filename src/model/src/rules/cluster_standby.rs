@@ -33,139 +33,151 @@ const HAS_ROLE: Bool = ROLE.is("None").not();
 const VERSION: Text = text("version");
 const MODE: Text = text("persistence.mode");
 
+const SITES_RECORD_SEPARATELY: Spec = Spec {
+    id: "sites-record-separately",
+    allowed: "a prefix other than replication.source.prefix when both sites share the storage and the release name",
+    hint: "give each site its own backup.destination.prefix, such as east and west, or set replication.primaryRelease",
+    check: reject(text("backup.destination.prefix"))
+        .when(&[
+            ROLE.is("Standby"),
+            is_set("backup.enabled"),
+            is_set("replication.primaryRelease").not(),
+            is_shared!("type"),
+            is_shared!("prefix"),
+            text("backup.destination.type").is("S3").select(
+                &all(&[is_shared!("s3.bucket"), is_shared!("s3.endpoint")]),
+                &is_shared!("claimName"),
+            ),
+        ])
+        .because(&["replication.source.prefix"]),
+    sections: &[""],
+    examples: &[
+        accepted(site!(
+            "Standby",
+            "",
+            r#","backup":{"enabled":true,"destination":{"prefix":"west","s3":{"bucket":"backups","secretName":"keys"}}}"#
+        )),
+        refused(
+            site!(
+                "Standby",
+                "",
+                r#","backup":{"enabled":true,"destination":{"s3":{"bucket":"backups","secretName":"keys"}}}"#
+            ),
+            &["backup.destination.prefix"],
+        ),
+    ],
+};
+
+const CONFIRMATIONS: Spec = Spec {
+    examples: &[
+        accepted(site!("Primary", r#","forcePromotion":true"#, "")),
+        refused(
+            site!("Standby", r#","forcePromotion":true"#, ""),
+            &["replication.forcePromotion"],
+        ),
+        refused(
+            site!("Primary", r#","discardLocalData":true"#, ""),
+            &["replication.discardLocalData"],
+        ),
+    ],
+    ..CONFIRMATIONS_MATCH_ROLE
+};
+
+const PROMOTION_TIME_IS_FORCED: Spec = Spec {
+    id: "promotion-time-is-forced",
+    allowed: "empty, unless replication.forcePromotion is true",
+    hint: "a promotion to a time leaves out later writes: set replication.forcePromotion to true, or clear the time",
+    check: reject(text("replication.promoteAt"))
+        .when(&[
+            is_set("replication.promoteAt"),
+            is_set("replication.forcePromotion").not(),
+        ])
+        .because(&["replication.forcePromotion"]),
+    sections: &[""],
+    examples: &[
+        accepted(site!(
+            "Primary",
+            r#","forcePromotion":true,"promoteAt":"2026-01-31T14:02:30Z""#,
+            ""
+        )),
+        refused(
+            site!("Standby", r#","promoteAt":"2026-01-31T14:02:30Z""#, ""),
+            &["replication.promoteAt"],
+        ),
+    ],
+};
+
+const ROLE_IS_POSSIBLE: Spec = Spec {
+    id: "site-role-is-possible",
+    allowed: "None, unless the version is 7.0 or later",
+    hint: "upgrade the servers first, or set it to None",
+    check: reject(ROLE)
+        .when(&[
+            HAS_ROLE,
+            VERSION.is_in(&[
+                Version::Redis5_0.name(),
+                Version::Redis6_0.name(),
+                Version::Redis6_2.name(),
+            ]),
+        ])
+        .because(&["version"]),
+    sections: &[""],
+    examples: &[
+        accepted(site!("Standby", "", r#","version":"Redis 7.0""#)),
+        refused(
+            site!("Standby", "", r#","version":"Redis 6.2""#),
+            &["replication.role"],
+        ),
+    ],
+};
+
+const STANDBY_KEEPS_ITS_DATA: Spec = Spec {
+    id: "standby-keeps-its-data",
+    allowed: "any mode but None on a standby",
+    hint: "choose another persistence.mode; a promotion restarts the servers from their files",
+    check: reject(MODE)
+        .when(&[ROLE.is("Standby"), MODE.is("None")])
+        .because(&["replication.role"]),
+    sections: &[""],
+    examples: &[
+        accepted(site!("None", "", r#","persistence":{"mode":"None"}"#)),
+        refused(
+            site!("Standby", "", r#","persistence":{"mode":"None"}"#),
+            &["persistence.mode"],
+        ),
+    ],
+};
+
+const ROLE_CAN_RESTART_SERVERS: Spec = Spec {
+    id: "site-role-can-restart-servers",
+    allowed: "any optional command but SHUTDOWN while replication.role is set",
+    hint: "a role change restarts the servers with SHUTDOWN; deny it to applications in the rules of authentication.users",
+    check: each(
+        "tuning.disabledCommands",
+        &reject(ITEM).when(&[HAS_ROLE, ITEM.uppercase().is("SHUTDOWN")]),
+    )
+    .because(&["replication.role"]),
+    sections: &[""],
+    examples: &[
+        accepted(r#"{"tuning":{"disabledCommands":["SHUTDOWN"]}}"#),
+        refused(
+            site!(
+                "Primary",
+                "",
+                r#","tuning":{"disabledCommands":["shutdown"]}"#
+            ),
+            &["tuning.disabledCommands[0]"],
+        ),
+    ],
+};
+
 pub(super) fn rules() -> [Rule<Value>; 6] {
     [
-        json_rule!(Spec {
-            id: "sites-record-separately",
-            allowed: "a prefix other than replication.source.prefix when both sites share the storage and the release name",
-            hint: "give each site its own backup.destination.prefix, such as east and west, or set replication.primaryRelease",
-            check: reject(text("backup.destination.prefix"))
-                .when(&[
-                    ROLE.is("Standby"),
-                    is_set("backup.enabled"),
-                    is_set("replication.primaryRelease").not(),
-                    is_shared!("type"),
-                    is_shared!("prefix"),
-                    text("backup.destination.type").is("S3").select(
-                        &all(&[is_shared!("s3.bucket"), is_shared!("s3.endpoint")]),
-                        &is_shared!("claimName")
-                    ),
-                ])
-                .because(&["replication.source.prefix"]),
-            sections: &[""],
-            examples: &[
-                accepted(site!(
-                    "Standby",
-                    "",
-                    r#","backup":{"enabled":true,"destination":{"prefix":"west","s3":{"bucket":"backups","secretName":"keys"}}}"#
-                )),
-                refused(
-                    site!(
-                        "Standby",
-                        "",
-                        r#","backup":{"enabled":true,"destination":{"s3":{"bucket":"backups","secretName":"keys"}}}"#
-                    ),
-                    &["backup.destination.prefix"]
-                ),
-            ],
-        }),
-        json_rule!(Spec {
-            examples: &[
-                accepted(site!("Primary", r#","forcePromotion":true"#, "")),
-                refused(
-                    site!("Standby", r#","forcePromotion":true"#, ""),
-                    &["replication.forcePromotion"]
-                ),
-                refused(
-                    site!("Primary", r#","discardLocalData":true"#, ""),
-                    &["replication.discardLocalData"]
-                ),
-            ],
-            ..CONFIRMATIONS_MATCH_ROLE
-        }),
-        json_rule!(Spec {
-            id: "promotion-time-is-forced",
-            allowed: "empty, unless replication.forcePromotion is true",
-            hint: "a promotion to a time leaves out later writes: set replication.forcePromotion to true, or clear the time",
-            check: reject(text("replication.promoteAt"))
-                .when(&[
-                    is_set("replication.promoteAt"),
-                    is_set("replication.forcePromotion").not()
-                ])
-                .because(&["replication.forcePromotion"]),
-            sections: &[""],
-            examples: &[
-                accepted(site!(
-                    "Primary",
-                    r#","forcePromotion":true,"promoteAt":"2026-01-31T14:02:30Z""#,
-                    ""
-                )),
-                refused(
-                    site!("Standby", r#","promoteAt":"2026-01-31T14:02:30Z""#, ""),
-                    &["replication.promoteAt"]
-                ),
-            ],
-        }),
-        json_rule!(Spec {
-            id: "site-role-is-possible",
-            allowed: "None, unless the version is 7.0 or later",
-            hint: "upgrade the servers first, or set it to None",
-            check: reject(ROLE)
-                .when(&[
-                    HAS_ROLE,
-                    VERSION.is_in(&[
-                        Version::Redis5_0.name(),
-                        Version::Redis6_0.name(),
-                        Version::Redis6_2.name()
-                    ]),
-                ])
-                .because(&["version"]),
-            sections: &[""],
-            examples: &[
-                accepted(site!("Standby", "", r#","version":"Redis 7.0""#)),
-                refused(
-                    site!("Standby", "", r#","version":"Redis 6.2""#),
-                    &["replication.role"]
-                ),
-            ],
-        }),
-        json_rule!(Spec {
-            id: "standby-keeps-its-data",
-            allowed: "any mode but None on a standby",
-            hint: "choose another persistence.mode; a promotion restarts the servers from their files",
-            check: reject(MODE)
-                .when(&[ROLE.is("Standby"), MODE.is("None")])
-                .because(&["replication.role"]),
-            sections: &[""],
-            examples: &[
-                accepted(site!("None", "", r#","persistence":{"mode":"None"}"#)),
-                refused(
-                    site!("Standby", "", r#","persistence":{"mode":"None"}"#),
-                    &["persistence.mode"]
-                ),
-            ],
-        }),
-        json_rule!(Spec {
-            id: "site-role-can-restart-servers",
-            allowed: "any optional command but SHUTDOWN while replication.role is set",
-            hint: "a role change restarts the servers with SHUTDOWN; deny it to applications in the rules of authentication.users",
-            check: each(
-                "tuning.disabledCommands",
-                &reject(ITEM).when(&[HAS_ROLE, ITEM.uppercase().is("SHUTDOWN")])
-            )
-            .because(&["replication.role"]),
-            sections: &[""],
-            examples: &[
-                accepted(r#"{"tuning":{"disabledCommands":["SHUTDOWN"]}}"#),
-                refused(
-                    site!(
-                        "Primary",
-                        "",
-                        r#","tuning":{"disabledCommands":["shutdown"]}"#
-                    ),
-                    &["tuning.disabledCommands[0]"]
-                ),
-            ],
-        }),
+        json_rule!(SITES_RECORD_SEPARATELY),
+        json_rule!(CONFIRMATIONS),
+        json_rule!(PROMOTION_TIME_IS_FORCED),
+        json_rule!(ROLE_IS_POSSIBLE),
+        json_rule!(STANDBY_KEEPS_ITS_DATA),
+        json_rule!(ROLE_CAN_RESTART_SERVERS),
     ]
 }

@@ -40,7 +40,7 @@ pub fn run(control: &Control, site: &dyn Site, listener: &TcpListener) {
             while !site.is_stopping() {
                 match listener.accept() {
                     Ok((socket, _)) => {
-                        drop(scope.spawn(move || link::serve(control, shared, socket)))
+                        drop(scope.spawn(move || link::serve(control, shared, socket)));
                     }
                     Err(_) => thread::sleep(POLL),
                 }

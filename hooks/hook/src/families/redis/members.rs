@@ -9,6 +9,7 @@ use futures::future::{LocalBoxFuture, join_all};
 use midships_client_redis::{Answer, CallError, Client, Failover, Information, Request};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
+use midships_model::redis::cluster_standby::Stream;
 use midships_operations_members::{Group, Kind, Lineage, Member, Order, Role};
 use midships_operations_redis::{Desired, Kind as DesiredKind, Server, standby};
 
@@ -127,6 +128,14 @@ impl RedisMembers {
             // It is queried again, so that no replica appears to be ahead of it.
             reports[master] = self.describe(&mut members[master], kind).await;
         }
+        let is_fed = self.desired.kind == DesiredKind::Cluster && self.desired.is_standby();
+        for (member, report) in members.iter_mut().zip(&reports).filter(|_| is_fed) {
+            // Such a pod is ready before its first sync, but it is no copy until then.
+            let stream = report
+                .as_ref()
+                .and_then(|it| Stream::parse(it.text("master_replid")?));
+            member.is_ready &= stream.is_some() || (report.is_some() && !member.is_empty);
+        }
         for index in 0..members.len() {
             let peer = || {
                 (0..members.len())
@@ -142,10 +151,7 @@ impl RedisMembers {
                     standby::lineage(own, holder)
                 });
             // A link to the feeder does not show that the recording can fill a new volume, so only a peer's copy counts.
-            if self.desired.kind == DesiredKind::Cluster
-                && self.desired.is_standby()
-                && reports[index].is_some()
-            {
+            if is_fed && reports[index].is_some() {
                 let theirs = place
                     .and_then(|peer| members[peer].offset)
                     .map(|offset| offset + FEEDER_BURST);

@@ -210,7 +210,9 @@ impl Release {
             State::ReplicaStranded => servers.get(replica?).pod = Pod::Stranded,
             State::NodeUnreachable => servers.get(replica.unwrap_or("g0-0")).pod = Pod::Unreachable,
             State::MasterDown | State::MasterStranded => {
-                let unreplicated = Vec::from_iter((kind != Kind::Voters).then(|| servers.write()));
+                // A standby acknowledges no write. What only one of its servers has is still in the recording.
+                let is_asynchronous = !matches!(kind, Kind::Voters | Kind::Peers);
+                let unreplicated = Vec::from_iter(is_asynchronous.then(|| servers.write()));
                 servers.get("g0-0").log.extend(unreplicated);
                 servers.get("g0-0").pod = if state == State::MasterDown {
                     Pod::Crashing

@@ -198,10 +198,12 @@ impl Servers {
                 && server.responds()
                 && longest.is_some_and(|it| it.name == server.name);
             if self.is_busy && (is_fed || server.accepts_writes(now)) {
-                let write = self.write();
-                // A quorum has every write before it is acknowledged.
+                let (log, write) = (self.all[index].log.clone(), self.write());
+                // A quorum has every write before it is acknowledged, and a feeder sends it to every server that is up to date.
                 let holds = |(other, server): &(usize, &mut Server)| {
-                    *other == index || (self.kind == Kind::Voters && server.responds())
+                    *other == index
+                        || ((self.kind == Kind::Voters || (is_fed && server.log == log))
+                            && server.responds())
                 };
                 self.all
                     .iter_mut()

@@ -282,7 +282,7 @@ pub(super) fn masters_restarted(site: &Site, seen: &Observation) -> Assessment {
     for (index, holder) in copy.holders.iter().enumerate() {
         match site.member(&holder.pod, seen) {
             Some(one) if one.is_loading() => {
-                busy = Some(format!("pod {} is loading its data", holder.pod))
+                busy = Some(format!("pod {} is loading its data", holder.pod));
             }
             // It may already serve, so the count only shows that its volume is still there.
             Some(one) if !one.is_standby() && 2 * one.permanent_keys() >= holder.keys => {}

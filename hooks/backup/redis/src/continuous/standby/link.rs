@@ -45,7 +45,7 @@ pub(super) fn serve(control: &Control, shared: &Shared, socket: TcpStream) {
     ));
     let _ = session.socket.shutdown(Shutdown::Both);
     session.update(|link| {
-        (link.socket, link.staged, link.is_committed, link.applied) = (None, None, false, None)
+        (link.socket, link.staged, link.is_committed, link.applied) = (None, None, false, None);
     });
 }
 

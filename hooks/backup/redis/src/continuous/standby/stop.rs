@@ -48,7 +48,8 @@ pub(super) fn decide<'a>(
                 }
             }
             Ok(Response::AsTheyAre) => {
-                (stopped.is_final, stopped.time) = (true, status::applied(seen, &seen.status.chain))
+                (stopped.is_final, stopped.time) =
+                    (true, status::applied(seen, &seen.status.chain));
             }
             Err(trouble) => (stopped.is_final, stopped.refusal) = (true, Some(trouble)),
         }

@@ -215,7 +215,7 @@ impl Site {
                     server.is_fed,
                     server.writes,
                     server.saved,
-                ) = (false, false, 0, 0)
+                ) = (false, false, 0, 0);
             }
         }
     }
@@ -535,10 +535,10 @@ impl Simulation for Site {
                 let index = self.find(address).map_err(CommandFault::Declined)?;
                 match request {
                     Request::Configure { value, .. } => {
-                        self.servers[index].fence = value.parse().unwrap()
+                        self.servers[index].fence = value.parse().unwrap();
                     }
                     Request::AddSlots(slots) => {
-                        self.servers[index].slots = self.servers[index].slots.or(slots)
+                        self.servers[index].slots = self.servers[index].slots.or(slots);
                     }
                     Request::Meet { host, .. } => {
                         let other: usize = host.rsplit('.').next().unwrap().parse().unwrap();

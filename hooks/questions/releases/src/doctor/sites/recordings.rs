@@ -159,12 +159,11 @@ pub(super) fn follow(site: &Recordings, primary: &Recordings) -> Vec<String> {
 pub(super) fn obstacle(primary: &Site, standby: &Site) -> Option<String> {
     let (old, new) = (primary.recordings.as_ref()?, standby.recordings.as_ref()?);
     if old.shards != new.shards {
-        Some(format!(
+        return Some(format!(
             "the primary has {} shards and the standby {}; set the same shards.count",
             old.shards, new.shards
-        ))
-    } else {
-        (new.is_encrypted && !old.has_key)
-            .then(|| format!("{} could not decrypt the new primary's recording; set its replication.identitySecretName", primary.label()))
+        ));
     }
+    (new.is_encrypted && !old.has_key)
+        .then(|| format!("{} could not decrypt the new primary's recording; set its replication.identitySecretName", primary.label()))
 }

@@ -73,11 +73,11 @@ impl Pair {
     /// A primary of two shards with some keys. The feeder is not running yet.
     pub fn new(shards: usize, per_shard: usize, delay: Duration, base_interval: Duration) -> Self {
         let nodes = cluster(2);
-        nodes.iter().for_each(|node| {
-            drop(node.run("CONFIG SET repl-diskless-sync-delay 0 repl-backlog-size 32mb"))
-        });
+        for node in &nodes {
+            node.run("CONFIG SET repl-diskless-sync-delay 0 repl-backlog-size 32mb");
+        }
         let recorder = Recorder::start(&nodes.iter().collect::<Vec<_>>(), |settings| {
-            settings.base_interval = base_interval
+            settings.base_interval = base_interval;
         });
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = listener.local_addr().unwrap().port();
@@ -137,7 +137,7 @@ impl Pair {
         let (site, listener) = (self.site.clone(), self.listener.clone());
         site.is_stopping.store(false, Ordering::Relaxed);
         self.thread = Some(std::thread::spawn(move || {
-            in_task(|control| standby::run(control, &*site, &listener))
+            in_task(|control| standby::run(control, &*site, &listener));
         }));
     }
 
