@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use midships_model::redis::directives::amount;
 use midships_model::redis::settings::ONLINE;
 
 /// The limits of what waits for clients to be sent, a part for each kind of clients.
@@ -42,7 +43,7 @@ pub fn told(name: &str, wanted: &str) -> String {
 /// A number of bytes, as settings have it.
 #[must_use]
 pub fn bytes(text: &str) -> Option<i128> {
-    amount(&text.to_ascii_lowercase())
+    amount(text)
 }
 
 /// The words of a setting: a number is told in bytes, and the rest in small letters.
@@ -53,22 +54,6 @@ fn words(text: &str) -> Vec<String> {
 fn word(text: &str) -> String {
     let small = text.to_ascii_lowercase();
     amount(&small).map_or(small, |amount| amount.to_string())
-}
-
-/// A number, with a unit as servers read it.
-fn amount(text: &str) -> Option<i128> {
-    let digits = text.trim_end_matches(|letter: char| letter.is_ascii_alphabetic());
-    let unit = match &text[digits.len()..] {
-        "" | "b" => 1,
-        "k" => 1_000,
-        "kb" => 1 << 10,
-        "m" => 1_000_000,
-        "mb" => 1 << 20,
-        "g" => 1_000_000_000,
-        "gb" => 1 << 30,
-        _ => return None,
-    };
-    digits.parse::<i128>().ok()?.checked_mul(unit)
 }
 
 /// The limits of each kind of clients; of one that is not named, what a server has anyway.

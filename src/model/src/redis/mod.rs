@@ -5,6 +5,7 @@ pub(crate) mod access_rules;
 pub mod authentication;
 pub mod backup;
 pub mod cluster_standby;
+pub mod directives;
 pub(crate) mod features;
 pub mod haproxy;
 pub(crate) mod image_rules;
