@@ -46,7 +46,7 @@ pub use rendered::Chart;
 pub use report::{Report, render, report_schema};
 pub use review::{Review, review};
 pub use totals::Totals;
-pub use validate::advisories::end_of_life;
+pub use validate::advisories::{end_of_life, rejected_directives};
 pub use validate::{
     CHECKS, ValidateError, decode, forbidden_changes, merged, validate, without_effect,
 };

@@ -47,6 +47,7 @@ pub(crate) fn of(
             Some(before) => validate::forbidden(target, before, text),
             None => advisories::introduced(target, target.base.defaults(), text),
         };
+        findings.extend(advisories::rejected_directives_of(target, text));
     }
     let mut warnings = validate::idle(target, text);
     warnings.extend(advisories::end_of_life_of(target, text));

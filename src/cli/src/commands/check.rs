@@ -206,6 +206,9 @@ fn found(
     if let Some(before) = before.filter(|_| findings.is_empty()) {
         findings = target.forbidden_changes(before, text)?;
     }
+    let mut rejected = target.rejected_directives(text)?;
+    rejected.retain(|one| findings.iter().all(|error| error.path != one.path));
+    findings.extend(rejected);
     let mut warnings = target.without_effect(text)?;
     warnings.extend(target.end_of_life(text)?);
     warnings.retain(|warning| {

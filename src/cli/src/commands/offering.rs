@@ -78,6 +78,14 @@ impl Target {
         }
     }
 
+    /// The directives that a Redis server does not start with.
+    pub fn rejected_directives(&self, text: &str) -> Result<Vec<Finding>, Error> {
+        match self {
+            Self::Chart(chart) => generate::rejected_directives(chart, text).context(ValidateSnafu),
+            Self::Offering(offering) => Ok(offering.rejected_directives(text)),
+        }
+    }
+
     /// Which changes from good values to other good values would be refused.
     ///
     /// # Errors

@@ -304,6 +304,12 @@ impl Offering {
         validate::advisories::end_of_life_of(&self.target(), text)
     }
 
+    /// Finds the directives that stop a server, as [`crate::rejected_directives`] does.
+    #[must_use]
+    pub fn rejected_directives(&self, text: &str) -> Vec<Finding> {
+        validate::advisories::rejected_directives_of(&self.target(), text)
+    }
+
     /// Finds the values of a file that have no effect, as [`crate::without_effect`] does.
     #[must_use]
     pub fn without_effect(&self, text: &str) -> Vec<Finding> {

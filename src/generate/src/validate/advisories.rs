@@ -60,6 +60,19 @@ pub(crate) fn end_of_life_of(target: &Target<'_>, text: &str) -> Vec<Finding> {
     })
 }
 
+/// Finds the directives of a values file that a Redis server does not start with. A finding is an error if that is certain for the
+/// image, and otherwise a warning. Helm renders such values, and the preflight Job refuses them.
+///
+/// # Errors
+/// When no chart has that name.
+pub fn rejected_directives(chart: &str, text: &str) -> Result<Vec<Finding>, ValidateError> {
+    Ok(rejected_directives_of(&Target::named(chart)?, text))
+}
+
+pub(crate) fn rejected_directives_of(target: &Target<'_>, text: &str) -> Vec<Finding> {
+    locate(target, text, super::redis::findings)
+}
+
 fn locate(target: &Target<'_>, text: &str, find: impl Fn(&Value) -> Vec<Finding>) -> Vec<Finding> {
     let findings = find(&target.complete(&laid_over(target.described(), text)));
     if findings.is_empty() {
@@ -112,6 +125,66 @@ mod tests {
                 forms[name]["properties"]["version"]["default"],
                 Version::RECOMMENDED.name()
             );
+        }
+    }
+
+    /// The rules of the errors and of the warnings about one entry.
+    fn judged(chart: &str, other: &str, tuning: &str) -> [String; 2] {
+        let text = format!("{other}\ntuning: {{{tuning}}}");
+        let findings = rejected_directives(chart, &text).unwrap();
+        [Severity::Error, Severity::Warning].map(|severity| {
+            let found = findings.iter().filter(|one| one.severity == severity);
+            found.map(|one| one.rule.as_str()).collect()
+        })
+    }
+
+    #[test]
+    fn only_a_certain_problem_with_a_directive_is_an_error() {
+        let (unknown, wrong) = ("directive-is-known", "directive-value-parses");
+        for chart in ["redis", "redis-sentinel", "redis-cluster"] {
+            for (other, tuning, expected) in [
+                (
+                    "",
+                    "configuration: {hz: 20.0, loglevel: NOTICE, rdbchecksum: no}",
+                    ["", ""],
+                ),
+                ("", "configuration: {maxheap: 1gb}", [unknown, ""]),
+                ("", "configuration: {loglevel: loud}", [wrong, ""]),
+                ("", "configuration: {maxmemory-samples: 0}", [wrong, ""]),
+                (
+                    "",
+                    "configuration: {extended-redis-compatibility: true}",
+                    [unknown, ""],
+                ),
+                (
+                    "version: Valkey 8.1",
+                    "configuration: {extended-redis-compatibility: true}",
+                    ["", ""],
+                ),
+                (
+                    "version: Redis 8.10",
+                    "configuration: {maxheap: 1gb}",
+                    ["", unknown],
+                ),
+                (
+                    "server: {image: {tag: 7.0.15}}",
+                    "configuration: {maxheap: 1gb}",
+                    ["", unknown],
+                ),
+                ("", "modules: [/a.so], configuration: {a-size: 1}", ["", ""]),
+                (
+                    "version: Redis 8.8",
+                    "configuration: {search-timeout: 1}",
+                    ["", ""],
+                ),
+                (
+                    "version: Redis 7.4",
+                    "configuration: {search-timeout: 1}",
+                    [unknown, ""],
+                ),
+            ] {
+                assert_eq!(judged(chart, other, tuning), expected, "{other} {tuning}");
+            }
         }
     }
 }

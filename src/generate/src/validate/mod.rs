@@ -9,6 +9,7 @@ mod misread;
 mod nearest;
 mod places;
 mod rabbitmq;
+mod redis;
 mod refusals;
 mod size;
 mod target;
