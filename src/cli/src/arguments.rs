@@ -26,7 +26,7 @@ pub enum Command {
     Check(Check),
     /// Preview the effects of a values change on a release
     Change(Change),
-    /// Translate Bitnami values or operator resources into midships values
+    /// Translate other charts' values, operator resources or server configuration into midships values
     Import(Import),
     /// Generate a standalone chart with a reduced form from an offering file
     Offering(Offering),
@@ -199,10 +199,12 @@ pub struct Change {
 
 /// Options of `midships import`.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Values go to standard output and the report to standard error.\n\
-Exit codes: 0 imported, 1 imported without some unsupported keys, 2 nothing was imported"
-)]
+#[command(after_help = "Sources:\n  \
+Helm values  Bitnami and CloudPirates (Redis, Valkey, RabbitMQ), the Valkey project's chart, redis-ha\n  \
+Resources    RabbitMQ Cluster and Messaging Topology Operators, RocketMQ Operator, OT-CONTAINER-KIT and Spotahome Redis operators\n  \
+Files        redis.conf or valkey.conf with their includes, sentinel.conf, RabbitMQ definitions\n\n\
+Values go to standard output and the report to standard error.\n\
+Exit codes: 0 imported, 1 imported without some unsupported keys, 2 nothing was imported")]
 pub struct Import {
     /// Values files (merged in order), manifests, RabbitMQ definitions or redis.conf; `-` reads standard input
     #[arg(required = true, value_name = "FILE")]

@@ -22,6 +22,8 @@ pub(crate) struct Deployment {
     pub chart_version: Key,
     /// Whether all keys that identify the source are also those of another chart.
     pub is_ambiguous: bool,
+    /// Whether a parent chart, whose defaults are unknown, includes it.
+    pub is_subchart: bool,
 }
 
 impl Deployment {
@@ -29,14 +31,43 @@ impl Deployment {
         self.root.at("enabled install deploy").boolean() == Some(false)
     }
 
-    /// The step that asks the user to confirm the source.
-    pub fn doubt(&self) -> Option<String> {
-        let (name, other) = (self.source.name(), self.source.bitnami_chart()?);
-        self.is_ambiguous.then(|| {
+    /// The steps that ask the user to confirm what the input does not show.
+    pub fn doubts(&self) -> Vec<String> {
+        let name = self.source.name();
+        let other = self.source.bitnami_chart().filter(|_| self.is_ambiguous);
+        let source = other.map(|other| {
             format!("Confirm that the source is {name}. cloudpirates-{other} has the same keys but other defaults; to choose, pass --from.")
-        })
+        });
+        let parent = self.is_subchart.then(|| {
+            "The parent chart can have its own defaults for this subchart, such as a password or a master name. \
+             If the input lacks them, import the output of `helm get values --all`.".to_owned()
+        });
+        source.into_iter().chain(parent).collect()
     }
 }
+
+/// Whether two namespaces can be the same. A manifest without one can be applied to any.
+pub(crate) fn may_be_same(one: &str, other: &str) -> bool {
+    one.is_empty() || other.is_empty() || one == other
+}
+
+pub(crate) fn namespace_of(object: &Key) -> String {
+    object.at("metadata.namespace").text()
+}
+
+/// The object that a reference from a namespace resolves to. One that states the namespace wins over one that has none.
+pub(crate) fn resolve(objects: &[Key], kind: &str, name: &str, namespace: &str) -> Key {
+    let candidates = objects.iter().filter(|object| {
+        object.child("kind").is(kind)
+            && object.at("metadata.name").is(name)
+            && may_be_same(&namespace_of(object), namespace)
+    });
+    let closest = candidates.min_by_key(|object| namespace_of(object) != namespace);
+    closest.cloned().unwrap_or_default()
+}
+
+/// Every note about something that the input refers to but lacks contains this phrase.
+pub(crate) const NOT_IN_INPUT: &str = "not in the input";
 
 /// The selected deployment with the other objects of the input and the options.
 pub(crate) struct Context<'a> {
@@ -55,6 +86,14 @@ pub(crate) fn is_name(text: &str) -> bool {
         && text
             .chars()
             .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.".contains(c))
+}
+
+fn kubectl(namespace: &str) -> String {
+    if is_name(namespace) {
+        format!("kubectl -n {namespace}")
+    } else {
+        "kubectl".to_owned()
+    }
 }
 
 impl<'a> Context<'a> {
@@ -124,49 +163,66 @@ impl<'a> Context<'a> {
         Some(release.unwrap_or(&self.deployment.name)).filter(|name| is_name(name))
     }
 
+    /// Whether an object can be in the deployment's namespace.
+    pub fn is_near(&self, object: &Key) -> bool {
+        may_be_same(&self.deployment.namespace, &namespace_of(object))
+    }
+
     /// The objects of a kind that can be in the deployment's namespace.
     pub fn all(&self, kind: &str) -> Vec<Key> {
-        let own = &self.deployment.namespace;
-        let is_near = |namespace: Key| own.is_empty() || namespace.is_empty() || namespace.is(own);
         self.objects
             .iter()
-            .filter(|object| {
-                object.child("kind").is(kind) && is_near(object.at("metadata.namespace"))
-            })
+            .filter(|object| object.child("kind").is(kind) && self.is_near(object))
             .cloned()
             .collect()
     }
 
     /// The data of the ConfigMap that a key names. If the input lacks it, the key is unsupported.
     pub fn config_map(&self, name: &Key) -> Key {
-        let found = self
-            .all("ConfigMap")
-            .into_iter()
-            .find(|object| object.at("metadata.name").is(&name.text()));
-        if found.is_some() {
+        let namespace = &self.deployment.namespace;
+        let found = resolve(self.objects, "ConfigMap", &name.text(), namespace);
+        if found.is_given() {
             name.not_needed("the content of the ConfigMap is imported");
         }
-        name.unsupported("the ConfigMap is not in the input; pass its manifest as another file");
-        found.unwrap_or_default().child("data")
+        name.unsupported(&format!(
+            "the ConfigMap is {NOT_IN_INPUT}; pass its manifest as another file"
+        ));
+        found.child("data")
     }
 
     /// `kubectl` for the deployment's namespace.
     pub fn kubectl(&self) -> String {
-        match &self.deployment.namespace {
-            namespace if is_name(namespace) => format!("kubectl -n {namespace}"),
-            _ => "kubectl".to_owned(),
-        }
+        kubectl(&self.deployment.namespace)
     }
 
     /// Asks the user to copy a Secret that is deleted with the source. Returns the name of the copy.
     pub fn copy_secret(&self, draft: &mut Draft, secret: &str) -> String {
-        let (kubectl, copy) = (
-            self.kubectl(),
-            format!("{}-imported", secret.trim_start_matches("RELEASE-")),
-        );
-        draft.step(format!("Copy the source's Secret, which is deleted with the source:\n\
-            {kubectl} get secret {secret} -o json | jq '{{apiVersion, kind, type, data, metadata: {{name: \"{copy}\"}}}}' | {kubectl} create -f -"));
+        let copy = format!("{}-imported", secret.trim_start_matches("RELEASE-"));
+        let command = self.copy_command(&self.deployment.namespace, secret, &copy);
+        draft.step(format!(
+            "Copy the source's Secret, which is deleted with the source:\n{command}"
+        ));
         copy
+    }
+
+    /// Asks the user to copy a Secret of another namespace. The name of the copy is distinct for each namespace.
+    pub fn fetch_secret(&self, draft: &mut Draft, namespace: &str, secret: &str) -> String {
+        let copy = format!("{secret}.{namespace}");
+        if is_name(&copy) {
+            let command = self.copy_command(namespace, secret, &copy);
+            draft.step(format!(
+                "Copy a Secret into the release's namespace:\n{command}"
+            ));
+        }
+        copy
+    }
+
+    fn copy_command(&self, namespace: &str, secret: &str, copy: &str) -> String {
+        format!(
+            "{} get secret {secret} -o json | jq '{{apiVersion, kind, type, data, metadata: {{name: \"{copy}\"}}}}' | {} create -f -",
+            kubectl(namespace),
+            self.kubectl()
+        )
     }
 
     /// Sets `version` from `--source-version`, or else from the series that `key` states, or else to `assumed`. Returns the source's series.

@@ -3,6 +3,7 @@
 use crate::key::Key;
 
 /// One setting of a configuration file.
+#[derive(Clone)]
 pub(crate) struct Directive {
     pub name: String,
     /// Holds the value as text.
@@ -12,6 +13,11 @@ pub(crate) struct Directive {
 }
 
 pub(crate) const TEMPLATED: &str = "Helm templates are not evaluated; replace it with its result";
+
+/// The lines of a text, which may end with LF, CRLF or CR.
+pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().flat_map(|line| line.split('\r'))
+}
 
 /// Parses text, or a list of lines. `separators` end the name of a directive.
 pub(crate) fn parse(key: &Key, separators: &[char]) -> Vec<Directive> {
@@ -28,7 +34,7 @@ pub(crate) fn parse(key: &Key, separators: &[char]) -> Vec<Directive> {
     };
     let mut directives = Vec::new();
     let mut depth = 0_usize;
-    for (index, line) in text.lines().map(str::trim).enumerate() {
+    for (index, line) in lines(text).map(str::trim).enumerate() {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
@@ -53,7 +59,7 @@ pub(crate) fn parse(key: &Key, separators: &[char]) -> Vec<Directive> {
                 _ => unreadable(TEMPLATED),
             }
         } else if let Some((name, value)) = line.split_once(separators) {
-            let name = name.trim();
+            let name = unquoted(name.trim());
             directives.push(Directive {
                 name: name.to_owned(),
                 key: key.part(name, value.trim()),

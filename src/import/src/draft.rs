@@ -68,6 +68,8 @@ pub(crate) struct Draft {
     pub assignments: Vec<Assignment>,
     /// The defaults of the source that the values lack. They are reported like input keys.
     pub lost: Vec<KeyEntry>,
+    /// Why the servers need a password even if the source's own switch for it is off.
+    pub protection: Option<&'static str>,
     description: Description,
     steps: Vec<String>,
 }
@@ -83,6 +85,7 @@ impl Draft {
             name: name.unwrap_or(chart).to_owned(),
             assignments: Vec::new(),
             lost: Vec::new(),
+            protection: None,
             description: model
                 .description()
                 .map_err(|source| ValidateError::Describe { source })?,

@@ -263,6 +263,20 @@ impl Key {
             .any(|leaf| !leaf.is_empty() && leaf.0.verdict.borrow().is_none())
     }
 
+    /// Whether both handles refer to the same key of the input.
+    pub fn is_same(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.0, &other.0)
+    }
+
+    /// The leaves that are unsupported so far, each with the reason.
+    pub fn losses(&self) -> Vec<(Self, String)> {
+        let lost = |leaf: Self| {
+            let verdict = leaf.0.verdict.borrow().clone()?;
+            (verdict.status == Status::Unsupported).then_some((leaf, verdict.note))
+        };
+        self.leaves().into_iter().filter_map(lost).collect()
+    }
+
     fn leaves(&self) -> Vec<Self> {
         let children = self.0.children.borrow();
         if children.is_empty() {

@@ -2,7 +2,8 @@
 //!
 //! `input` parses the files into trees of `Key`s and finds the deployments in them. A source's tables (see `table`) turn keys into
 //! the assignments of a `Draft`, and record a verdict on each key. `repair` then adjusts or removes assignments until the chart's own
-//! validation passes. The report lists the leaves of the input trees, so no key is missed or listed twice.
+//! validation passes, and `protection` ensures that none of this opens a server. The report lists the leaves of the input trees, so
+//! no key is missed or listed twice.
 
 mod bitnami;
 mod deployment;
@@ -14,6 +15,7 @@ mod key;
 mod kubernetes;
 mod options;
 mod prelude;
+mod protection;
 mod rabbitmq;
 mod redis;
 mod repair;
@@ -77,12 +79,15 @@ pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<Imported
         Source::RedisConf => redis::plain::import(&context),
     }?;
     table::finish(&deployment.root);
-    input.finish(options);
+    let intended = protection::Intended::of(&draft);
     repair::withhold(&mut draft, &secrets::Passwords::of(&input.documents));
+    protection::inspect(&mut draft, deployment, &input.documents);
+    input.finish(options);
     repair::until_valid(&mut draft)?;
+    intended.keep(&mut draft)?;
 
     let values = draft.text();
-    let mut steps = Vec::from_iter(deployment.doubt());
+    let mut steps = deployment.doubts();
     steps.extend(input.warnings.clone());
     steps.extend(draft.next_steps());
     let report = Report {

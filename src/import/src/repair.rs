@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_generate::{Finding, validate, without_effect, write_yaml};
+use midships_generate::{Finding, rejected_directives, validate, without_effect, write_yaml};
+use midships_model::redis::directives::DIRECTIVE_IS_KNOWN;
 use serde_json::json;
 
 use crate::draft::Draft;
@@ -75,6 +76,7 @@ pub(crate) fn until_valid(draft: &mut Draft) -> Result<(), Error> {
             findings.retain(|finding| {
                 finding.rule == "no-effect" || is_one_of(&finding.rule, ADVISORIES)
             });
+            findings.extend(rejected_directives(draft.chart, &text)?);
             findings.retain(|finding| !assignments_at(&paths, &finding.path).is_empty());
         }
         if findings.is_empty() {
@@ -243,6 +245,13 @@ fn remove(
                 "values-fit-config-map" | "values-fit-helm" => {
                     (Status::Unsupported, TOO_LARGE.to_owned())
                 }
+                DIRECTIVE_IS_KNOWN => (
+                    Status::Unsupported,
+                    format!(
+                        "the server starts only with {}; if the source runs another version, pass --source-version",
+                        finding.allowed
+                    ),
+                ),
                 "unknown-field" => (Status::Unsupported, NO_EQUIVALENT.to_owned()),
                 _ => (
                     Status::Unsupported,

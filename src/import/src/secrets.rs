@@ -6,10 +6,14 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use crate::directives::unquoted;
 use crate::key::Key;
 use crate::table::is_one_of;
 
-const SENSITIVE: &str = "requirep* *password* *passwd* *passphrase* *passcode *psw *dsn *webhook *webhookurl *pass *pwd *pw *secret *secretkey *token *cookie *credential *credentials *apikey *accesskey *privatekey *licensekey *auth *authorization";
+const SENSITIVE: &str = "requirep* *password* *passwd* *passphrase* *passcode *psw *dsn *webhook *webhookurl *pass *pwd *pw *secret *secretkey *token *cookie *credential *credentials *apikey *accesskey *privatekey *licensekey *auth *authorization \
+    *accountkey *accesssignature *connectionstring *masterkey *signingkey *encryptionkey *sharedkey *subscriptionkey *appkey";
+/// How the tokens and webhook addresses of common services begin.
+const ISSUED: &str = "ghp_* gho_* ghs_* github_pat_* glpat-* xoxb-* xoxp-* sk_live_* AKIA* eyJ* *hooks.slack.com/services/*";
 /// Fields that take arbitrary text.
 const FREE_FORM: &str = "*/* *.env[] *.sidecars[] *.initContainers[] *.volumes[] *.jvmOptions[] *.modules[] *.advancedConfig";
 /// Passwords that are also ordinary words in these files. Finding one elsewhere reveals nothing.
@@ -44,13 +48,32 @@ pub(crate) fn has_userinfo(text: &str) -> bool {
         || text.split_whitespace().any(has_login)
 }
 
+/// Whether a word looks like a generated key. Digests have one case, and names in camel case have few digits and capitals.
+fn looks_random(word: &str) -> bool {
+    let count = |is_kind: fn(&u8) -> bool| word.bytes().filter(is_kind).count();
+    let cases = count(u8::is_ascii_uppercase).min(count(u8::is_ascii_lowercase));
+    word.len() >= 32 && cases * 4 >= word.len() && count(u8::is_ascii_digit) >= 2
+}
+
 /// Whether a command line, script or embedded document appears to pass a credential.
 fn mentions_credential(text: &str) -> bool {
     let words: Vec<_> = text
         .split(|c: char| !c.is_alphanumeric() && !"-_./$".contains(c))
         .filter(|word| !word.is_empty())
         .collect();
+    // A key in Base64 can begin with a slash, so a value after `=` is taken for a path only if it has no padding.
+    let is_padded_key = |setting: &str| {
+        let pair = setting.split_once('=');
+        pair.is_some_and(|(name, value)| is_sensitive(name) && value.ends_with('='))
+    };
     text.contains("PRIVATE KEY")
+        || text.split([';', ' ', '"']).any(is_padded_key)
+        || words
+            .iter()
+            .any(|word| word.len() >= 20 && is_one_of(word, ISSUED))
+        || text
+            .split(|c: char| !c.is_ascii_alphanumeric() && !"+/".contains(c))
+            .any(looks_random)
         || words.windows(2).any(|pair| {
             let takes_one = is_sensitive(pair[0])
                 || is_one_of(
@@ -77,7 +100,7 @@ impl Passwords {
                 };
                 // In Helm values, `somethingSecret` is the name of a Secret.
                 if is_sensitive(&name) && !name.ends_with("Secret") {
-                    found.insert(key.text());
+                    found.insert(unquoted(&key.text()).to_owned());
                 }
                 pending.push(key);
             }

@@ -1,7 +1,8 @@
 //! Recognizes the source of a resource or of Helm values.
 
 use super::evidence::{
-    Evidence, bitnami_chart, distinctive, last_segment, likely, of_reference, product,
+    Evidence, bitnami_chart, distinctive, is_unmistakable, last_segment, likely, of_reference,
+    product, strength,
 };
 use super::wrappers::Release;
 use crate::deployment::Deployment;
@@ -39,6 +40,9 @@ const SUBCHART: &str = "enabled install deploy architecture auth image master pr
 /// Sections of Bitnami and midships values, which may name an image but are no subcharts.
 const SECTIONS: &str = "global master primary replica slave sentinel metrics server";
 
+/// Sections in which an application keeps its own settings, including those of its clients.
+const APPLICATION: &str = "config configuration settings env environment secrets external* spring";
+
 /// The path of a block of values, its source, and whether another chart has the same keys.
 type Block = (String, Source, bool);
 
@@ -67,19 +71,32 @@ fn subcharts(values: &Key, prefix: &str, forced: Option<Source>, found: &mut Vec
             product(&name).is_some() && distinctive(&block).is_some()
                 || named.is_some()
                 || is_aliased
-                || (distinctive(&block).is_some() && source.bitnami_chart().is_some())
+                || (source.bitnami_chart().is_some() && is_unmistakable(&block, &name))
         });
         let chosen = forced.filter(|forced| {
             named.is_some_and(|named| named.is_rabbitmq() == forced.is_rabbitmq())
         });
         match identified.or(chosen.map(|source| (source, false))) {
             Some((source, is_ambiguous)) => found.push((path, source, is_ambiguous)),
-            None if prefix.matches('.').count() < 2 => {
+            None if prefix.matches('.').count() < 2 && !is_one_of(&name, APPLICATION) => {
                 subcharts(&block, &format!("{path}."), forced, found);
             }
             None => {}
         }
     }
+}
+
+/// Whether a subchart outweighs the top-level keys, of which an application can have any.
+fn is_umbrella(values: &Key) -> bool {
+    let proof = strength(values).map_or(0, |fit| fit.proof);
+    let mut found = Vec::new();
+    subcharts(values, "", None, &mut found);
+    // Sections of redis-ha and of Bitnami's charts are named like subcharts, but have none of these keys.
+    found.iter().map(|(path, ..)| values.at(path)).any(|block| {
+        block.at("enabled install deploy").is_given()
+            || (block.at("architecture auth cluster").is_given()
+                && strength(&block).is_some_and(|fit| fit.score > proof))
+    })
 }
 
 /// The blocks of a release that are values of a supported chart. The empty path is the release's own chart.
@@ -109,7 +126,8 @@ fn blocks(release: &Release, options: &Options) -> Vec<Block> {
             .map_or(found, proven)
     };
     let named = bitnami_chart(&release.chart);
-    match of_reference(&release.repository, &release.chart).or_else(|| distinctive(values)) {
+    let by_keys = || distinctive(values).filter(|_| !is_umbrella(values));
+    match of_reference(&release.repository, &release.chart).or_else(by_keys) {
         Some(Evidence::For(source)) => return at("", Some(corrected(proven(source)))),
         Some(Evidence::Against) => return at("", forced.map(proven)),
         None => {}
@@ -134,8 +152,9 @@ fn blocks(release: &Release, options: &Options) -> Vec<Block> {
         "standalone replication",
     );
     // The sections of redis-ha and of the cluster chart are named like subcharts.
-    let is_redis_ha = own.is_some_and(|found| found.0 == Source::RedisHa)
-        || (forced == Some(Source::RedisHa) && !values.at("redis-ha redis.enabled").is_given());
+    let is_redis_ha = [own.map(|found| found.0), forced].contains(&Some(Source::RedisHa))
+        && !values.at("redis-ha redis.enabled").is_given()
+        && !is_umbrella(values);
     let mut found = Vec::new();
     if !(is_redis_ha || has_architecture && own.is_some()) {
         subcharts(values, "", forced, &mut found);
@@ -194,6 +213,7 @@ pub(super) fn deployments(release: &Release, options: &Options) -> Vec<Deploymen
             alias: alias.to_owned(),
             chart_version,
             is_ambiguous,
+            is_subchart: !path.is_empty(),
         }
     };
     blocks(release, options)

@@ -1,5 +1,6 @@
 //! What keys and chart references reveal about the chart that values are for.
 
+use super::vocabulary::{self, Fit};
 use crate::key::Key;
 use crate::options::Source;
 use crate::table::is_one_of;
@@ -12,60 +13,6 @@ pub(super) enum Evidence {
     Against,
 }
 
-/// Keys that only one of the charts has.
-const DISTINCTIVE: &[(&str, Evidence)] = &[
-    (
-        "cluster.replicas cluster.init cluster.update redis.useAOFPersistence valkey.useAOFPersistence",
-        Evidence::For(Source::BitnamiRedisCluster),
-    ),
-    (
-        "auth.existingErlangSecret auth.existingPasswordSecret auth.securePassword auth.tls clustering.partitionHandling \
-         memoryHighWatermark loadDefinition communityPlugins extraPlugins ulimitNofiles rabbitmq.clustering.address_type",
-        Evidence::For(Source::BitnamiRabbitmq),
-    ),
-    (
-        "sentinel.primarySet primary.disableCommands",
-        Evidence::For(Source::BitnamiValkey),
-    ),
-    (
-        "master.disableCommands cluster.slaveCount",
-        Evidence::For(Source::BitnamiRedis),
-    ),
-    (
-        "dataStorage auth.aclUsers auth.aclConfig auth.usersExistingSecret replica.replicas replica.replicationUser \
-         replica.disklessSync replica.minReplicasToWrite tls.serverPublicKey tls.requireClientCertificate valkeyLogLevel \
-         valkeyConfig sentinel.monitorUser sentinel.preStopFailover persistence.keepOnUninstall haproxy.checkUser",
-        Evidence::For(Source::ValkeyHelm),
-    ),
-    (
-        "hardAntiAffinity additionalAffinities ro_replicas splitBrainDetection configmapTest redis.masterGroupName \
-         redis.config.maxmemory redis.config.maxmemory-policy redis.config.save redis.config.min-replicas-to-write redis.tlsPort \
-         sentinel.auth sentinel.authKey sentinel.config.down-after-milliseconds sentinel.config.failover-timeout \
-         haproxy.hardAntiAffinity haproxy.readOnly haproxy.stickyBalancing",
-        Evidence::For(Source::RedisHa),
-    ),
-    (
-        "config.content config.existingConfigmapKey clusterReplicaCount clusterInitJob useDeployment cluster.config \
-         cluster.announceHostnames auth.acl.existingSecretACLKey tls.client service.clusterPort sentinel.monitorTarget",
-        Evidence::For(Source::CloudPiratesRedis),
-    ),
-    (
-        "config.maxMemory config.maxMemoryPolicy config.save config.extraConfig externalReplica sentinel.masterProxy",
-        Evidence::For(Source::CloudPiratesValkey),
-    ),
-    (
-        "peerDiscoveryK8sPlugin additionalPlugins installPlugins queueBalancing definitions.enabled config.memoryHighWatermark \
-         config.extraConfiguration config.advancedConfiguration auth.existingPasswordKey auth.existingErlangCookieKey \
-         service.amqpPort service.managementPort",
-        Evidence::For(Source::CloudPiratesRabbitmq),
-    ),
-    (
-        "haMode storage.requestedSize storage.persistentVolumeClaimName redisConfig sentinelConfig useDeploymentWhenNonHA \
-         service.serverPort k8sPeerDiscoveryPlugin prometheusPlugin customAdvancedConfig service.mgmt redisExporter",
-        Evidence::Against,
-    ),
-];
-
 /// Keys that tell the charts apart once a name or other keys have shown that the values are for one of them.
 const TYPICAL: &[(&str, Source)] = &[
     ("primary global.valkey", Source::BitnamiValkey),
@@ -76,9 +23,9 @@ const TYPICAL: &[(&str, Source)] = &[
     ),
 ];
 
-/// Other keys that only Bitnami's charts have.
-const OF_BITNAMI: &str = "replica.replicaCount replica.resources replica.persistence commonConfiguration usePassword global.redis \
-    sentinel.masterSet resourcesPreset diagnosticMode extraDeploy podAntiAffinityPreset";
+/// Other keys that only Bitnami's charts for Redis have.
+const OF_BITNAMI_REDIS: &str = "replica.replicaCount replica.resources replica.persistence commonConfiguration usePassword global.redis \
+    sentinel.masterSet";
 
 /// Keys of Bitnami's charts that `CloudPirates` has copied.
 const SHARED: &[(&str, Source)] = &[
@@ -96,9 +43,23 @@ const FLAT: &str = "resources persistence replicaCount replicas service nodeSele
 /// The same for all of Bitnami's charts.
 const FOREIGN: &str =
     "config storage env environment ports persistentVolume exporter haproxy authentication";
-/// Keys of Bitnami's database charts, which otherwise look alike.
-const DATABASES: &str =
-    "auth.postgresPassword auth.rootPassword auth.database auth.databases readReplicas secondary";
+/// Keys of Bitnami's charts for other products, which otherwise look alike.
+const OF_OTHER_PRODUCTS: &str =
+    "rootUser replicaSetName arbiter coordinating data.replicaCount worker.replicaCount";
+/// The same for the charts that have no `master` section.
+const OF_DATABASES: &str = "auth.postgresPassword auth.rootPassword auth.rootUser auth.replicationPassword auth.database auth.databases \
+    readReplicas secondary";
+/// Keys that outweigh one of those, because only the charts for Redis and RabbitMQ have them.
+const OF_OWN_PRODUCTS: &str = "sentinel replica commonConfiguration global.redis global.valkey master.count auth.erlangCookie";
+const OTHER_PRODUCTS: &str = "*postgres* *timescale* *mysql* *mariadb* *mongo* *kafka* *zookeeper* *memcached* *etcd* *elasticsearch* *opensearch* \
+    *minio* *nats *cassandra* *clickhouse* *influxdb* *keydb* *dragonfly* *grafana* *keycloak* *jenkins* *spark *seaweedfs*";
+
+/// The names under which applications keep the address of a server.
+const ADDRESSES: &str = "host hosts hostname url urls uri addr addrs address addresses endpoint endpoints connectionUrl* connectionString";
+/// Keys that only make sense to a chart that runs the server.
+const OF_SERVERS: &str = "architecture image persistence persistentVolume dataStorage resources resourcesPreset replicaCount metrics \
+    commonConfiguration usePassword master.persistence master.resources master.disableCommands primary.persistence primary.resources \
+    replica.replicaCount replica.persistence auth.erlangCookie clustering";
 
 pub(super) fn last_segment(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or_default()
@@ -141,7 +102,7 @@ pub(super) fn product(name: &str) -> Option<Source> {
         .replace(['-', '_'], "");
     let names = [
         (
-            "*external* *exporter* *operator* *insight* *commander*",
+            "*external* *exporter* *operator* *insight* *commander* *redisproxy* *redisclient* *mqclient* *waitfor*",
             None,
         ),
         (
@@ -153,13 +114,6 @@ pub(super) fn product(name: &str) -> Option<Source> {
         ("*redis*", Some(Source::BitnamiRedis)),
     ];
     names.iter().find(|row| is_one_of(&name, row.0))?.1
-}
-
-fn by_keys(values: &Key, markers: &[(&str, Source)]) -> Option<Source> {
-    markers
-        .iter()
-        .find(|marker| values.at(marker.0).is_given())
-        .map(|marker| marker.1)
 }
 
 /// Bitnami's `rabbitmq` chart before version 7, whose `rabbitmq` section looks like a subchart.
@@ -174,53 +128,128 @@ fn is_old_rabbitmq(values: &Key) -> bool {
             .is_given()
 }
 
-/// The chart with the most distinctive keys. Users keep keys of an earlier chart, so a single key does not decide.
-pub(super) fn distinctive(values: &Key) -> Option<Evidence> {
-    let image = values.at("image.repository").text();
-    if let Some(source) = bitnami_chart(&image).filter(|_| image.contains("bitnami")) {
-        let own = distinctive_keys(values).filter(
-            |found| matches!(found, Evidence::For(source) if source.bitnami_chart().is_some()),
-        );
-        return own.or(Some(Evidence::For(source)));
-    }
-    distinctive_keys(values)
-        .or_else(|| is_old_rabbitmq(values).then_some(Evidence::For(Source::BitnamiRabbitmq)))
+fn is_other_product(name: &str) -> bool {
+    product(name).is_none() && is_one_of(&last_segment(name).to_lowercase(), OTHER_PRODUCTS)
 }
 
-fn distinctive_keys(values: &Key) -> Option<Evidence> {
-    // A client's settings can have a list of this name.
-    if values.at("cluster.nodes").value().is_number() {
-        return Some(Evidence::For(Source::BitnamiRedisCluster));
-    }
-    let hits = |paths: &str| {
-        paths
-            .split(' ')
-            .filter(|path| values.at(path).is_given())
-            .count()
+/// Whether a block's image is Bitnami's. A mirror keeps the tag, such as `7.2.4-debian-12-r9`, even if it drops the publisher.
+fn has_bitnami_image(values: &Key) -> bool {
+    let tag = values.at("image.tag").text();
+    let is_revision = |revision: &str| revision.parse::<u32>().is_ok();
+    let has_bitnami_tag = tag
+        .split('@')
+        .next()
+        .and_then(|tag| tag.rsplit_once("-r"))
+        .is_some_and(|(system, revision)| {
+            is_revision(revision)
+                && is_one_of(
+                    system,
+                    "*-debian-* *-ol-* *-photon-* *-centos-* *-rhel-* *-ubuntu-*",
+                )
+        });
+    let place = values.at("image.registry").text() + &values.at("image.repository").text();
+    has_bitnami_tag || place.to_lowercase().contains("bitnami")
+}
+
+fn has_other_image(values: &Key) -> bool {
+    let image = values.at("image.repository").text();
+    is_other_product(&image) || (image.contains("bitnami") && product(&image).is_none())
+}
+
+/// The chart that a block's image belongs to, if that is Bitnami's.
+fn chart_of_image(values: &Key) -> Option<Source> {
+    let repository = values.at("image.repository").text().to_lowercase();
+    let name = last_segment(&repository)
+        .trim_start_matches("bitnami")
+        .trim_start_matches("legacy");
+    bitnami_chart(name.trim_start_matches(['-', '_'])).filter(|_| has_bitnami_image(values))
+}
+
+/// Whether a block holds the address of a server that runs elsewhere.
+fn is_client(values: &Key) -> bool {
+    let has_address = |section: &Key| {
+        section.fields().iter().any(|(name, key)| {
+            !key.is_empty()
+                && (is_one_of(name, ADDRESSES) || (name == "nodes" && key.value().is_array()))
+        })
     };
-    let most = DISTINCTIVE
-        .iter()
-        .map(|row| hits(row.0))
-        .max()
-        .filter(|most| *most > 0)?;
-    let mut best = DISTINCTIVE
-        .iter()
-        .filter(|row| hits(row.0) == most)
-        .map(|row| row.1);
-    let is_bitnami = |evidence: Evidence| matches!(evidence, Evidence::For(source) if source.bitnami_chart().is_some());
-    let first = best.next()?;
-    Some(if best.all(is_bitnami) {
+    // A parent chart can keep its own settings in the block of a subchart that it switches on.
+    let is_switched = values.at("enabled install deploy").is_given();
+    let sections = ["sentinel", "cluster", "master", "standalone"].map(|name| values.child(name));
+    !values.at(OF_SERVERS).is_given()
+        && strength(values).is_none_or(|fit| !fit.is_conclusive())
+        && ((has_address(values) && !is_switched) || sections.iter().any(has_address))
+}
+
+/// One of the charts that fit a block best, with a proof if any has one.
+pub(super) fn strength(values: &Key) -> Option<Fit> {
+    let best = vocabulary::best(values, chart_of_image(values));
+    best.into_iter().rev().max_by_key(|fit| fit.proof)
+}
+
+/// Whether a block of any name is for one of Bitnami's charts.
+pub(super) fn is_unmistakable(values: &Key, name: &str) -> bool {
+    let is_proven = strength(values).is_some_and(|fit| fit.is_bitnami() && fit.is_conclusive());
+    chart_of_image(values).is_some()
+        || ((is_proven || is_old_rabbitmq(values)) && !is_other_product(name))
+}
+
+/// What the image or the distinctive keys of a block prove. They prove nothing if another chart explains more of its keys.
+pub(super) fn distinctive(values: &Key) -> Option<Evidence> {
+    if is_client(values) || is_other_product(&values.at("image.repository").text()) {
+        return None;
+    }
+    let image = chart_of_image(values);
+    let best = vocabulary::best(values, image);
+    let proven: Vec<_> = best.iter().filter(|fit| fit.proof > 0).collect();
+    if let Some(image) = image {
+        // Bitnami's charts for Redis also run each other's images.
+        let is_sibling = |source: &Source| {
+            source.bitnami_chart().is_some() && source.is_rabbitmq() == image.is_rabbitmq()
+        };
+        let is_outweighed = best.iter().all(|fit| fit.source != Some(image));
+        let conclusive = proven
+            .iter()
+            .filter(|fit| is_outweighed && fit.is_conclusive());
+        let sibling = conclusive.filter_map(|fit| fit.source).find(is_sibling);
+        return Some(Evidence::For(sibling.unwrap_or(image)));
+    }
+    if is_old_rabbitmq(values) {
+        return Some(Evidence::For(Source::BitnamiRabbitmq));
+    }
+    let first = proven
+        .first()
+        .filter(|fit| fit.is_conclusive() || !has_other_image(values))?;
+    // The name and the typical keys decide among Bitnami's charts, and against a weak proof of another.
+    if best.iter().any(|fit| fit.proof == 0 && fit.is_bitnami())
+        && (first.is_bitnami() || !first.is_conclusive())
+    {
+        return None;
+    }
+    // A tie between a proof and the keys of another of the charts can go either way.
+    let is_clear = best.iter().all(|fit| {
+        fit.source == first.source
+            || (fit.is_bitnami() && first.is_bitnami())
+            || (fit.proof == 0 && !fit.is_bitnami())
+    });
+    Some(
         first
-    } else {
-        Evidence::Against
-    })
+            .source
+            .filter(|_| is_clear)
+            .map_or(Evidence::Against, Evidence::For),
+    )
 }
 
 /// The chart of a block without distinctive keys, and whether another chart has the same keys. `name` is its alias or file name.
 pub(super) fn likely(values: &Key, name: &str) -> Option<(Source, bool)> {
     let image = values.at("image.repository").text();
     let named = product(name).or_else(|| product(&image));
-    if named.is_none() && (values.at(DATABASES).is_given() || image.contains("bitnami")) {
+    let is_other = has_other_image(values)
+        || (!values.at(OF_OWN_PRODUCTS).is_given()
+            && (is_other_product(name)
+                || values.at(OF_OTHER_PRODUCTS).is_given()
+                || (values.at(OF_DATABASES).is_given() && !values.child("master").is_given())));
+    if (named.is_none() && is_other) || is_client(values) {
         return None;
     }
     let is_redis = named.is_none_or(|source| !source.is_rabbitmq());
@@ -232,27 +261,67 @@ pub(super) fn likely(values: &Key, name: &str) -> Option<(Source, bool)> {
         .replace(['-', '_'], "")
         .to_lowercase()
         .contains("redisha");
+    let best = vocabulary::best(values, None);
+    let fits_best = |source: Source| best.iter().any(|fit| fit.source == Some(source));
     if is_redis
         && (is_named_redis_ha
             || (has_layout_of_redis_ha
                 && values.at("redis sentinel").is_given()
-                && !values.at("architecture master replica").is_given()))
+                && (!values
+                    .at("architecture master replica auth.enabled sentinel.enabled")
+                    .is_given()
+                    || fits_best(Source::RedisHa))))
     {
         return Some((Source::RedisHa, false));
     }
-    if let Some(source) = by_keys(values, TYPICAL) {
+    // Of several charts with a typical key, the one that explains the other keys wins.
+    let typical: Vec<_> = TYPICAL
+        .iter()
+        .filter(|row| values.at(row.0).is_given())
+        .map(|row| row.1)
+        .collect();
+    let fitting = typical.iter().copied().filter(|source| fits_best(*source));
+    let fitting = fitting.min_by_key(|source| Some(*source) != named);
+    let is_outweighed = best.iter().any(Fit::is_bitnami)
+        && named.is_none_or(|named| {
+            typical
+                .iter()
+                .all(|one| one.is_rabbitmq() != named.is_rabbitmq())
+        });
+    if let Some(source) = fitting.or(typical.first().copied().filter(|_| !is_outweighed)) {
         let is_exact =
             named.filter(|named| !matches!(named, Source::BitnamiRedis | Source::BitnamiValkey));
         return Some((is_exact.unwrap_or(source), false));
     }
-    let source = named.or_else(|| by_keys(values, SHARED));
-    if values.at(OF_BITNAMI).is_given() {
+    let shared: Vec<_> = SHARED
+        .iter()
+        .filter(|row| values.at(row.0).is_given())
+        .map(|row| row.1)
+        .collect();
+    let source = named.or_else(|| {
+        shared
+            .iter()
+            .copied()
+            .find(|source| fits_best(*source))
+            .or(shared.first().copied())
+    });
+    if values.at(OF_BITNAMI_REDIS).is_given() {
         return Some((source.unwrap_or(Source::BitnamiRedis), false));
     }
     let source = source?;
+    if values.at(vocabulary::OF_BITNAMI).is_given() {
+        return Some((source, false));
+    }
+    // A mirror of Bitnami's image has the name of the product, but not the path of the official image.
+    let is_official = is_one_of(
+        image.trim_start_matches("docker.io/"),
+        "redis rabbitmq *library/* *valkey/valkey",
+    );
+    let is_mirrored =
+        has_bitnami_image(values) || (bitnami_chart(&image).is_some() && !is_official);
     let has_other_keys = values.at(FOREIGN).is_given()
         || values.child("image").value().is_string()
-        || (!image.is_empty() && !image.contains("bitnami"))
+        || (!image.is_empty() && !is_mirrored)
         || values.child("auth").value().is_boolean();
     match source {
         Source::BitnamiRedisCluster => (!has_other_keys).then_some((source, false)),
@@ -275,11 +344,14 @@ pub(super) fn likely(values: &Key, name: &str) -> Option<(Source, bool)> {
                 .at("sentinel.masterName pdb.enabled tls.port ipFamily extraObjects")
                 .is_given()
                 || values.child("architecture").is("cluster");
-            is_proven.then_some((other, false))
+            let has_layout = values.at("architecture sentinel").is_given()
+                || (named.is_some() && values.child("auth").is_given());
+            (is_proven && has_layout).then_some((other, false))
         }
-        _ => values
-            .at("architecture sentinel auth")
-            .is_given()
-            .then_some((source, true)),
+        // Clients name the master as `CloudPirates` does, and Bitnami's charts do not have that key.
+        _ => (values.at("architecture auth").is_given()
+            || (values.child("sentinel").is_given()
+                && !values.at("sentinel.masterName").is_given()))
+        .then_some((source, true)),
     }
 }

@@ -3,19 +3,20 @@
 mod detect;
 mod evidence;
 mod parse;
+mod vocabulary;
 mod wrappers;
 
 use std::collections::HashMap;
 
 use snafu::{OptionExt, ensure};
 
-use crate::deployment::Deployment;
+use crate::deployment::{Deployment, namespace_of};
 use crate::error::{Error, NoMatchSnafu, UndetectedSnafu};
 use crate::key::{Key, printable};
 use crate::options::{Options, Source};
 use crate::rabbitmq::definitions::is_definitions;
-use crate::rabbitmq::topology;
-use crate::redis::plain::CONFIGURATION;
+use crate::rabbitmq::references::Cluster;
+use crate::redis::files::{CONFIGURATION, has_directives};
 use crate::table::is_one_of;
 use wrappers::{Release, Unwrapper};
 
@@ -121,10 +122,11 @@ impl Input {
                 id: format!("{kind}/{name}").trim_end_matches('/').to_owned(),
                 root,
                 name,
-                namespace: object.at("metadata.namespace").text(),
+                namespace: namespace_of(object),
                 alias: kind.to_owned(),
                 chart_version: Key::default(),
                 is_ambiguous: false,
+                is_subchart: false,
             });
         };
         for (group, kinds, source) in detect::RESOURCES {
@@ -162,7 +164,7 @@ impl Input {
         if let Some(file) = self
             .objects
             .iter()
-            .find(|object| object.child(CONFIGURATION).is_given())
+            .find(|object| has_directives(&object.child(CONFIGURATION)))
         {
             add(file, Source::RedisConf, "conf", Key::default());
         }
@@ -171,17 +173,19 @@ impl Input {
             .objects
             .iter()
             .filter(|object| object.child("kind").is("RabbitmqCluster"))
-            .map(|object| object.at("metadata.name").text())
+            .map(Cluster::defined_by)
             .collect();
-        for name in self.objects.iter().filter_map(topology::cluster) {
-            if !has_values && !clusters.contains(&name) {
+        for cluster in self.objects.iter().filter_map(Cluster::of) {
+            if !has_values && !clusters.iter().any(|known| known.may_be(&cluster)) {
                 add(
-                    &Key::implied(serde_json::json!({"metadata": {"name": name}})),
+                    &Key::implied(
+                        serde_json::json!({"metadata": {"name": cluster.name, "namespace": cluster.namespace}}),
+                    ),
                     Source::TopologyOperator,
                     "topology",
                     Key::default(),
                 );
-                clusters.push(name);
+                clusters.push(cluster);
             }
         }
     }
@@ -206,7 +210,8 @@ impl Input {
         let own = self
             .releases
             .iter()
-            .filter(|release| release.name == selected.name && selected.id.contains(&release.id));
+            .filter(|release| release.name == selected.name && selected.id.contains(&release.id))
+            .filter(|release| release.namespace == selected.namespace);
         for (key, reason) in own.flat_map(|release| &release.unread) {
             key.unsupported(reason);
         }
@@ -246,10 +251,17 @@ impl Input {
                 object.changed("the chart creates its own PodDisruptionBudget");
             } else if options.key.is_some() {
                 object.not_needed("not selected by --key");
-            } else if let Some(cluster) = topology::cluster(object) {
-                object.unsupported(&format!(
-                    "belongs to another cluster; import it with --key {}",
-                    printable(&cluster)
+            } else if let Some(cluster) = Cluster::of(object) {
+                let mut all = self.deployments.iter();
+                let own = all.find(|one| one.source.is_rabbitmq() && cluster.is(one));
+                object.unsupported(&own.map_or_else(
+                    || "belongs to another cluster; import it separately".to_owned(),
+                    |own| {
+                        format!(
+                            "belongs to another cluster; import it with --key {}",
+                            printable(&own.id)
+                        )
+                    },
                 ));
             } else if is_one_of(&kind, "Service Ingress *Route *Monitor NetworkPolicy") {
                 object.unsupported(

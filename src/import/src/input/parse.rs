@@ -3,10 +3,11 @@
 use midships_generate::read_yaml;
 use serde_json::Value;
 
+use crate::directives::lines;
 use crate::error::{Error, SyntaxSnafu};
 use crate::key::{Key, printable};
 use crate::rabbitmq::definitions::abridge;
-use crate::redis::plain::{CONFIGURATION, is_server_configuration};
+use crate::redis::files::{CONFIGURATION, is_server_configuration};
 
 /// Decodes UTF-8, or the UTF-16 that redirection in Windows `PowerShell` writes.
 fn decode(file: &str, bytes: &[u8]) -> Result<String, Error> {
@@ -92,12 +93,22 @@ pub(super) fn file(
     bytes: &[u8],
     warnings: &mut Vec<String>,
 ) -> Result<Vec<Key>, Error> {
-    let text = decode(name, bytes)?;
+    // Redis does not decode comments, so old files have them in any encoding.
+    let text = decode(name, bytes).or_else(|error| {
+        let text = String::from_utf8_lossy(bytes).into_owned();
+        let is_readable =
+            |line: &str| line.trim_start().starts_with('#') || !line.contains('\u{fffd}');
+        if is_server_configuration(name, &text) && lines(&text).all(is_readable) {
+            Ok(text)
+        } else {
+            Err(error)
+        }
+    })?;
     let text = text
         .trim_start_matches('\u{feff}')
         .trim_start_matches("USER-SUPPLIED VALUES:")
         .trim_start_matches("COMPUTED VALUES:");
-    if is_server_configuration(text) {
+    if is_server_configuration(name, text) {
         return Ok(vec![Key::document(
             name,
             serde_json::json!({CONFIGURATION: text}),

@@ -1,6 +1,7 @@
 //! Extracts Helm releases from Flux, Argo CD, k3s, kustomize and helmfile documents.
 
 use super::parse::embedded;
+use crate::deployment::{namespace_of, resolve};
 use crate::error::Error;
 use crate::key::Key;
 
@@ -74,7 +75,7 @@ impl Unwrapper<'_> {
                 .text(),
             repository: {
                 let name = spec.at("chart.spec.sourceRef.name repo chart.repository");
-                self.object("HelmRepository", &name)
+                self.object("HelmRepository", &spec.at("chart.spec.sourceRef"), object)
                     .at("spec.url")
                     .or(name.text())
                     .text()
@@ -83,14 +84,14 @@ impl Unwrapper<'_> {
             values: self.plain.clone(),
             unread: vec![(spec.child("postRenderers"), PATCHES)],
         };
-        let repository = self.object("OCIRepository", &spec.at("chartRef.name"));
+        let repository = self.object("OCIRepository", &spec.child("chartRef"), object);
         if repository.is_given() {
             release.chart = repository.at("spec.url").text();
             release.version = repository.at("spec.ref.tag spec.ref.semver");
         }
         let mut files = spec.at("chart.spec.valuesFiles valuesSecrets").items();
         for reference in spec.child("valuesFrom").items() {
-            let data = self.object(&reference.child("kind").text(), &reference.child("name"));
+            let data = self.object(&reference.child("kind").text(), &reference, object);
             let data = data.child(if reference.child("kind").is("Secret") {
                 "stringData"
             } else {
@@ -190,11 +191,11 @@ impl Unwrapper<'_> {
         }
     }
 
-    fn object(&self, kind: &str, name: &Key) -> Key {
-        let found = self.objects.iter().find(|object| {
-            object.child("kind").is(kind) && object.at("metadata.name").is(&name.text())
-        });
-        found.cloned().unwrap_or_default()
+    /// The object that a reference in `owner` names. It is in the owner's namespace, unless the reference states another.
+    fn object(&self, kind: &str, reference: &Key, owner: &Key) -> Key {
+        let namespace = reference.child("namespace").or(namespace_of(owner));
+        let name = reference.child("name").text();
+        resolve(self.objects, kind, &name, &namespace.text())
     }
 }
 

@@ -229,7 +229,7 @@ pub(crate) fn container(draft: &mut Draft, key: &Key, field: &str) {
     {
         draft.set(&format!("{field}[]"), key.value().clone(), key);
         draft.step(format!(
-            "Check {field} for the source's paths, Secrets and Service names."
+            "Check {field} for credentials, and for the source's paths, Secrets and Service names."
         ));
     } else {
         key.unsupported(&format!(

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::entry::{Entry, Fields, IN_FILE, exchange_plugin, vhosts};
+use super::entry::{Entry, Fields, IN_FILE, exchange_plugin, secret_key, vhosts};
 use super::{nodes, topology};
 use crate::prelude::*;
 use crate::version::{Product, numbers};
@@ -106,8 +106,14 @@ pub(crate) fn is_definitions(document: &Key) -> bool {
         is_one_of(name, lists)
             && (key.value().is_array() || name == "bindings" && key.value().is_number())
     });
+    // Helm values have sections. One is a stray key if it is outnumbered and is not the block of a subchart.
+    let sections: Vec<_> = other
+        .iter()
+        .filter(|field| field.1.value().is_object())
+        .collect();
+    let is_stray = |(name, _): &&(String, Key)| !name.to_lowercase().contains("rabbit");
     document.at("rabbit_version rabbitmq_version").is_given()
-        || (!own.is_empty() && other.iter().all(|field| !field.1.value().is_object()))
+        || (sections.len() < own.len().min(2) && sections.iter().all(is_stray))
 }
 
 pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
@@ -136,6 +142,19 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     Ok(draft)
 }
 
+/// The definitions in the input, except those in the ConfigMaps and Secrets of other namespaces.
+pub(super) fn exports<'a>(context: &Context<'a>) -> Vec<&'a Key> {
+    let foreign = context.objects.iter().filter(|one| !context.is_near(one));
+    let foreign: Vec<_> = foreign
+        .flat_map(|one| one.at("stringData data").fields())
+        .collect();
+    let is_own = |file: &Key| !foreign.iter().any(|(_, text)| text.child("").is_same(file));
+    let files = context.objects.iter();
+    files
+        .filter(|file| is_definitions(file) && is_own(file))
+        .collect()
+}
+
 /// Declares the definitions files of the input, and decides the `rabbitmq.conf` settings that load one.
 pub(super) fn accompanying(
     draft: &mut Draft,
@@ -143,11 +162,11 @@ pub(super) fn accompanying(
     loaders: &[Key],
     mut is_loaded: bool,
 ) {
-    for file in context
-        .objects
-        .iter()
-        .filter(|object| is_definitions(object))
-    {
+    if is_loaded || !loaders.is_empty() {
+        draft.step("Check authentication.username. A source that loads definitions at startup creates no default user, \
+            whereas the chart makes this user an administrator with the password in authentication.secretName.");
+    }
+    for file in exports(context) {
         declare(draft, file);
         is_loaded = true;
     }
@@ -203,19 +222,6 @@ pub(super) fn declare(draft: &mut Draft, file: &Key) {
     finish(file);
 }
 
-/// Encodes a name as a key of a Secret. Different names stay different.
-fn secret_key(name: &str) -> String {
-    name.chars()
-        .map(|c| {
-            if c.is_ascii_alphanumeric() || "-_".contains(c) {
-                c.to_string()
-            } else {
-                format!(".{:x}.", u32::from(c))
-            }
-        })
-        .collect()
-}
-
 fn user(draft: &mut Draft, key: &Key) {
     let (name, tags) = (key.child("name"), key.child("tags"));
     let tags = tags
@@ -247,11 +253,7 @@ fn user(draft: &mut Draft, key: &Key) {
     if key.at("password password_hash").is_empty() {
         entry.value["passwordless"] = true.into();
     } else {
-        let secret = format!("{}-users", draft.name);
-        draft.step(format!("Create the Secret {secret}, with each user's password under the key that topology.users names. \
-            If you have only the hashes, load users and permissions with topology.definitions instead."));
-        entry.value["secretName"] = secret.into();
-        entry.value["secretKey"] = secret_key(&name.text()).into();
+        entry.new_password(draft, &name.text());
     }
     apply(
         draft,

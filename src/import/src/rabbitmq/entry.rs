@@ -77,10 +77,32 @@ impl<'a> Entry<'a> {
         }
     }
 
+    /// Refers a user to a new Secret, because the source has only a hash or a value in the input.
+    pub fn new_password(&mut self, draft: &mut Draft, user: &str) {
+        let secret = format!("{}-users", draft.name);
+        draft.step(format!("Create the Secret {secret}, with each user's password under the key that topology.users names. \
+            If you have only the hashes, load users and permissions with topology.definitions instead."));
+        self.value["secretName"] = secret.into();
+        self.value["secretKey"] = secret_key(user).into();
+    }
+
     pub fn add(self, draft: &mut Draft) {
         self.key.unsupported(IN_FILE);
         draft.set(&format!("{}[]", self.field), self.value, self.key);
     }
+}
+
+/// Encodes a name as a key of a Secret. Different names stay different.
+pub(super) fn secret_key(name: &str) -> String {
+    name.chars()
+        .map(|c| {
+            if c.is_ascii_alphanumeric() || "-_".contains(c) {
+                c.to_string()
+            } else {
+                format!(".{:x}.", u32::from(c))
+            }
+        })
+        .collect()
 }
 
 /// Declares the listed virtual hosts and those that are only referred to. Returns the default queue type of each.

@@ -7,4 +7,5 @@ pub(crate) mod definitions;
 mod entry;
 mod nodes;
 pub(crate) mod operator;
-pub(crate) mod topology;
+pub(crate) mod references;
+mod topology;

@@ -176,9 +176,8 @@ fn credentials(draft: &mut Draft, context: &Context<'_>, name: &str) {
     } else {
         draft.copy("authentication.secretName", &external);
     }
-    let exported = context
-        .objects
-        .iter()
+    let exported = definitions::exports(context)
+        .into_iter()
         .flat_map(|object| object.child("users").items())
         .map(|user| user.child("name").text());
     let generated: Vec<_> = exported

@@ -3,12 +3,11 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 
 use super::entry::{Entry, Fields, IN_FILE, exchange_plugin, vhosts};
-use crate::options::Source;
+use super::references::{self, KINDS};
+use crate::deployment::{namespace_of, resolve};
 use crate::prelude::*;
 
 pub(super) const EXCHANGE_SHOVEL: &str = "topology has only shovels that read from a queue; keep this one in a file for topology.definitions";
-
-const KINDS: &str = "Vhost User Permission TopicPermission Policy OperatorPolicy Exchange Queue SuperStream Binding Federation Shovel SchemaReplication";
 
 const PERMISSION: Fields = &[
     ("permissions.exchange", "exchange"),
@@ -83,23 +82,9 @@ const OPTIONS: Table = &[
     ("limits", Unsupported(IN_FILE)),
 ];
 
-/// The name of the cluster that a resource of this operator belongs to.
-pub(crate) fn cluster(object: &Key) -> Option<String> {
-    let reference = object.at("spec.rabbitmqClusterReference");
-    (reference.is_given() && is_one_of(&object.child("kind").text(), KINDS))
-        .then(|| reference.at("name connectionSecret.name").text())
-}
-
 /// Declares the resources of the imported cluster.
 pub(super) fn declare(draft: &mut Draft, context: &Context<'_>) {
-    let is_named = matches!(
-        context.deployment.source,
-        Source::RabbitmqOperator | Source::TopologyOperator
-    );
-    let is_own = |object: &&Key| {
-        cluster(object).is_some_and(|name| !is_named || name == context.deployment.name)
-    };
-    let objects: Vec<_> = context.objects.iter().filter(is_own).collect();
+    let objects = references::accepted(context);
     let of = |kind: &str| {
         objects
             .iter()
@@ -141,8 +126,8 @@ pub(super) fn declare(draft: &mut Draft, context: &Context<'_>) {
             "Queue" => queue(draft, &spec, types.get(&spec.child("vhost").or("/").text())),
             "SuperStream" => super_stream(draft, object),
             "Binding" => Entry::new(&spec, "bindings", BINDING).add(draft),
-            "Federation" => upstream(draft, &spec),
-            "Shovel" => shovel(draft, &spec),
+            "Federation" => upstream(draft, context, object),
+            "Shovel" => shovel(draft, context, object),
             _ => {}
         }
         spec.unsupported(IN_FILE);
@@ -150,14 +135,15 @@ pub(super) fn declare(draft: &mut Draft, context: &Context<'_>) {
     draft.step("Before you delete the topology resources, move the messages: the operator deletes their queues in the source.");
 }
 
+/// The Secret that a User imports its credentials from, if the input has it.
+fn credentials(context: &Context<'_>, user: &Key) -> Key {
+    let name = user.at("spec.importCredentialsSecret.name").text();
+    resolve(context.objects, "Secret", &name, &namespace_of(user))
+}
+
 /// A user's name is not in its spec, but in its status or its Secret.
 fn user_name(context: &Context<'_>, object: &Key) -> Option<String> {
-    let secret = object.at("spec.importCredentialsSecret.name").text();
-    let secret = context
-        .objects
-        .iter()
-        .find(|other| other.child("kind").is("Secret") && other.at("metadata.name").is(&secret));
-    let secret = secret.cloned().unwrap_or_default();
+    let secret = credentials(context, object);
     let decoded = BASE64_STANDARD
         .decode(secret.at("data.username").text())
         .ok()
@@ -179,31 +165,41 @@ fn user(draft: &mut Draft, context: &Context<'_>, object: &Key) {
     let Some(name) = user_name(context, object) else {
         return object.at("spec metadata.name").unsupported(UNNAMED);
     };
-    let mut entry = Entry::new(
-        &spec,
-        "users",
-        &[
-            ("importCredentialsSecret.name", "secretName"),
-            ("tags", "tags"),
-        ],
+    let mut entry = Entry::new(&spec, "users", &[("tags", "tags")]);
+    entry.value["name"] = name.as_str().into();
+    let (reference, secret) = (
+        spec.at("importCredentialsSecret.name"),
+        credentials(context, object),
     );
-    entry.value["name"] = name.into();
-    if entry.value["secretName"].is_null() {
-        let generated = format!("{}-user-credentials", object.at("metadata.name").text());
-        entry.value["secretName"] = context.copy_secret(draft, &generated).into();
+    // The operator ignores the password of a Secret that has a hash, and takes an empty hash for no password.
+    let hash = secret.at("stringData.passwordHash data.passwordHash");
+    if hash.is_given() && hash.is_empty() {
+        reference.changed("the Secret has an empty passwordHash, so the user has no password");
+        entry.value["passwordless"] = true.into();
+    } else if hash.is_given() {
+        reference.changed("the Secret has a passwordHash, so its password is not used");
+        entry.new_password(draft, &name);
+    } else {
+        entry.covers("importCredentialsSecret.name");
+        entry.value["secretName"] = if reference.is_empty() {
+            let generated = format!("{}-user-credentials", object.at("metadata.name").text());
+            references::copy(draft, context, object, &generated).into()
+        } else {
+            let mut name = reference.value().clone();
+            references::localize(draft, context, object, &mut name);
+            name
+        };
+        draft.step("Check that each Secret in topology.users is in the release's namespace, and has the key password. \
+            If it also has passwordHash, the source ignores that password; use another Secret.");
     }
-    draft.step("Check that each Secret in topology.users is in the release's namespace, and has the key password.");
     entry.add(draft);
 }
 
 fn permission(draft: &mut Draft, context: &Context<'_>, object: &Key, list: &str) {
     let spec = object.child("spec");
-    let reference = spec.at("userReference.name");
-    let referred = context.objects.iter().find(|other| {
-        other.child("kind").is("User") && other.at("metadata.name").is(&reference.text())
-    });
-    let Some(name) = referred
-        .and_then(|user| user_name(context, user))
+    let reference = spec.at("userReference.name").text();
+    let referred = resolve(context.objects, "User", &reference, &namespace_of(object));
+    let Some(name) = user_name(context, &referred)
         .or_else(|| spec.child("user").value().as_str().map(str::to_owned))
     else {
         return spec.unsupported(UNNAMED);
@@ -272,8 +268,10 @@ fn super_stream(draft: &mut Draft, object: &Key) {
 
 const LINKS: &str = "Shovels and federation links start at install, and then compete with those of the source. Their Secrets must hold one URI per key.";
 
-fn upstream(draft: &mut Draft, spec: &Key) {
+fn upstream(draft: &mut Draft, context: &Context<'_>, object: &Key) {
+    let spec = &object.child("spec");
     let mut entry = Entry::new(spec, "federationUpstreams", UPSTREAM);
+    references::localize(draft, context, object, &mut entry.value["secretName"]);
     entry.seconds(&[
         ("expires", "expiresSeconds"),
         ("messageTTL", "messageTtlSeconds"),
@@ -283,12 +281,16 @@ fn upstream(draft: &mut Draft, spec: &Key) {
     entry.add(draft);
 }
 
-fn shovel(draft: &mut Draft, spec: &Key) {
+fn shovel(draft: &mut Draft, context: &Context<'_>, object: &Key) {
+    let spec = &object.child("spec");
     if spec.child("srcQueue").is_empty() {
         return spec.unsupported(EXCHANGE_SHOVEL);
     }
     apply(draft, spec, &[("ackMode", Only("on-confirm", IN_FILE))], "");
     let mut entry = Entry::new(spec, "shovels", SHOVEL);
+    for field in ["sourceSecretName", "destinationSecretName"] {
+        references::localize(draft, context, object, &mut entry.value[field]);
+    }
     entry.value["sourceSecretKey"] = "srcUri".into();
     entry.value["destinationSecretKey"] = "destUri".into();
     draft.assume("plugins[]", "rabbitmq_shovel", "a resource needs it");

@@ -1,15 +1,38 @@
 //! `redis.conf` directives and server flags.
 
+use midships_model::redis::directives::{self as known, amount, join, split};
 use midships_model::redis::settings;
+use midships_model::redis::version::Version;
+use serde::Deserialize;
 
-use crate::directives::{self, TEMPLATED, unquoted};
+use super::accounts::{self, words};
+use super::limits::{BUFFER_LIMIT, buffer_limits, memory};
+use crate::deployment::NOT_IN_INPUT;
+use crate::directives::{self, Directive, TEMPLATED, unquoted};
 use crate::kubernetes::service::FIXED_PORTS;
 use crate::prelude::*;
 use crate::table::apply_named;
-use crate::units::{mebibytes, quantity, size};
+use crate::units::size;
 
-const LIMIT: &str = "server.resources.limits.memory";
 const MANAGED: &str = "the chart manages this directive";
+
+const OVERRIDDEN: &str = "overridden by a later directive";
+/// The directives whose lines add up. For the others, the last line counts.
+const REPEATABLE: &str = "include loadmodule rename-command";
+/// The entries around the directives of an included file. No directive has such a name.
+pub(super) const BEGIN_INCLUDE: &str = "(begin)";
+pub(super) const END_INCLUDE: &str = "(end)";
+/// Newer names of directives that the chart writes under their first name.
+const ALIASES: [(&str, &str); 5] = [
+    ("busy-reply-threshold", "lua-time-limit"),
+    (
+        "commandlog-execution-slower-than",
+        "slowlog-log-slower-than",
+    ),
+    ("commandlog-slow-execution-max-len", "slowlog-max-len"),
+    ("primaryauth", "masterauth"),
+    ("primaryuser", "masteruser"),
+];
 
 /// Directives without a row go to the field that the model names for them, or else to `tuning.configuration`.
 const DIRECTIVES: Table = &[
@@ -36,24 +59,15 @@ const DIRECTIVES: Table = &[
     ("io-threads", To("tuning.threads")),
     ("rename-command", With(rename, "")),
     ("loadmodule", With(module, "")),
-    (
-        "client-output-buffer-limit",
-        With(
-            buffer_limit,
-            "tuning.configuration/client-output-buffer-limit",
-        ),
-    ),
-    ("requirepass", With(super::security::password, "")),
-    ("user", With(super::security::user, "")),
     ("bind", With(bind, "")),
+    ("replicaof", With(replica, "")),
+    ("include", With(include, "")),
     (
-        "aclfile",
-        Unsupported("declare ACL users in authentication.users, with passwords from Secrets"),
-    ),
-    ("replicaof", Unsupported("use replication.role: Standby")),
-    (
-        "include",
-        Unsupported("the included file is not in the input"),
+        "locale-collate",
+        Only(
+            "\"\" C POSIX C.UTF-8 C.utf8",
+            "the server does not start with a locale that its image lacks",
+        ),
     ),
     ("port", Only("6379", FIXED_PORTS)),
     (
@@ -63,7 +77,7 @@ const DIRECTIVES: Table = &[
     ("replica-priority", Only("100", MANAGED)),
     (
         "protected-mode dir dbfilename appendfilename appenddirname daemonize supervised pidfile logfile always-show-logo \
-      masterauth primaryauth cluster-enabled cluster-config-file cluster-announce-* replica-announce-*",
+      masterauth cluster-enabled cluster-config-file cluster-announce-* replica-announce-*",
         NotNeeded(MANAGED),
     ),
 ];
@@ -73,12 +87,26 @@ const DIRECTIVES: Table = &[
 pub(super) struct Conf(Vec<(String, Key)>);
 
 impl Conf {
+    /// Adds a directive, with one spelling of its name and its value.
     pub fn push(&mut self, name: &str, key: Key) {
-        let name = name.to_ascii_lowercase().replace("slave", "replica");
-        let name = if is_one_of(&name, "hash-* zset-* list-*") {
-            name.replace("listpack", "ziplist")
+        let name = name
+            .to_ascii_lowercase()
+            .replace("slave", "replica")
+            .replace('_', "-");
+        let name = match ALIASES.iter().find(|alias| alias.0 == name) {
+            Some(alias) => alias.1.to_owned(),
+            None if is_one_of(&name, "hash-* zset-* list-*") => name.replace("listpack", "ziplist"),
+            None => name,
+        };
+        let text = key.text();
+        let mut spelled = split(&text).map_or_else(|| text.clone(), |words| join(&words));
+        if known::has_choices(&name) {
+            spelled.make_ascii_lowercase();
+        }
+        let key = if spelled == text {
+            key
         } else {
-            name
+            key.parsed(spelled.into())
         };
         self.0.push((name, key));
     }
@@ -86,21 +114,29 @@ impl Conf {
     /// Adds configuration text, or a list of lines.
     pub fn text(&mut self, key: &Key) {
         for directive in directives::parse(key, &[' ', '\t']) {
-            if directive.is_templated {
-                directive.key.unsupported(TEMPLATED);
-            } else {
-                self.push(&directive.name, directive.key);
-            }
+            self.line(directive);
         }
+    }
+
+    pub fn line(&mut self, directive: Directive) {
+        if directive.is_templated {
+            directive.key.unsupported(TEMPLATED);
+        } else {
+            self.push(&directive.name, directive.key);
+        }
+    }
+
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(|directive| directive.0.as_str())
     }
 
     /// Adds lines that an operator applies with `CONFIG SET`, where each `save` replaces the earlier save points.
     pub fn dynamic(&mut self, key: &Key) {
         for directive in directives::parse(key, &[' ', '\t']) {
-            if directive.name == "save" {
+            if directive.name.eq_ignore_ascii_case("save") {
                 self.take("save")
                     .iter()
-                    .for_each(|key| key.not_needed("overridden by a later directive"));
+                    .for_each(|key| key.not_needed(OVERRIDDEN));
             }
             self.push(&directive.name, directive.key);
         }
@@ -145,15 +181,20 @@ impl Conf {
     pub fn take_last(&mut self, name: &str) -> Key {
         let mut keys = self.take(name);
         let last = keys.pop().unwrap_or_default();
-        for key in keys {
-            key.not_needed("overridden by a later directive");
+        // A file that is included twice has the same keys twice.
+        for key in keys.iter().filter(|key| !key.is_same(&last)) {
+            key.not_needed(OVERRIDDEN);
         }
         last
     }
 
     /// Maps the directives. Resources and storage must be mapped first.
     pub fn apply(mut self, draft: &mut Draft) {
-        self.persistence(draft);
+        let version = Version::deserialize(draft.get("version")).unwrap_or(Version::RECOMMENDED);
+        self.persistence(draft, version);
+        let (password, file) = (self.take_last("requirepass"), self.take_last("aclfile"));
+        accounts::import(draft, &password, &self.take("user"), &file);
+        buffer_limits(draft, version, &self.take(BUFFER_LIMIT));
         memory(draft, &self.take_last("maxmemory"));
         match draft.chart {
             "redis-sentinel" => draft.assume(
@@ -165,31 +206,63 @@ impl Conf {
             "redis-cluster" => draft.assume("shards.requireFullCoverage", true, ""),
             _ => {}
         }
-        for (name, key) in &self.0 {
-            if apply_named(draft, name, key, DIRECTIVES) {
-                continue;
-            }
-            let (field, text) = (settings::field(name), key.text());
-            if field.starts_with("tuning.configuration.") {
-                draft.set(
-                    &format!("tuning.configuration/{name}"),
-                    if text.len() > 2 && !text.contains(' ') {
-                        unquoted(&text)
-                    } else {
-                        &text
-                    },
-                    key,
-                );
-            } else if draft.default_of(&field).is_string() {
-                draft.set(&field, unquoted(&text), key);
+        while let Some((name, key)) = self.0.first().cloned() {
+            let key = if is_one_of(&name, REPEATABLE) {
+                self.0.remove(0);
+                key
             } else {
-                draft.copy(&field, key);
+                self.take_last(&name)
+            };
+            if !apply_named(draft, &name, &key, DIRECTIVES) {
+                setting(draft, &name, &key);
             }
         }
     }
 
-    fn persistence(&mut self, draft: &mut Draft) {
-        let (append_only, saves) = (self.take_last("appendonly"), self.take("save"));
+    /// The `save` lines that count. They normally add up, but included files make some replace the earlier ones.
+    ///
+    /// In 6.2, the first line of each file does. From 7.0, so does every line after the end of an included file, and the first other line.
+    fn take_saves(&mut self, version: Version) -> Vec<Key> {
+        let is_listed = |name: &str| ["save", BEGIN_INCLUDE, END_INCLUDE].contains(&name);
+        let (mut saves, mut dropped) = (Vec::new(), Vec::new());
+        let (mut is_first_in_file, mut parents) = (true, Vec::new());
+        let (mut is_first, mut is_after_include) = (true, false);
+        for (name, key) in self.0.extract_if(.., |directive| is_listed(&directive.0)) {
+            match name.as_str() {
+                BEGIN_INCLUDE => {
+                    parents.push(std::mem::replace(&mut is_first_in_file, true));
+                    is_after_include = false;
+                }
+                END_INCLUDE => {
+                    is_first_in_file = parents.pop().unwrap_or_default();
+                    is_after_include = true;
+                }
+                _ => {
+                    let replaces = if version.number().0 >= 7 {
+                        is_after_include || std::mem::take(&mut is_first)
+                    } else {
+                        std::mem::take(&mut is_first_in_file) && version == Version::Redis6_2
+                    };
+                    if replaces {
+                        dropped.append(&mut saves);
+                    }
+                    saves.push(key);
+                }
+            }
+        }
+        for key in dropped
+            .iter()
+            .filter(|key| !saves.iter().any(|kept: &Key| kept.is_same(key)))
+        {
+            key.not_needed(
+                "with included files, the server lets a later save line replace this one",
+            );
+        }
+        saves
+    }
+
+    fn persistence(&mut self, draft: &mut Draft, version: Version) {
+        let (append_only, saves) = (self.take_last("appendonly"), self.take_saves(version));
         let mut points: Vec<(Value, &Key)> = Vec::new();
         // Without any `save` directive, Redis takes snapshots at the same intervals as the chart.
         let mut has_snapshots = true;
@@ -209,7 +282,7 @@ impl Conf {
             if !has_snapshots {
                 points
                     .drain(..)
-                    .for_each(|point| point.1.not_needed("overridden by a later directive"));
+                    .for_each(|point| point.1.not_needed(OVERRIDDEN));
                 key.mapped("persistence.mode");
             }
             points.extend(
@@ -218,9 +291,7 @@ impl Conf {
                     .map(|pair| (json!({"seconds": pair[0], "changes": pair[1]}), key)),
             );
         }
-        let has_aof = Key::implied(unquoted(&append_only.text()))
-            .boolean()
-            .unwrap_or_else(|| append_only.switch(!append_only.is_empty()));
+        let has_aof = append_only.switch(!append_only.is_empty());
         let mode = match (has_aof, has_snapshots) {
             (true, true) => "Both",
             (true, false) => "AppendOnly",
@@ -244,53 +315,32 @@ impl Conf {
     }
 }
 
-/// The chart derives `maxmemory` from the memory limit. The result is never below the source's.
-fn memory(draft: &mut Draft, key: &Key) {
-    let limit = draft
-        .assigned(LIMIT)
-        .and_then(|limit| mebibytes(&limit.value));
-    let wanted = size(unquoted(&key.text()), &["b"]);
-    if wanted.is_none() {
-        key.unsupported("expected a size such as 512mb");
-    }
-    let Some(wanted) = wanted.filter(|wanted| *wanted > 0) else {
-        key.changed("the chart always sets maxmemory, from memory.percent");
-        if draft.assigned("memory.percent").is_none() || limit.is_none() {
-            let missing = if limit.is_some() {
-                "maxmemory"
-            } else {
-                "maxmemory and no memory limit"
-            };
-            draft.step(format!("Compare used_memory_peak in the source's INFO with {LIMIT}. The source has no {missing}; \
-                the chart evicts keys or rejects writes at 60% of the limit (75% without persistence), or earlier on a small volume."));
-        }
-        return;
-    };
-    let limit = limit
-        .filter(|limit| wanted * 10 <= limit * 9 && wanted + 32 <= *limit)
-        .unwrap_or_else(|| {
-            let request = draft
-                .assigned("server.resources.requests.memory")
-                .and_then(|request| mebibytes(&request.value));
-            let limit = (wanted * 2).max(128).max(request.unwrap_or(0));
-            draft.adjust(
-                LIMIT,
-                quantity(limit),
-                &format!(
-                    "set to {}, to hold maxmemory and the overhead of a save",
-                    quantity(limit)
-                ),
-            );
-            limit
-        });
-    let percent = (wanted * 100).div_ceil(limit);
-    let result = limit * percent / 100;
-    let note = if result == wanted {
-        String::new()
+/// Maps a directive to the field that the model names for it.
+fn setting(draft: &mut Draft, name: &str, key: &Key) {
+    let (field, text) = (settings::field(name), key.text());
+    let default = draft.default_of(&field);
+    if field.starts_with("tuning.configuration.") {
+        draft.set(&format!("tuning.configuration/{name}"), text, key);
+    } else if default.is_string() {
+        draft.set(&field, unquoted(&text), key);
+    } else if let Some(number) = amount(&text).and_then(|number| i64::try_from(number).ok())
+        && default.is_number()
+    {
+        draft.set(&field, number, key);
     } else {
-        format!("rounded up to {percent}% of the memory limit, {result} MB")
-    };
-    draft.change("memory.percent", percent, key, &note);
+        draft.copy(&field, key);
+    }
+}
+
+pub(super) fn replica(_: &mut Draft, key: &Key, _: &str) {
+    if key.text().eq_ignore_ascii_case("no one") {
+        key.not_needed("the source is a master");
+    }
+    key.unsupported("the values describe a writable master; to keep following the source's master, use replication.role: Standby");
+}
+
+fn include(_: &mut Draft, key: &Key, _: &str) {
+    key.unsupported(&format!("the included file is {NOT_IN_INPUT}"));
 }
 
 fn bind(_: &mut Draft, key: &Key, _: &str) {
@@ -315,7 +365,17 @@ fn lazy_freeing(draft: &mut Draft, key: &Key, field: &str) {
 
 fn megabytes(draft: &mut Draft, key: &Key, field: &str) {
     if let Some(megabytes) = size(&key.text(), &["b"]) {
-        draft.set(field, megabytes, key);
+        let is_exact = amount(&key.text()) == Some(i128::from(megabytes) << 20);
+        draft.change(
+            field,
+            megabytes,
+            key,
+            if is_exact {
+                ""
+            } else {
+                "rounded up to whole megabytes"
+            },
+        );
     }
 }
 
@@ -333,8 +393,8 @@ pub(super) fn rename_command(draft: &mut Draft, key: &Key, from: &str, to: &str)
 }
 
 fn rename(draft: &mut Draft, key: &Key, _: &str) {
-    if let Some((from, to)) = key.text().split_once(' ') {
-        rename_command(draft, key, unquoted(from), unquoted(to.trim()));
+    if let [from, to] = &words(key)[..] {
+        rename_command(draft, key, from, to);
     }
 }
 
@@ -353,21 +413,4 @@ fn module(draft: &mut Draft, key: &Key, _: &str) {
         draft.set("tuning.modules[]", key.text(), key);
     }
     key.unsupported("the official image lacks this module; set server.image and tuning.modules");
-}
-
-/// The directive is repeated for each client class, but the chart has one entry.
-fn buffer_limit(draft: &mut Draft, key: &Key, field: &str) {
-    let joined = format!(
-        "{} {}",
-        draft.get(field).as_str().unwrap_or_default(),
-        unquoted(&key.text())
-    );
-    draft.set(field, "", key);
-    for assignment in draft
-        .assignments
-        .iter_mut()
-        .filter(|one| one.field == field)
-    {
-        assignment.value = joined.trim().into();
-    }
 }

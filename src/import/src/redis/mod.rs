@@ -1,9 +1,12 @@
 //! The sources of Redis and Valkey.
 
+mod accounts;
 pub(crate) mod bitnami;
 pub(crate) mod bitnami_cluster;
 pub(crate) mod cloudpirates;
 mod conf;
+pub(crate) mod files;
+mod limits;
 pub(crate) mod ot;
 pub(crate) mod plain;
 pub(crate) mod redis_ha;

@@ -92,8 +92,12 @@ const SENTINELS: Table = &[
         NotNeeded("Sentinels run the server image"),
     ),
     (
-        "kubernetesConfig.redisSecret redisSecret TLS",
-        Changed("Sentinels use the password and certificate of the servers"),
+        "kubernetesConfig.redisSecret redisSecret redisSentinelConfig.redisReplicationPassword",
+        With(sentinel::password, ""),
+    ),
+    (
+        "TLS",
+        Changed("Sentinels use the certificate of the servers"),
     ),
     (
         "kubernetesConfig.service service",
@@ -288,9 +292,6 @@ fn sentinels(draft: &mut Draft, context: &Context<'_>, spec: &Key, service: &str
     sentinel::configuration(draft, &files.child("redis-sentinel-additional.conf"), "");
     files.not_needed(IGNORED);
     draft.copy("sentinels.metrics", &spec.at("redisExporter.enabled"));
-    if draft.get("authentication.source") == "Secret" {
-        draft.step(format!("{}.", sentinel::NEEDS_PASSWORD));
-    }
     keep_name(draft, service, "Sentinel");
     finish(spec);
 }

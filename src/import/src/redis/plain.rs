@@ -1,45 +1,23 @@
 //! A plain `redis.conf`, optionally with a `sentinel.conf`.
 
-use super::conf::Conf;
-use super::sentinel;
+use midships_model::redis::directives::{exists, is_known};
+use midships_model::redis::version::Version;
+
+use super::conf::{self, Conf};
+use super::files::{self, CONFIGURATION};
+use super::{accounts, security, sentinel};
 use crate::prelude::*;
 use crate::version::Product;
-
-/// The only key of a document that stands for such a file.
-pub(crate) const CONFIGURATION: &str = "conf";
-
-/// Directives of which nearly every file has one.
-const USUAL: &str = "bind port dir save append* maxmemory* requirepass protected-mode daemonize databases loglevel timeout tcp-* \
-    cluster-* replicaof slaveof rename-command notify-keyspace-events sentinel user";
-
-fn first_words(text: &str) -> impl Iterator<Item = &str> {
-    text.lines()
-        .filter_map(|line| line.split_whitespace().next())
-        .filter(|word| !word.starts_with('#'))
-}
-
-/// Whether a text consists of directives. In YAML, a first word would end with a colon.
-pub(crate) fn is_server_configuration(text: &str) -> bool {
-    first_words(text).all(|word| {
-        word.starts_with(char::is_alphabetic)
-            && word
-                .chars()
-                .all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))
-    }) && first_words(text).any(|word| is_one_of(&word.to_ascii_lowercase(), USUAL))
-}
 
 pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     let files = context
         .objects
         .iter()
-        .map(|object| object.child(CONFIGURATION))
-        .filter(Key::is_given);
-    let (sentinels, servers): (Vec<_>, Vec<_>) =
-        files.partition(|file| first_words(&file.text()).any(|word| word == "sentinel"));
-    let mut conf = Conf::default();
-    for file in &servers {
-        conf.text(file);
-    }
+        .map(|object| object.child(CONFIGURATION));
+    let (sentinels, servers): (Vec<_>, Vec<_>) = files
+        .filter(Key::is_given)
+        .partition(files::is_for_sentinel);
+    let mut conf = files::read(&servers);
     let clustered = conf.take_last("cluster-enabled");
     let chart = if clustered.switch(false) {
         "redis-cluster"
@@ -48,51 +26,14 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     };
     clustered.mark(crate::report::Status::Mapped, "", "selects the chart");
     let mut draft = Draft::new(chart, None)?;
-    let names: Vec<_> = servers.iter().map(Key::file).collect();
-    let hint = format!(
-        "{} {}",
-        names.join(" "),
-        context.options.source_version.clone().unwrap_or_default()
-    );
-    let product = if hint.to_lowercase().contains("valkey") {
-        Product::Valkey
-    } else {
-        Product::Redis
-    };
-    context.set_version(&mut draft, product, &Key::default(), None, (8, 2));
+    version(&mut draft, context, &servers, &conf);
     draft.assume(
         "authentication.source",
         "None",
         "the source has no password",
     );
-    conf.take_last("replicaof")
-        .changed("the chart connects its own replicas");
-    let secured = conf.take_last("tls-port");
-    if secured.is_given() && !secured.is("0") {
-        super::security::tls(&mut draft, &Key::default(), "");
-        let is_closed = conf.take_last("port");
-        draft.set("tls.enforced", is_closed.is("0"), &is_closed);
-        secured.changed("the chart serves TLS on port 6380");
-        let clients = conf.take_last("tls-auth-clients");
-        if !is_one_of(&clients.text(), "no optional") {
-            draft.lose(
-                &clients,
-                "tls-auth-clients",
-                "client certificates are not verified; use a password",
-            );
-        }
-        for name in [
-            "tls-cert-file",
-            "tls-key-file",
-            "tls-ca-cert-file",
-            "tls-replication",
-            "tls-cluster",
-        ] {
-            conf.take_last(name).changed("follows from tls.secretName");
-        }
-        clients.not_needed("client certificates are not verified");
-    }
-    secured.not_needed("TLS is off");
+    replication(&mut draft, &mut conf);
+    tls(&mut draft, &mut conf);
     conf.apply(&mut draft);
     for file in &sentinels {
         draft.assume("sentinels.downAfterMilliseconds", 30_000, "");
@@ -111,4 +52,98 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     }
     servers.iter().for_each(finish);
     Ok(draft)
+}
+
+/// Sets the version. Unless the user states it, it is the first from Redis 8.2 or Valkey 9.0 that has the most of the directives.
+fn version(draft: &mut Draft, context: &Context<'_>, servers: &[Key], conf: &Conf) {
+    let stated = context
+        .options
+        .source_version
+        .clone()
+        .unwrap_or_default()
+        .to_lowercase();
+    let is_named_valkey = stated.contains("valkey")
+        || servers
+            .iter()
+            .any(|file| file.file().to_lowercase().contains("valkey"));
+    let fits_number = |version: &Version| {
+        let wanted = &context.server_version;
+        let (major, minor) = version.number();
+        if wanted.is_empty() {
+            (major, minor) >= (8, 2)
+        } else {
+            wanted.iter().zip([major, minor]).all(|(a, b)| *a == b)
+        }
+    };
+    let fits_name = |version: &Version| {
+        if version.is_valkey() {
+            !stated.contains("redis")
+        } else {
+            !is_named_valkey
+        }
+    };
+    let unknown = |version: &Version| {
+        conf.names()
+            .filter(|name| exists(name) && !is_known(*version, name))
+            .count()
+    };
+    let candidates = Version::SUPPORTED
+        .iter()
+        .copied()
+        .filter(fits_name)
+        .filter(fits_number);
+    let best = candidates.min_by_key(unknown);
+    let product = if best.map_or(is_named_valkey, Version::is_valkey) {
+        Product::Valkey
+    } else {
+        Product::Redis
+    };
+    let assumed = best.map_or((8, 2), Version::number);
+    let series = context.set_version(draft, product, &Key::default(), None, assumed);
+    // Like the chart, Valkey frees memory in the background by default since version 8.
+    if product == Product::Redis || series < (8, 0) {
+        draft.assume("tuning.lazyFreeing", false, "");
+    }
+}
+
+/// Decides what the file of a replica says about its master.
+fn replication(draft: &mut Draft, conf: &mut Conf) {
+    let (master, password) = (conf.take_last("replicaof"), conf.take_last("masterauth"));
+    if draft.chart != "redis" {
+        master.changed("the chart connects its own replicas");
+    } else if master.is_given() {
+        conf::replica(draft, &master, "");
+        if !master.losses().is_empty() {
+            draft.step("The file is that of a replica. To get a master with replicas, import the master's file with --sentinel.");
+        }
+    }
+    if !accounts::words(&password).concat().is_empty() {
+        draft.protection = Some("the source uses a password for its master");
+    }
+    password.not_needed("the chart configures how replicas log in");
+}
+
+fn tls(draft: &mut Draft, conf: &mut Conf) {
+    let port = conf.take_last("tls-port");
+    if !port.is_given() || port.is("0") {
+        return port.not_needed("TLS is off");
+    }
+    security::tls(draft, &Key::default(), "");
+    let plaintext = conf.take_last("port");
+    draft.set("tls.enforced", plaintext.is("0"), &plaintext);
+    port.changed("the chart serves TLS on port 6380");
+    let clients = conf.take_last("tls-auth-clients");
+    if !is_one_of(&clients.text(), "no optional") {
+        security::client_certificates(draft, &clients, "tls-auth-clients");
+    }
+    for name in [
+        "tls-cert-file",
+        "tls-key-file",
+        "tls-ca-cert-file",
+        "tls-replication",
+        "tls-cluster",
+    ] {
+        conf.take_last(name).changed("follows from tls.secretName");
+    }
+    clients.not_needed("client certificates are not verified");
 }

@@ -136,6 +136,9 @@ fn password(draft: &mut Draft, release: &Release<'_>) {
             "",
         );
     }
+    if root.at("sentinel.auth").switch(false) {
+        draft.protection = Some(sentinel::PROTECTED);
+    }
     sentinel::require_password(draft, &root.at("sentinel.auth"), "sentinel.auth", false);
 }
 
@@ -144,6 +147,8 @@ fn tls(draft: &mut Draft, root: &Key) {
     let port = root.at("redis.tlsPort");
     if !port.is_empty() {
         security::tls(draft, &root.child("tls"), "");
+        let files = [("certFile", "redis.crt"), ("keyFile", "redis.key")];
+        security::certificate_names(draft, &root.child("tls"), files);
         draft.set(
             "tls.enforced",
             root.at("redis.port").is("0"),
@@ -151,11 +156,7 @@ fn tls(draft: &mut Draft, root: &Key) {
         );
         let clients = root.at("redis.authClients");
         if !is_one_of(&clients.text(), "no optional false") {
-            draft.lose(
-                &clients,
-                "redis.authClients",
-                "client certificates are not verified; use a password",
-            );
+            security::client_certificates(draft, &clients, "redis.authClients");
         }
         apply(
             draft,

@@ -1,8 +1,10 @@
 //! Passwords, ACL users and TLS.
 
 use crate::bitnami::Release;
-use crate::directives::unquoted;
 use crate::prelude::*;
+
+const CERTIFICATES: &str =
+    "the source requires client certificates, which the chart does not verify";
 
 const CERTIFICATE_FILES: Table = &[
     (
@@ -98,6 +100,9 @@ pub(super) fn bitnami_users(draft: &mut Draft, acl: &Key, _: &str) {
         existing.text()
     };
     for user in acl.child("users").items() {
+        if user.child("username").is("default") {
+            draft.protection = Some("the source configures the default user");
+        }
         if is_one_of(&user.child("enabled").text(), "off false") {
             user.not_needed("the user is disabled");
             continue;
@@ -125,54 +130,6 @@ pub(super) fn bitnami_users(draft: &mut Draft, acl: &Key, _: &str) {
         )],
         "",
     );
-}
-
-/// A `user` line of `redis.conf` or of an ACL file.
-pub(super) fn user(draft: &mut Draft, key: &Key, _: &str) {
-    let text = key.text();
-    let (passwords, mut rules): (Vec<_>, Vec<_>) = text
-        .split_whitespace()
-        .partition(|word| word.starts_with(['>', '<', '#', '!']));
-    let name = if rules.is_empty() {
-        ""
-    } else {
-        rules.remove(0)
-    };
-    let is_on = rules.contains(&"on");
-    rules.retain(|rule| !is_one_of(rule, "on off nopass reset resetpass sanitize-payload"));
-    if name == "default" {
-        if !is_on || !has_all_rights(&rules.join(" ")) {
-            key.unsupported(DEFAULT_USER);
-        }
-        if !passwords.is_empty() {
-            password(draft, key, "");
-        }
-        key.not_needed("this is the default");
-    } else if !is_on {
-        key.not_needed("the user is disabled");
-    } else if passwords.is_empty() || text.contains(['"', '\'']) {
-        key.unsupported("declare this user in authentication.users, with a password from a Secret");
-    } else {
-        let secret = format!("{}-users", draft.name);
-        draft.step(format!(
-            "Create the Secret {secret}, with each ACL user's password under the user's name."
-        ));
-        let user = json!({"name": name, "rules": rules.join(" "), "secretName": secret, "secretKey": name});
-        draft.change(
-            "authentication.users[]",
-            user,
-            key,
-            "the password is read from a Secret",
-        );
-    }
-}
-
-pub(super) const DEFAULT_USER: &str =
-    "the default user is the administrator; give applications users in authentication.users";
-
-pub(super) fn has_all_rights(rules: &str) -> bool {
-    let has = |words: [&str; 2]| rules.split_whitespace().any(|rule| words.contains(&rule));
-    has(["~*", "allkeys"]) && has(["+@all", "allcommands"]) && !rules.contains(" -")
 }
 
 /// A chart's `tls`, or the OT operator's `TLS`. Both close the plaintext port.
@@ -203,6 +160,7 @@ pub(super) fn tls(draft: &mut Draft, key: &Key, _: &str) {
         } else {
             &enabled
         };
+        draft.protection = Some(CERTIFICATES);
         blamed.unsupported("TLS is imported, but client certificates (tls.authClients) are not verified; use a password");
     }
     draft.change("tls.enforced", true, &enabled, port);
@@ -221,24 +179,24 @@ pub(super) fn tls(draft: &mut Draft, key: &Key, _: &str) {
     );
 }
 
-pub(super) fn password(draft: &mut Draft, key: &Key, _: &str) {
-    if unquoted(&key.text()).is_empty() {
-        return key.not_needed("empty");
-    }
-    let secret = format!("{}-password", draft.name);
-    draft.step(format!(
-        "Create the Secret {secret}, with the value of requirepass under the key password."
-    ));
-    for (field, value) in [
-        ("secretName", secret.as_str()),
-        ("secretKey", "password"),
-        ("source", "Secret"),
-    ] {
-        draft.change(
-            &format!("authentication.{field}"),
-            value,
-            key,
-            "the password is read from a Secret",
-        );
+/// Reports that the source admits only clients with a certificate, which the chart cannot verify.
+pub(super) fn client_certificates(draft: &mut Draft, key: &Key, path: &str) {
+    draft.protection = Some(CERTIFICATES);
+    draft.lose(
+        key,
+        path,
+        "client certificates are not verified; use a password",
+    );
+}
+
+/// Warns that the source's chart reads its certificate from other keys of the Secret. Each file is a value with its default.
+pub(super) fn certificate_names(draft: &mut Draft, tls: &Key, files: [(&str, &str); 2]) {
+    let [certificate, private] = files.map(|(name, default)| tls.child(name).or(default));
+    if !certificate.is("tls.crt") || !private.is("tls.key") {
+        let [(_, first), (_, second)] = files;
+        draft.step(format!(
+            "Add the keys tls.crt, tls.key and ca.crt to the Secret in tls.secretName. \
+            The source's chart reads other keys, by default {first} and {second}."
+        ));
     }
 }

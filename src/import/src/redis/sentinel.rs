@@ -1,8 +1,10 @@
 //! Server and Sentinel counts, and `sentinel.conf` settings.
 
+use super::accounts::{self, Account};
 use crate::directives;
 use crate::kubernetes::pod;
 use crate::prelude::*;
+use crate::protection::SENTINEL_PASSWORD;
 use crate::report::Status;
 
 /// The settings under their names in Bitnami's values, the OT operator and `sentinel.conf`.
@@ -24,8 +26,11 @@ pub(super) const SETTINGS: Table = &[
         "parallelSyncs parallel-syncs",
         To("sentinels.parallelSyncs"),
     ),
+    ("master-reboot-down-after-period", Only("0", NO_EQUIVALENT)),
+    ("requirepass", With(password, "")),
+    ("auth-pass", With(server_password, "")),
     (
-        "bind dir daemonize pidfile logfile loglevel protected-mode acllog-max-len requirepass maxclients",
+        "bind dir daemonize pidfile logfile loglevel protected-mode acllog-max-len maxclients",
         Changed("the chart configures how Sentinels run"),
     ),
     (
@@ -33,7 +38,7 @@ pub(super) const SETTINGS: Table = &[
         Only("26379", "Sentinels use port 26379; change the clients"),
     ),
     (
-        "*Hostnames *-hostnames announce-* auth-pass auth-user myid *-epoch known-* deny-scripts-reconfig",
+        "*Hostnames *-hostnames announce-* auth-user myid *-epoch known-* deny-scripts-reconfig",
         NotNeeded("the chart configures how Sentinels reach the servers"),
     ),
 ];
@@ -69,8 +74,18 @@ pub(super) fn defaults(draft: &mut Draft, (down, failover): (u32, u32), switches
     }
 }
 
-pub(super) const NEEDS_PASSWORD: &str =
-    "Sentinels require the servers' password; set it as the Sentinel password in the clients";
+pub(super) const PROTECTED: &str = "the source's Sentinels require a password";
+
+/// A password of the source's Sentinels.
+pub(super) fn password(draft: &mut Draft, key: &Key, _: &str) {
+    draft.protection = Some(PROTECTED);
+    key.changed("Sentinels use the password of the servers");
+}
+
+fn server_password(draft: &mut Draft, key: &Key, _: &str) {
+    draft.protection = Some("the source's Sentinels use a password for the servers");
+    key.not_needed("the chart configures how Sentinels reach the servers");
+}
 
 /// The chart for a source with so many replicas.
 pub(super) fn chart(context: &Context<'_>, has_sentinel: bool, replicas: u32) -> &'static str {
@@ -135,7 +150,7 @@ pub(super) fn place_like_servers(draft: &mut Draft, section: &Key) -> Key {
 /// Reports Sentinels without a password beside servers with one.
 pub(super) fn require_password(draft: &mut Draft, key: &Key, path: &str, default: bool) {
     if !key.switch(default) && draft.get("authentication.source") != "None" {
-        draft.lose(key, path, NEEDS_PASSWORD);
+        draft.lose(key, path, SENTINEL_PASSWORD);
     }
     key.not_needed("Sentinels authenticate like the servers");
 }
@@ -166,18 +181,29 @@ pub(super) fn count(draft: &mut Draft, wanted: u32, key: &Key) {
 /// Accepts `sentinel NAME MASTER VALUE` and `NAME VALUE`.
 pub(super) fn configuration(draft: &mut Draft, key: &Key, _: &str) {
     for directive in directives::parse(key, &[' ', '\t']) {
-        let line = format!("{} {}", directive.name, directive.key.text());
-        let words: Vec<_> = line
-            .split_whitespace()
+        if directive.name.eq_ignore_ascii_case("user")
+            && Account::of(&directive.key).closes_server()
+        {
+            draft.protection = Some(PROTECTED);
+        }
+        let arguments = accounts::words(&directive.key);
+        let words: Vec<_> = std::iter::once(&directive.name)
+            .chain(&arguments)
+            .map(String::as_str)
             .skip_while(|word| word.eq_ignore_ascii_case("sentinel"))
             .collect();
-        if let ["monitor", name, _, _, quorum] = words[..] {
+        if let [command, name, _, _, quorum] = words[..]
+            && command.eq_ignore_ascii_case("monitor")
+        {
             draft.set("masterName", name, &directive.key);
             draft.copy("sentinels.quorum", &Key::implied(quorum));
         } else if let [name, .., value] = words[..] {
             apply(
                 draft,
-                &directive.key.parsed(value.into()).nested(name),
+                &directive
+                    .key
+                    .parsed(value.into())
+                    .nested(&name.to_ascii_lowercase()),
                 SETTINGS,
                 "",
             );

@@ -92,9 +92,6 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     draft.assume("sentinels.failoverTimeoutMilliseconds", timing.1, "");
     draft.step("Before you install a standby of the source, scale its operator to zero. It would otherwise keep resetting the Sentinels.");
     security::operator_password(&mut draft, &spec.at("auth.secretPath"));
-    if draft.get("authentication.source") == "Secret" {
-        draft.step(format!("{}.", sentinel::NEEDS_PASSWORD));
-    }
     if spec.at("redis.storage.persistentVolumeClaim").is_empty() {
         storage::ephemeral(&mut draft, &Key::default(), "persistence.storage");
     }

@@ -1,7 +1,7 @@
 //! The Valkey project's chart. Version 1.0 renamed several keys, added Sentinel, and counts the master among the replicas.
 
 use super::conf::Conf;
-use super::{security, sentinel};
+use super::{accounts, security, sentinel};
 use crate::bitnami::Release;
 use crate::kubernetes::service::{keep_name, service};
 use crate::kubernetes::{pod, storage};
@@ -68,8 +68,9 @@ const VOLUME: Table = &[
 const SENTINEL: Table = &[
     (".", Group(sentinel::SETTINGS, "")),
     ("extraConfig", With(sentinel::configuration, "")),
+    ("password existingSecret", With(sentinel::password, "")),
     (
-        "password existingSecret passwordKey monitorUser",
+        "passwordKey monitorUser",
         Changed("Sentinels use the password of the servers"),
     ),
     (
@@ -123,7 +124,6 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
             &[&switch, &section.child("enabled")],
         );
         apply(&mut draft, &section, SENTINEL, "");
-        draft.step("Give the clients the servers' password as their Sentinel password.");
         keep_name(&mut draft, &format!("{name}-sentinel"), "Sentinel");
         "outside"
     } else {
@@ -222,13 +222,20 @@ fn users(draft: &mut Draft, release: &Release<'_>, conf: &mut Conf) {
         user.child("password")
             .changed("the password is read from a Secret");
         if name == "default" {
-            if !security::has_all_rights(&rules.text()) {
-                rules.unsupported(security::DEFAULT_USER);
+            if !accounts::has_all_rights(&rules.text()) {
+                rules.unsupported(accounts::DEFAULT_USER);
             }
             draft.set("authentication.secretKey", key, &user);
         } else {
             draft.set("authentication.users[]", json!({"name": name, "rules": rules.text(), "secretName": secret, "secretKey": key}), &user);
         }
+    }
+    let default = auth.at("aclUsers.default");
+    let rules = default.child("permissions").text();
+    if rules.split_whitespace().any(|rule| rule == "off") {
+        accounts::generate_password(draft, accounts::NO_LOGIN);
+    } else if !default.is_given() && !existing.is_empty() {
+        draft.step("Set authentication.secretKey. The input does not show which key of the Secret holds the default user's password.");
     }
     conf.text(&auth.child("aclConfig"));
 }
@@ -240,6 +247,11 @@ fn tls(draft: &mut Draft, key: &Key, _: &str) {
         &Key::implied(json!({"requireClientCertificate": false})).merged(key),
         "",
     );
+    let files = [
+        ("serverPublicKey", "server.crt"),
+        ("serverKey", "server.key"),
+    ];
+    security::certificate_names(draft, key, files);
 }
 
 fn environment(draft: &mut Draft, key: &Key, field: &str) {

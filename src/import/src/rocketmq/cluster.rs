@@ -95,6 +95,7 @@ pub(super) fn import(context: &Context<'_>) -> Result<Draft, Error> {
         spec_of("Controller").unsupported("controllers belong to the release of their brokers; import them together with the Broker");
         draft.assume("brokers.enabled", false, "no Broker is imported");
     }
+    conclude_versions(&mut draft);
     let console = spec_of("Console");
     if console.is_given() {
         let secret = format!("{}-console-users", draft.name);
@@ -117,6 +118,33 @@ pub(super) fn import(context: &Context<'_>) -> Result<Draft, Error> {
         finish(&console);
     }
     Ok(draft)
+}
+
+/// Moves all components to a version on which the chart can enforce the source's ACL, if theirs cannot.
+fn conclude_versions(draft: &mut Draft) {
+    let tags = ["nameServers", "controllers", "brokers"].map(|name| format!("{name}.image.tag"));
+    let version = |draft: &Draft, tag: &str| numbers(draft.get(tag).as_str().unwrap_or_default());
+    let has_acl = match version(draft, "brokers.image.tag")[..] {
+        [4, ..] => draft.get("brokers.replicasPerGroup") == 0,
+        ref stated => stated >= &[5, 3, 3][..],
+    };
+    if draft.get("accessControl.enforced") == true && !has_acl {
+        for tag in &tags {
+            if draft.assigned(tag).is_some() {
+                draft.adjust(
+                    tag,
+                    "5.4.0",
+                    "ACL needs RocketMQ 5.3.3 or later, or 4 without replicas",
+                );
+            }
+        }
+    }
+    if tags
+        .iter()
+        .any(|tag| version(draft, tag).first() == Some(&4))
+    {
+        draft.step("After the move, upgrade to RocketMQ 5 as in docs/rocketmq/upgrade.md. To start there, pass --source-version 5.4.0; the old brokers' version does not matter.");
+    }
 }
 
 /// The new brokers also register with the old name servers, so that topics can move to them.
@@ -269,9 +297,6 @@ fn image(draft: &mut Draft, context: &Context<'_>, key: &Key, component: &str) {
     } else {
         "replaced by the nearest official image that the chart runs in this mode"
     };
-    if chosen[0] == 4 {
-        draft.step("After the move, upgrade to RocketMQ 5 as in docs/rocketmq/upgrade.md. To start there, pass --source-version 5.4.0; the old brokers' version does not matter.");
-    }
     draft.change(
         &format!("{component}.image.tag"),
         chosen.map(|number| number.to_string()).join("."),

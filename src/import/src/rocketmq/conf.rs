@@ -12,6 +12,8 @@ pub(super) const REPLICATION: &[(&str, &str)] = &[
     ("SYNC", "Synchronous"),
 ];
 
+const ACL: &str = "aclEnable authenticationEnabled authorizationEnabled";
+
 /// Properties without a row go to `brokers.configuration`.
 const PROPERTIES: Table = &[
     ("brokerRole", Choice("brokers.replication", REPLICATION)),
@@ -29,13 +31,7 @@ const PROPERTIES: Table = &[
         "mappedFileSizeCommitLog mapedFileSizeCommitLog",
         With(megabytes, "brokers.commitLogFileMegabytes"),
     ),
-    (
-        "aclEnable authenticationEnabled authorizationEnabled",
-        Only(
-            "false",
-            "put the accounts in a Secret, and set accessControl",
-        ),
-    ),
+    (ACL, With(access_control, "")),
     (
         "brokerClusterName brokerName brokerId brokerIP* namesrvAddr storePath* listenPort haListenPort enableControllerMode controllerAddr",
         NotNeeded("the chart manages this property"),
@@ -46,6 +42,9 @@ pub(super) fn properties(draft: &mut Draft, key: &Key) {
     for directive in directives::parse(key, &['=', ':']) {
         if directive.is_templated {
             directive.key.unsupported(TEMPLATED);
+            if is_one_of(&directive.name, ACL) {
+                access_control(draft, &directive.key, "");
+            }
         } else if !apply_named(draft, &directive.name, &directive.key, PROPERTIES) {
             draft.set(
                 &format!("brokers.configuration/{}", directive.name),
@@ -54,6 +53,20 @@ pub(super) fn properties(draft: &mut Draft, key: &Key) {
             );
         }
     }
+}
+
+/// Any value but `false`, such as a placeholder, may turn ACL on.
+fn access_control(draft: &mut Draft, key: &Key, _: &str) {
+    if key.boolean() == Some(false) {
+        return key.not_needed("this value needs no setting");
+    }
+    let secret = format!("{}-administrator", draft.name);
+    draft.step(format!(
+        "Create the Secret {secret}, with an administrator's accessKey and secretKey, and the source's accounts in plain_acl.yml; see docs/rocketmq/secure.md."
+    ));
+    let note = "the accounts are read from a Secret";
+    draft.change("accessControl.secretName", secret, key, note);
+    draft.change("accessControl.enforced", true, key, note);
 }
 
 fn megabytes(draft: &mut Draft, key: &Key, field: &str) {

@@ -1,0 +1,202 @@
+//! The keys of each chart, and the chart that explains most of a block's keys.
+//!
+//! Users misplace keys and keep those of an earlier chart. Every key therefore counts for all charts that have it, and none decides alone
+//! against several others.
+
+use crate::key::Key;
+use crate::options::Source;
+use crate::table::is_one_of;
+
+/// The keys of one chart, as paths separated by spaces.
+struct Vocabulary {
+    /// `None` stands for the unsupported charts.
+    source: Option<Source>,
+    /// Keys that show this chart without a name or an image.
+    proof: &'static str,
+    /// Keys of this chart that other products, or charts of the same publisher, have too.
+    typical: &'static [&'static str],
+    /// Keys that many charts have.
+    common: &'static [&'static str],
+}
+
+const PROOF: usize = 3;
+const TYPICAL: usize = 2;
+const COMMON: usize = 1;
+/// The weight of a Bitnami image for the chart of the same name.
+const IMAGE: usize = 4;
+
+/// Proofs that users of other charts also write by mistake, or that other products have. They weigh no more than a common key.
+const WEAK: &str = "replica.replicas sentinel.auth auth.tls extraPlugins cluster.replicas cluster.init cluster.update";
+
+/// Keys of Bitnami's charts for every product.
+pub(super) const OF_BITNAMI: &str =
+    "resourcesPreset diagnosticMode extraDeploy podAntiAffinityPreset";
+const OF_BITNAMI_REDIS: &str = "replica.replicaCount replica.resources replica.resourcesPreset replica.nodeSelector replica.tolerations \
+    replica.affinity replica.extraFlags replica.disableCommands commonConfiguration architecture";
+const MASTER: &str = "master slave master.persistence master.resources master.resourcesPreset master.service master.count \
+    master.extraFlags master.configuration master.nodeSelector sentinel.masterSet global.redis usePassword";
+const PRIMARY: &str = "primary primary.persistence primary.resources primary.resourcesPreset primary.service primary.extraFlags \
+    primary.configuration primary.nodeSelector global.valkey";
+const PASSWORD: &str =
+    "auth.enabled auth.password auth.existingSecret auth.existingSecretPasswordKey auth.sentinel";
+const SENTINEL: &str = "sentinel.enabled sentinel.quorum";
+/// The settings of the server pods, in the charts that have them at the top level.
+const FLAT: &str = "resources nodeSelector tolerations affinity podAnnotations";
+const WORKLOAD: &str = "replicaCount persistence service";
+
+const VOCABULARIES: &[Vocabulary] = &[
+    Vocabulary {
+        source: Some(Source::BitnamiRedis),
+        proof: "master.disableCommands cluster.slaveCount",
+        typical: &[MASTER, OF_BITNAMI_REDIS, OF_BITNAMI],
+        common: &[
+            PASSWORD,
+            SENTINEL,
+            "replica.persistence cluster.enabled password existingSecret",
+        ],
+    },
+    Vocabulary {
+        source: Some(Source::BitnamiValkey),
+        proof: "sentinel.primarySet primary.disableCommands",
+        typical: &[PRIMARY, OF_BITNAMI_REDIS, OF_BITNAMI],
+        common: &[PASSWORD, SENTINEL, "replica.persistence"],
+    },
+    Vocabulary {
+        source: Some(Source::BitnamiRedisCluster),
+        proof: "cluster.nodes cluster.replicas cluster.init cluster.update redis.useAOFPersistence valkey.useAOFPersistence",
+        typical: &["usePassword global.redis global.valkey", OF_BITNAMI],
+        common: &[
+            "password existingSecret persistence service redis.resources redis.resourcesPreset redis.configmap \
+            redis.podAntiAffinityPreset valkey.resources valkey.resourcesPreset valkey.configmap cluster.externalAccess",
+        ],
+    },
+    Vocabulary {
+        source: Some(Source::BitnamiRabbitmq),
+        proof: "auth.existingErlangSecret auth.existingPasswordSecret auth.securePassword auth.tls clustering.partitionHandling \
+            memoryHighWatermark loadDefinition communityPlugins extraPlugins ulimitNofiles rabbitmq.clustering.address_type",
+        typical: &[
+            "clustering extraConfiguration advancedConfiguration auth.erlangCookie",
+            OF_BITNAMI,
+        ],
+        common: &[
+            "auth.username auth.password plugins ingress ldap extraSecrets",
+            FLAT,
+            WORKLOAD,
+        ],
+    },
+    Vocabulary {
+        source: Some(Source::ValkeyHelm),
+        proof: "dataStorage auth.aclUsers auth.aclConfig auth.usersExistingSecret replica.replicas replica.replicationUser \
+            replica.disklessSync replica.minReplicasToWrite tls.serverPublicKey tls.requireClientCertificate valkeyLogLevel \
+            valkeyConfig sentinel.monitorUser sentinel.preStopFailover persistence.keepOnUninstall haproxy.checkUser",
+        typical: &["replica.enabled"],
+        common: &[
+            "auth.enabled replica.persistence persistence service extraConfig haproxy",
+            SENTINEL,
+            FLAT,
+        ],
+    },
+    Vocabulary {
+        source: Some(Source::RedisHa),
+        proof: "hardAntiAffinity additionalAffinities ro_replicas splitBrainDetection configmapTest redis.masterGroupName \
+            redis.config.maxmemory redis.config.maxmemory-policy redis.config.save redis.config.min-replicas-to-write redis.tlsPort \
+            sentinel.auth sentinel.authKey sentinel.config.down-after-milliseconds sentinel.config.failover-timeout \
+            haproxy.hardAntiAffinity haproxy.readOnly haproxy.stickyBalancing",
+        typical: &["persistentVolume redisPassword authKey"],
+        common: &[
+            "replicas exporter haproxy existingSecret redis.resources redis.config sentinel.quorum nodeSelector tolerations",
+        ],
+    },
+    Vocabulary {
+        source: Some(Source::CloudPiratesRedis),
+        proof: "config.content config.existingConfigmapKey clusterReplicaCount clusterInitJob useDeployment cluster.config \
+            cluster.announceHostnames auth.acl.existingSecretACLKey tls.client service.clusterPort sentinel.monitorTarget",
+        typical: &["architecture sentinel.masterName"],
+        common: &[PASSWORD, SENTINEL, FLAT, WORKLOAD, "extraConfig"],
+    },
+    Vocabulary {
+        source: Some(Source::CloudPiratesValkey),
+        proof: "config.maxMemory config.maxMemoryPolicy config.save config.extraConfig externalReplica sentinel.masterProxy",
+        typical: &["architecture sentinel.masterName"],
+        common: &[PASSWORD, SENTINEL, FLAT, WORKLOAD],
+    },
+    Vocabulary {
+        source: Some(Source::CloudPiratesRabbitmq),
+        proof: "peerDiscoveryK8sPlugin additionalPlugins installPlugins queueBalancing definitions.enabled config.memoryHighWatermark \
+            config.extraConfiguration config.advancedConfiguration auth.existingPasswordKey auth.existingErlangCookieKey \
+            service.amqpPort service.managementPort",
+        typical: &["auth.erlangCookie"],
+        common: &[
+            "auth.enabled auth.username auth.password auth.existingSecret ingress",
+            FLAT,
+            WORKLOAD,
+        ],
+    },
+    Vocabulary {
+        source: None,
+        proof: "haMode storage.requestedSize storage.persistentVolumeClaimName redisConfig sentinelConfig useDeploymentWhenNonHA \
+            service.serverPort k8sPeerDiscoveryPlugin prometheusPlugin customAdvancedConfig service.mgmt redisExporter",
+        typical: &["authentication"],
+        common: &[FLAT, "replicaCount service ingress"],
+    },
+];
+
+/// How well a chart fits a block of values.
+#[derive(Clone, Copy)]
+pub(super) struct Fit {
+    /// `None` for an unsupported chart.
+    pub source: Option<Source>,
+    pub score: usize,
+    /// The part of the score that comes from proofs.
+    pub proof: usize,
+}
+
+impl Fit {
+    pub fn is_bitnami(&self) -> bool {
+        self.source.is_some_and(|one| one.bitnami_chart().is_some())
+    }
+
+    /// Whether it has more than one weak proof.
+    pub const fn is_conclusive(&self) -> bool {
+        self.proof > COMMON
+    }
+}
+
+/// The charts with the highest score, unless no key fits any. `image` is the chart that the block's image belongs to.
+pub(super) fn best(values: &Key, image: Option<Source>) -> Vec<Fit> {
+    // A client's settings can have a list named cluster.nodes.
+    let has = |path: &&str| match *path {
+        "cluster.nodes" => values.at(path).text().parse::<u32>().is_ok(),
+        _ => values.at(path).is_given(),
+    };
+    let hits = |lists: &[&str]| {
+        lists
+            .iter()
+            .flat_map(|list| list.split(' '))
+            .filter(has)
+            .count()
+    };
+    let weight = |path: &str| match path {
+        _ if is_one_of(path, WEAK) => COMMON,
+        // The section counts too.
+        _ if is_one_of(path, "master.* primary.*") => TYPICAL,
+        _ => PROOF,
+    };
+    let fit = |chart: &Vocabulary| {
+        let proof = chart.proof.split(' ').filter(has).map(weight).sum();
+        let of_image = if image.is_some() && image == chart.source {
+            IMAGE
+        } else {
+            0
+        };
+        Fit {
+            source: chart.source,
+            score: proof + of_image + hits(chart.typical) * TYPICAL + hits(chart.common) * COMMON,
+            proof,
+        }
+    };
+    let mut fits: Vec<_> = VOCABULARIES.iter().map(fit).collect();
+    let top = fits.iter().map(|fit| fit.score).max().unwrap_or(0);
+    fits.retain(|fit| fit.score == top && top > 0);
+    fits
+}

@@ -1,0 +1,107 @@
+//! Ensures that the values require a credential whenever the source does, or may do.
+//!
+//! The tables map a source's own switch for the password. This module covers the other ways to protect a server, the input that
+//! could not be read, and the values that validation removes.
+
+use snafu::ensure;
+
+use crate::deployment::{Deployment, NOT_IN_INPUT};
+use crate::directives::TEMPLATED;
+use crate::draft::Draft;
+use crate::error::{Error, IncompleteSnafu};
+use crate::key::{Key, UNKNOWN};
+use crate::table::is_one_of;
+
+const SOURCE: &str = "authentication.source";
+
+pub(crate) const SENTINEL_PASSWORD: &str =
+    "Sentinels require the servers' password; set it as the Sentinel password in the clients";
+
+/// Whether a key that the values lack configures a password or ACL of the servers.
+fn protects(key: &Key, note: &str) -> bool {
+    let (path, text) = (key.path().to_lowercase(), key.text().to_lowercase());
+    if is_one_of(&path, "*metrics.* *exporter.* *extradeploy* *extraobjects*") {
+        return false;
+    }
+    let is_setting = |text: &str| {
+        is_one_of(
+            text,
+            "*requirepass* *aclfile* *redis_password* *valkey_password*",
+        )
+    };
+    let is_default_user =
+        (path.contains("[user") && text.starts_with("default")) || text.contains("user default");
+    is_setting(&path)
+        || is_setting(&text)
+        || path.contains(".acl.")
+        || (is_default_user && !text.contains("nopass"))
+        || (note == UNKNOWN && path.contains("password"))
+}
+
+/// Looks for signs that a source without a password is protected after all. Call it before other deployments get their verdicts.
+pub(crate) fn inspect(draft: &mut Draft, deployment: &Deployment, documents: &[Key]) {
+    let open = draft.assigned(SOURCE).filter(|one| one.value == "None");
+    let Some(switch) = open.map(|one| one.key.clone()) else {
+        return;
+    };
+    let losses: Vec<_> = documents.iter().flat_map(Key::losses).collect();
+    let is_unread = |note: &str| note.contains(NOT_IN_INPUT) || note == TEMPLATED;
+    let is_partial = deployment.is_subchart || losses.iter().any(|loss| is_unread(&loss.1));
+    let reason = if !switch.losses().is_empty() {
+        "the source's switch for the password could not be read"
+    } else if losses.iter().any(|(key, note)| protects(key, note)) {
+        "an unsupported key configures a password or ACL"
+    } else if is_partial && switch.is_empty() {
+        "a part of the source's configuration is missing, and may set a password"
+    } else {
+        return;
+    };
+    draft.protection.get_or_insert(reason);
+}
+
+/// The protection that the tables chose, before validation removed anything.
+pub(crate) struct Intended {
+    has_secret: bool,
+    has_access_control: bool,
+}
+
+impl Intended {
+    pub fn of(draft: &Draft) -> Self {
+        Self {
+            has_secret: draft.get(SOURCE) == "Secret",
+            has_access_control: draft.get("accessControl.enforced") == true,
+        }
+    }
+
+    /// Closes the servers of a valid draft if the source is protected, and lists the credentials that clients now need.
+    pub fn keep(&self, draft: &mut Draft) -> Result<(), Error> {
+        ensure!(
+            !self.has_access_control || draft.get("accessControl.enforced") == true,
+            IncompleteSnafu {
+                field: "accessControl",
+                allowed: "settings with which the chart can enforce the source's ACL; pass --source-version 5.4.0",
+            }
+        );
+        let unusable = "the reference to the source's password could not be imported";
+        let reason = draft.protection.or(self.has_secret.then_some(unusable));
+        if let Some(reason) = reason.filter(|_| draft.get(SOURCE) == "None") {
+            draft.adjust(SOURCE, "Generated", reason);
+            draft.step(format!(
+                "The values require a password, because {reason}. If the source does admit every client, set {SOURCE} to None."
+            ));
+        }
+        if draft.get(SOURCE) == "Generated" && (self.has_secret || draft.chart != "rabbitmq") {
+            draft.step(format!(
+                "Give the clients the password that the chart generates. To keep the source's password, put it in a Secret and set {SOURCE} to Secret."
+            ));
+        }
+        if draft.get(SOURCE) == "None" {
+            draft.step(format!(
+                "Restrict networkPolicy.clients, or set {SOURCE}. Without a password or protected mode, every pod has full access."
+            ));
+        } else if draft.chart == "redis-sentinel" {
+            draft.step(format!("{SENTINEL_PASSWORD}."));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,154 @@
+//! The directives that decide who can log in: `requirepass`, `user` and `aclfile`.
+
+use midships_model::redis::directives::split;
+
+use crate::prelude::*;
+
+pub(super) const DEFAULT_USER: &str =
+    "the default user is the administrator; give applications users in authentication.users";
+pub(super) const NO_LOGIN: &str = "no password is valid for the source's default user";
+const FROM_SECRET: &str = "the password is read from a Secret";
+
+/// The arguments of a directive. With unbalanced quotes, they are split at spaces.
+pub(super) fn words(key: &Key) -> Vec<String> {
+    let text = key.text();
+    split(&text).unwrap_or_else(|| text.split_whitespace().map(str::to_owned).collect())
+}
+
+pub(super) fn has_all_rights(rules: &str) -> bool {
+    let rules = rules.to_ascii_lowercase();
+    let has = |words: [&str; 2]| rules.split_whitespace().any(|rule| words.contains(&rule));
+    has(["~*", "allkeys"])
+        && has(["+@all", "allcommands"])
+        && !has(["nocommands", "resetkeys"])
+        && !rules.contains(" -")
+}
+
+/// The state of a user after the server has applied the rules of a `user` line in order.
+#[derive(Default)]
+pub(super) struct Account {
+    name: String,
+    is_on: bool,
+    accepts_any_password: bool,
+    /// The rules that added the valid passwords and hashes.
+    passwords: Vec<String>,
+    permissions: Vec<String>,
+}
+
+impl Account {
+    pub fn of(key: &Key) -> Self {
+        let mut words = words(key).into_iter();
+        let name = words.next().unwrap_or_default();
+        let mut account = Self::default();
+        for rule in words {
+            match rule.to_ascii_lowercase().as_str() {
+                switch @ ("on" | "off") => account.is_on = switch == "on",
+                reset @ ("nopass" | "resetpass") => {
+                    account.passwords.clear();
+                    account.accepts_any_password = reset == "nopass";
+                }
+                "reset" => account = Self::default(),
+                "sanitize-payload" => {}
+                _ if rule.starts_with(['>', '#']) => {
+                    account.passwords.retain(|known| *known != rule);
+                    account.passwords.push(rule);
+                    account.accepts_any_password = false;
+                }
+                // The server starts only if this removes one of the passwords.
+                _ if rule.starts_with(['<', '!']) => drop(account.passwords.pop()),
+                _ => account.permissions.push(rule),
+            }
+        }
+        Self { name, ..account }
+    }
+
+    fn has_all_rights(&self) -> bool {
+        has_all_rights(&self.permissions.join(" "))
+    }
+
+    /// Whether this is the default user, and a client without credentials lacks full access.
+    pub fn closes_server(&self) -> bool {
+        self.name == "default"
+            && !(self.is_on && self.accepts_any_password && self.has_all_rights())
+    }
+}
+
+/// Maps the last `requirepass` and `aclfile`, and the `user` lines. The latter two replace what `requirepass` sets.
+pub(super) fn import(draft: &mut Draft, required: &Key, users: &[Key], file: &Key) {
+    let is_set = |key: &Key| words(key).iter().any(|word| !word.is_empty());
+    let accounts: Vec<_> = users.iter().map(|key| (Account::of(key), key)).collect();
+    let mut is_required = is_set(required);
+    for (index, (account, key)) in accounts.iter().enumerate() {
+        let mut later = accounts[index + 1..].iter();
+        match later.find(|other| other.0.name == account.name) {
+            Some(other) if other.1.is_same(key) => {}
+            Some(_) => key.not_needed("overridden by a later directive"),
+            None if account.name == "default" => {
+                default_user(draft, account, key);
+                is_required &= account.is_on && account.accepts_any_password;
+            }
+            None => user(draft, account, key),
+        }
+    }
+    if is_set(file) {
+        file.unsupported("declare ACL users in authentication.users, with passwords from Secrets");
+        draft.protection = Some("the source has an ACL file");
+    } else if is_required {
+        password(draft, required, "the value of requirepass");
+    }
+    file.not_needed("empty");
+    required.not_needed("empty, or replaced by the ACL rules of the default user");
+}
+
+fn default_user(draft: &mut Draft, account: &Account, key: &Key) {
+    if account.closes_server() {
+        draft.protection = Some("the source restricts clients that do not log in");
+    }
+    let can_log_in = account.accepts_any_password || !account.passwords.is_empty();
+    if !account.is_on || !can_log_in {
+        key.unsupported(DEFAULT_USER);
+        return generate_password(draft, NO_LOGIN);
+    }
+    if !account.has_all_rights() {
+        key.unsupported(DEFAULT_USER);
+    }
+    if !account.passwords.is_empty() {
+        password(draft, key, "the default user's password");
+    }
+    key.not_needed("this is the default");
+}
+
+fn user(draft: &mut Draft, account: &Account, key: &Key) {
+    if !account.is_on {
+        key.not_needed("the user is disabled");
+    } else if account.passwords.is_empty() || split(&key.text()).is_none() {
+        key.unsupported("declare this user in authentication.users, with a password from a Secret");
+    } else {
+        let secret = format!("{}-users", draft.name);
+        draft.step(format!(
+            "Create the Secret {secret}, with each ACL user's password under the user's name."
+        ));
+        let (name, rules) = (&account.name, account.permissions.join(" "));
+        let user = json!({"name": name, "rules": rules, "secretName": secret, "secretKey": name});
+        draft.change("authentication.users[]", user, key, FROM_SECRET);
+    }
+}
+
+/// Gives the default user a new password, because the source accepts none of those in the input.
+pub(super) fn generate_password(draft: &mut Draft, reason: &str) {
+    draft.adjust("authentication.source", "Generated", reason);
+}
+
+fn password(draft: &mut Draft, key: &Key, content: &str) {
+    let secret = format!("{}-password", draft.name);
+    draft.step(format!(
+        "Create the Secret {secret}, with {content} under the key password."
+    ));
+    for (field, value) in [
+        ("secretName", secret.as_str()),
+        ("secretKey", "password"),
+        ("source", "Secret"),
+    ] {
+        draft.change(&format!("authentication.{field}"), value, key, FROM_SECRET);
+    }
+}

@@ -1,0 +1,151 @@
+//! Recognizes plain configuration files, and reads them in the order that their `include` lines give.
+
+use midships_model::redis::directives::{exists, split};
+
+use super::accounts::words;
+use super::conf::{BEGIN_INCLUDE, Conf, END_INCLUDE};
+use crate::directives::{self, Directive, lines, unquoted};
+use crate::key::Key;
+use crate::table::is_one_of;
+
+/// The only key of a document that stands for such a file.
+pub(crate) const CONFIGURATION: &str = "conf";
+
+/// The directives that are commands rather than settings, and families of settings that forks extend.
+const OTHER: &str =
+    "include loadmodule rename-command sentinel user append* maxmemory* tcp-* cluster-*";
+
+/// The lower-case first word of each line that is no comment, and the rest of the line.
+fn settings(text: &str) -> impl Iterator<Item = (String, &str)> {
+    let lines = lines(text).map(str::trim);
+    let lines = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
+    lines.map(|line| {
+        let (name, rest) = line.split_once([' ', '\t']).unwrap_or((line, ""));
+        (unquoted(name).to_ascii_lowercase(), rest.trim_start())
+    })
+}
+
+/// Whether a text consists of directives. In YAML, a first word would end with a colon. Only its name identifies an empty file.
+pub(crate) fn is_server_configuration(file: &str, text: &str) -> bool {
+    let is_name = |word: &str| {
+        word.starts_with(char::is_alphabetic)
+            && word
+                .chars()
+                .all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))
+    };
+    let is_known = |(name, rest): (String, &str)| {
+        let is_assignment = split(rest)
+            .is_some_and(|words| words.first().is_some_and(|first| is_one_of(first, "= :")));
+        !is_assignment && (exists(&name) || is_one_of(&name, OTHER))
+    };
+    settings(text).all(|(name, _)| is_name(&name))
+        && (settings(text).any(is_known)
+            || (settings(text).next().is_none() && is_one_of(file, "*.conf")))
+}
+
+/// An empty file can be included, but alone it is more likely a failed export than a server with default settings.
+pub(crate) fn has_directives(file: &Key) -> bool {
+    settings(&file.text()).next().is_some()
+}
+
+pub(super) fn is_for_sentinel(file: &Key) -> bool {
+    settings(&file.text()).any(|(name, _)| name == "sentinel")
+}
+
+/// Whether a name matches a pattern with the wildcards `*` and `?`.
+fn matches(pattern: &[u8], name: &[u8]) -> bool {
+    // For each prefix of the name, whether the pattern so far matches it.
+    let mut reached: Vec<_> = (0..=name.len()).map(|length| length == 0).collect();
+    for &symbol in pattern {
+        if symbol == b'*' {
+            let first = reached.iter().position(|is_reached| *is_reached);
+            reached[first.unwrap_or(name.len() + 1)..].fill(true);
+        } else {
+            for (index, byte) in name.iter().enumerate().rev() {
+                reached[index + 1] = reached[index] && (symbol == b'?' || symbol == *byte);
+            }
+            reached[0] = false;
+        }
+    }
+    reached[name.len()]
+}
+
+/// The server files of the input, each parsed once.
+struct Files<'a>(Vec<(&'a str, Vec<Directive>)>);
+
+impl Files<'_> {
+    /// The files that a directive of the file `from` includes, in the order of their names.
+    ///
+    /// The user's copies are not at the server's paths, so the files whose paths have the most trailing segments in common win.
+    fn included(&self, from: usize, directive: &Directive) -> Vec<usize> {
+        if !directive.name.eq_ignore_ascii_case("include") {
+            return Vec::new();
+        }
+        let path = words(&directive.key).concat();
+        let likeness = |index: &usize| {
+            let pairs = path
+                .rsplit(['/', '\\'])
+                .zip(self.0[*index].0.rsplit(['/', '\\']));
+            pairs
+                .take_while(|(pattern, name)| matches(pattern.as_bytes(), name.as_bytes()))
+                .count()
+        };
+        let others = (0..self.0.len()).filter(|index| *index != from);
+        let best = others
+            .clone()
+            .map(|index| likeness(&index))
+            .max()
+            .unwrap_or(0);
+        let mut found: Vec<_> = others
+            .filter(|index| best > 0 && likeness(index) == best)
+            .collect();
+        found.sort_by_key(|index| self.0[*index].0);
+        found
+    }
+
+    /// Adds the directives of a file. `open` holds the files that are being read, and `seen` all that were.
+    fn read(&self, index: usize, conf: &mut Conf, open: &mut Vec<usize>, seen: &mut Vec<usize>) {
+        open.push(index);
+        seen.push(index);
+        for directive in &self.0[index].1 {
+            let is_pattern = directive.key.text().contains(['*', '?']);
+            let mut included = self.included(index, directive);
+            let skipped = if is_pattern { &*seen } else { &*open };
+            included.retain(|one| !skipped.contains(one));
+            if included.is_empty() {
+                conf.line(directive.clone());
+                continue;
+            }
+            directive
+                .key
+                .not_needed("the included file is imported in its place");
+            conf.push(BEGIN_INCLUDE, Key::default());
+            for one in included {
+                self.read(one, conf, open, seen);
+            }
+            conf.push(END_INCLUDE, Key::default());
+        }
+        open.pop();
+    }
+}
+
+/// Reads the files that no other includes, in the given order, with the included files in place.
+pub(super) fn read(servers: &[Key]) -> Conf {
+    let parsed = servers
+        .iter()
+        .map(|file| (file.file(), directives::parse(file, &[' ', '\t'])));
+    let files = Files(parsed.collect());
+    let mut included = Vec::new();
+    for (index, (_, directives)) in files.0.iter().enumerate() {
+        included.extend(directives.iter().flat_map(|one| files.included(index, one)));
+    }
+    let mut order: Vec<_> = (0..servers.len()).collect();
+    order.sort_by_key(|index| included.contains(index));
+    let (mut conf, mut seen) = (Conf::default(), Vec::new());
+    for index in order {
+        if !seen.contains(&index) {
+            files.read(index, &mut conf, &mut Vec::new(), &mut seen);
+        }
+    }
+    conf
+}
