@@ -3,16 +3,22 @@
 #![cfg(test)]
 
 mod behavior;
+mod detection;
 mod input;
+mod namespaces;
+mod protection;
 mod rabbitmq;
 mod redis;
 mod rocketmq;
 mod safety;
+mod samples;
+#[path = "../seeded/mod.rs"]
+mod seeded;
 mod sources;
 
 use std::collections::BTreeSet;
 
-use midships_generate::{read_yaml, validate};
+use midships_generate::{read_yaml, rejected_directives, validate};
 use midships_import::{Error, Options, Report, Status, import};
 use serde_json::Value;
 
@@ -36,13 +42,25 @@ fn try_import(texts: &[&str], configure: impl Fn(&mut Options)) -> Result<Outcom
         .enumerate()
         .map(|(index, text)| (format!("{index}.yaml"), text.as_bytes().to_vec()))
         .collect();
+    import_files(&files, configure)
+}
+
+fn import_files(
+    files: &[(String, Vec<u8>)],
+    configure: impl Fn(&mut Options),
+) -> Result<Outcome, Error> {
     let mut options = Options::default();
     configure(&mut options);
-    let imported = import(&files, &options)
+    let imported = import(files, &options)
         .inspect_err(|error| assert!(!error.to_string().contains(PASSWORD), "{error}"))?;
     let (text, report) = (imported.values, imported.report);
     assert!(text.starts_with(&format!("# chart: {}\n", report.chart)));
     assert_eq!(validate(report.chart, &text, None).unwrap(), [], "{text}");
+    assert_eq!(
+        rejected_directives(report.chart, &text).unwrap(),
+        [],
+        "{text}"
+    );
     assert!(
         !format!("{text}{report:?}").contains(PASSWORD),
         "{text}{report}"

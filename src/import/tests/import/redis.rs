@@ -161,3 +161,50 @@ fn spotahome_selectors_are_rewritten() {
         - {topologyKey: rack, labelSelector: {matchLabels: {name: batch}}}",
     );
 }
+
+#[test]
+fn a_directive_that_stops_the_server_is_left_out_or_selects_the_server() {
+    imported("maxheap 1gb\nloglevel loud\nlocale-collate de_DE\nhz 20")
+        .unsupported(&["conf[maxheap]", "conf[loglevel]", "conf[locale-collate]"])
+        .has("{version: Redis 8.2, tuning.configuration: {hz: '20'}}");
+    imported("extended-redis-compatibility yes")
+        .unsupported(&[])
+        .has("version: Valkey 9.0");
+    imported("stream-idmp-duration 50")
+        .unsupported(&[])
+        .has("version: Redis 8.6");
+    imported("{architecture: standalone, image: {tag: 6.2.7}, commonConfiguration: enable-debug-command local}")
+        .unsupported(&["commonConfiguration[enable-debug-command]"]);
+}
+
+#[test]
+fn a_replica_does_not_silently_become_a_master() {
+    imported("slaveof 192.0.2.1 6379")
+        .unsupported(&["conf[slaveof]"])
+        .advises("--sentinel", true);
+    imported("replicaof 192.0.2.1 6379\nreplicaof NO ONE")
+        .unsupported(&[])
+        .advises("--sentinel", false);
+}
+
+#[test]
+fn includes_resolve_by_the_end_of_the_path_and_may_form_a_cycle() {
+    let files = [
+        ("b/limits.conf", "timeout 2\ninclude /etc/redis.conf"),
+        (
+            "redis.conf",
+            "include /etc/b/limits.conf\ninclude /etc/empty.conf",
+        ),
+        ("empty.conf", "# nothing\n"),
+    ];
+    let files = files.map(|(name, text)| (name.to_owned(), text.as_bytes().to_vec()));
+    crate::import_files(&files, |_| {})
+        .unwrap()
+        .unsupported(&["conf[include]"])
+        .has("tuning.timeoutSeconds: 2");
+}
+
+#[test]
+fn an_empty_file_is_no_server() {
+    assert!(crate::import_files(&[("redis.conf".to_owned(), Vec::new())], |_| {}).is_err());
+}

@@ -1,0 +1,313 @@
+//! A protected source stays protected, no credential becomes valid, and the report names those that clients need.
+
+use midships_import::Source;
+use midships_import::Status::Changed;
+use serde_json::{Value, json};
+
+use crate::seeded::{cases, pick, random, respell};
+use crate::{Outcome, import_files, imported, samples, try_import, yaml};
+
+/// Each Redis source without a password. `CONF` stands for its configuration text.
+const OPEN: &[(Source, &str)] = &[
+    (Source::RedisConf, "CONF"),
+    (
+        Source::BitnamiRedis,
+        "{auth: {enabled: false}, architecture: standalone, commonConfiguration: CONF}",
+    ),
+    (
+        Source::BitnamiValkey,
+        "{auth: {enabled: false}, sentinel: {enabled: true}, replica: {configuration: CONF}}",
+    ),
+    (
+        Source::BitnamiRedisCluster,
+        "{usePassword: false, redis: {configmap: CONF}}",
+    ),
+    (
+        Source::BitnamiValkeyCluster,
+        "{usePassword: false, valkey: {configmap: CONF}}",
+    ),
+    (Source::ValkeyHelm, "{valkeyConfig: CONF}"),
+    (Source::RedisHa, "{redis: {customConfig: CONF}}"),
+    (
+        Source::CloudPiratesRedis,
+        "{auth: {enabled: false}, config: {content: CONF}}",
+    ),
+    (
+        Source::CloudPiratesValkey,
+        "{auth: {enabled: false}, config: {extraConfig: CONF}}",
+    ),
+    (
+        Source::OtRedisOperator,
+        "{kind: Redis, metadata: {name: a}, spec: {redisConfig: {dynamicConfig: [CONF]}}}",
+    ),
+    (
+        Source::Spotahome,
+        "{kind: RedisFailover, metadata: {name: a}, spec: {redis: {customConfig: [CONF]}}}",
+    ),
+];
+
+/// Directives, and the password source that keeps their protection.
+const DIRECTIVES: &[(&str, &str)] = &[
+    ("hz 20", "None"),
+    ("requirepass s3cr3t\nrequirepass \"\"", "None"),
+    ("user default on nopass ~* &* +@all", "None"),
+    ("requirepass s3cr3t", "Secret"),
+    ("user default on >s3cr3t ~* &* +@all", "Secret"),
+    ("user default off", "Generated"),
+    ("user default on ~* +@all", "Generated"),
+    ("user default on nopass -@all", "Generated"),
+    ("user default on >s3cr3t ~* +@all off", "Generated"),
+    ("user default on >s3cr3t <s3cr3t ~* +@all", "Generated"),
+    ("user default off\nrequirepass s3cr3t", "Generated"),
+    ("requirepass s3cr3t\naclfile /etc/users.acl", "Generated"),
+];
+
+fn source_of(outcome: &Outcome) -> &str {
+    outcome.values["authentication"]["source"]
+        .as_str()
+        .unwrap_or("Generated")
+}
+
+/// A result with a password names the credentials that clients need.
+#[track_caller]
+fn assert_protected(outcome: &Outcome) {
+    assert_ne!(source_of(outcome), "None", "{}", outcome.report);
+    if outcome.report.chart.starts_with("redis") {
+        outcome
+            .advises(
+                "password that the chart generates",
+                source_of(outcome) == "Generated",
+            )
+            .advises(
+                "Sentinel password",
+                outcome.report.chart == "redis-sentinel",
+            );
+    }
+}
+
+#[test]
+fn directives_protect_a_server_in_every_source() {
+    let mut random = random();
+    for &(source, template) in OPEN {
+        let mut directives = DIRECTIVES.to_vec();
+        random.shuffle(&mut directives);
+        for (lines, expected) in directives.into_iter().take(cases(3)) {
+            let lines = ["timeout 9"].into_iter().chain(lines.lines());
+            let lines: Vec<_> = lines.map(|line| respell(&mut random, line)).collect();
+            let conf = lines.join(pick(&mut random, &["\n", "\r\n", "\r", "\n# comment\r\n"]));
+            let text = match source {
+                Source::RedisConf => conf,
+                _ => template.replace("CONF", &json!(conf).to_string()),
+            };
+            let outcome = try_import(&[&text], |options| options.from = Some(source)).unwrap();
+            assert_eq!(source_of(&outcome), expected, "{text}\n{}", outcome.report);
+            if expected != "None" {
+                assert_protected(&outcome);
+            }
+        }
+    }
+}
+
+fn leaves(value: &Value, pointer: &str) -> Vec<String> {
+    match value.as_object() {
+        Some(fields) => fields
+            .iter()
+            .flat_map(|(name, field)| {
+                leaves(field, &format!("{pointer}/{}", name.replace('/', "~1")))
+            })
+            .collect(),
+        None => vec![pointer.to_owned()],
+    }
+}
+
+#[test]
+fn an_unreadable_value_does_not_remove_the_password() {
+    let mut random = random();
+    for (source, text) in samples::all() {
+        let outcome = imported(&text);
+        if source == Source::RedisConf || source_of(&outcome) == "None" || text.contains("\n---") {
+            continue;
+        }
+        assert_protected(&outcome);
+        let mut pointers = leaves(&yaml(&text), "");
+        pointers.retain(|pointer| {
+            ["auth", "ecret", "assword"]
+                .iter()
+                .any(|word| pointer.contains(word))
+        });
+        random.shuffle(&mut pointers);
+        for pointer in pointers.iter().take(cases(1)) {
+            let mut values = yaml(&text);
+            *values.pointer_mut(pointer).unwrap() = yaml(pick(
+                &mut random,
+                &["'${A}'", "'{{ .a }}'", "{enabled: true}", "Not A Name"],
+            ));
+            assert_protected(
+                &try_import(&[&values.to_string()], |options| {
+                    options.from = Some(source);
+                })
+                .unwrap(),
+            );
+        }
+    }
+}
+
+#[test]
+fn other_protection_and_missing_input_give_a_password() {
+    for text in [
+        "port 6379\ninclude /etc/redis/secret.conf",
+        "requirepass \"s3cr3t",
+        "replicaof 192.0.2.1 6379\nmasterauth s3cr3t",
+        "tls-port 6380\nport 0",
+        "sentinel monitor a 192.0.2.1 6379 2\nSENTINEL AUTH-PASS a s3cr3t",
+        "sentinel monitor a 192.0.2.1 6379 2\nrequirepass s3cr3t",
+        "sentinel monitor a 192.0.2.1 6379 2\nuser default on >s3cr3t ~* +@all",
+        "{auth: {enabled: false}, commonConfiguration: 'requirepass {{ .Values.a }}'}",
+        "{auth: {enabled: false}, commonConfiguration: 'requirepass {{ .Values.a }}', tls: {enabled: true, authClients: false}}",
+        "{auth: {enabled: false}, master: {count: 1}, tls: {enabled: true, existingSecret: a}}",
+        "{auth: {enabled: false}, master: {extraEnvVars: [{name: REDIS_PASSWORD, value: s3cr3t}]}}",
+        "{auth: {enabled: false, acl: {enabled: true}}, config: {content: hz 20}}",
+        "{hardAntiAffinity: true, sentinel: {auth: true}}",
+        "{hardAntiAffinity: true, redis: {customArgs: [--requirepass, s3cr3t]}}",
+        "valkey: {dataStorage: {enabled: false}}",
+        "{kind: Redis, metadata: {name: a}, spec: {acl: {secret: {secretName: users}}}}",
+        "{kind: Redis, metadata: {name: a}, spec: {global: {password: s3cr3t}}}",
+        "{kind: Redis, metadata: {name: a}, spec: {redisConfig: {additionalRedisConfig: more}}}",
+        "{kind: HelmRelease, metadata: {name: a}, spec: {chart: {spec: {chart: redis-ha}}, valuesFrom: [{kind: Secret, name: more}]}}",
+    ] {
+        assert_protected(&imported(text));
+    }
+    imported("redis-ha: {enabled: true, auth: false}").has("authentication.source: None");
+}
+
+#[test]
+fn a_user_that_cannot_log_in_is_not_imported() {
+    for rules in [
+        ">s3cr3t",
+        "on >s3cr3t off",
+        "on >s3cr3t resetpass",
+        "on >s3cr3t <s3cr3t",
+        "on >s3cr3t reset",
+    ] {
+        imported(&format!("requirepass s3cr3t\nuser shop {rules} ~* +get"))
+            .has("authentication.users: null");
+    }
+}
+
+#[test]
+fn a_password_beside_a_hash_stays_invalid() {
+    for (data, user) in [
+        (
+            "stringData: {username: a, password: s3cr3t, passwordHash: ''}",
+            "{name: a, passwordless: true}",
+        ),
+        (
+            "data: {username: YQ==, password: s3cr3t, passwordHash: s3cr3t}",
+            "{name: a, secretName: bus-users, secretKey: a}",
+        ),
+        (
+            "stringData: {username: a, password: s3cr3t}",
+            "{name: a, secretName: login}",
+        ),
+    ] {
+        let secret = format!("{{kind: Secret, metadata: {{name: login}}, {data}}}");
+        let resource = "{kind: User, metadata: {name: a}, spec: {importCredentialsSecret: {name: login}, rabbitmqClusterReference: {name: bus}}}";
+        try_import(&[&secret, resource], |_| {})
+            .unwrap()
+            .unsupported(&[])
+            .has(&format!("topology.users: [{user}]"));
+    }
+}
+
+#[test]
+fn rocketmq_keeps_its_acl_on_every_version() {
+    let mut random = random();
+    for version in ["4.5.0", "4.9.7", "5.1.4", "5.3.2", "5.4.0"] {
+        let replicas = random.u8(..2);
+        let property = pick(
+            &mut random,
+            &[
+                "aclEnable=true",
+                "aclEnable = TRUE",
+                "authenticationEnabled={{ .a }}",
+            ],
+        );
+        let text = format!(
+            "{{kind: List, items: [
+              {{kind: NameService, metadata: {{name: a}}, spec: {{nameServiceImage: 'a:{version}'}}}},
+              {{kind: Broker, metadata: {{name: a}}, spec: {{brokerImage: 'a:{version}', replicaPerGroup: {replicas}, volumes: [{{configMap: {{name: a}}}}]}}}},
+              {{kind: ConfigMap, metadata: {{name: a}}, data: {{broker-common.conf: '{property}'}}}}]}}"
+        );
+        imported(&text)
+            .has("accessControl: {secretName: a-administrator, enforced: true}")
+            .has(&format!("brokers.replicasPerGroup: {replicas}"))
+            .advises("plain_acl.yml", true);
+    }
+}
+
+#[test]
+fn a_credential_in_a_sidecar_or_variable_is_withheld() {
+    let mut random = random();
+    let places = [
+        "{architecture: standalone, master: {extraEnvVars: [{name: TARGET, value: TEXT}]}}",
+        "{architecture: standalone, master: {sidecars: [{name: a, image: b, env: [{name: TARGET, value: TEXT}]}]}}",
+        "{hardAntiAffinity: true, extraContainers: [{name: a, image: b, args: [TEXT]}]}",
+        "{dataStorage: {enabled: false}, env: {TARGET: TEXT}}",
+        "{installPlugins: [], customScripts: {initContainers: [{name: a, image: b, command: [sh, -c, TEXT]}]}}",
+        "{kind: RedisFailover, metadata: {name: a}, spec: {redis: {extraContainers: [{name: a, image: b, args: [TEXT]}]}}}",
+    ];
+    for text in [
+        "DefaultEndpointsProtocol=https;AccountName=a;AccountKey=s3cr3t",
+        "AccountName=a;AccountKey=/s3cr3t==",
+        "Endpoint=sb://a/;SharedAccessSignature=s3cr3t",
+        "ghp_s3cr3ts3cr3ts3cr3ts3cr3t",
+        "https://hooks.slack.com/services/T0/B0/s3cr3t",
+        "upload Qm9vs3cr3tZXhhbXBsZUtFWTEyM0FCQ0RFRg",
+    ] {
+        for _ in 0..cases(1) {
+            // `imported` asserts that the output lacks the credential.
+            let outcome =
+                imported(&pick(&mut random, &places).replace("TEXT", &json!(text).to_string()));
+            assert!(
+                outcome
+                    .report
+                    .keys
+                    .iter()
+                    .any(|key| key.note.contains("may hold a credential")),
+                "{}",
+                outcome.report
+            );
+        }
+    }
+    let harmless = "-XX:+UseG1GC /opt/OpenJDK17/lib/HeapDumpOnOutOfMemoryError sha256:0123456789abcdef0123456789abcdef";
+    imported(&places[0].replace("TEXT", &json!(harmless).to_string())).unsupported(&[]);
+}
+
+#[test]
+fn default_certificate_names_are_pointed_out() {
+    for (text, names) in [
+        (
+            "{dataStorage: {}, tls: {enabled: true, existingSecret: a}}",
+            "server.crt and server.key",
+        ),
+        (
+            "{redis: {tlsPort: 6385}, tls: {secretName: a}}",
+            "redis.crt and redis.key",
+        ),
+    ] {
+        imported(text).advises(names, true);
+    }
+    imported("{redis: {tlsPort: 6385}, tls: {secretName: a, certFile: tls.crt, keyFile: tls.key}}")
+        .advises("redis.crt", false);
+}
+
+#[test]
+fn a_file_with_comments_in_another_encoding_keeps_its_password() {
+    let files = [(
+        "redis.conf".to_owned(),
+        b"# \xc3\xdc\xc2\xeb\nrequirepass s3cr3t\n".to_vec(),
+    )];
+    import_files(&files, |_| {})
+        .unwrap()
+        .reports("conf[requirepass]", Changed);
+}
