@@ -26,4 +26,5 @@ pub mod risk;
 pub mod rocketmq;
 pub mod rocketmq_topic_transfer;
 pub mod rules;
+mod site_role;
 pub mod zones;

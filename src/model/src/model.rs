@@ -217,7 +217,7 @@ impl Model {
         Assessment::of(changes(description, old, new), |assessment| {
             (self.assess)(old, new, assessment);
             if self.chart == "redis-cluster" {
-                crate::manifest::assess_role(old, new, assessment);
+                crate::site_role::assess(old, new, assessment);
             }
         })
     }

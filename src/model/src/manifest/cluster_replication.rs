@@ -2,13 +2,10 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 use crate::backup::{Location, RELEASE_PATTERN};
 use crate::fields::NAME_OR_EMPTY_PATTERN;
 use crate::redis::replication::{Replication, Role};
-use crate::redis::takeover::Takeover;
-use crate::risk::Assessment;
 
 /// An absolute time with a zone. A relative time would change its meaning in a retry.
 const TIME_PATTERN: &str = "^([0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9]{2}:[0-9]{2}(:[0-9]{2}([.][0-9]{1,9})?)?(Z|[+-][0-9]{2}:[0-9]{2}))?$";
@@ -102,24 +99,5 @@ impl ClusterReplication {
         } else {
             self.primary_release.clone()
         }
-    }
-}
-
-/// Adds the consequences of a role change, given the complete values of a `redis-cluster` release.
-pub(crate) fn assess_role(old: &Value, new: &Value, assessment: &mut Assessment) {
-    let [old, new] = [old, new].map(|values| {
-        ClusterReplication::deserialize(&values["replication"])
-            .unwrap_or_default()
-            .common()
-    });
-    let reason = (
-        "Set the role to Primary in a separate upgrade first.",
-        "请先在单独的升级中将角色设为 Primary。",
-    );
-    match (old.role, new.role) {
-        (Role::None, Role::Standby) | (Role::Standby, Role::None) => {
-            assessment.refuse(&["replication.role"], reason);
-        }
-        _ => old.assess(&new, &Takeover::default(), false, assessment),
     }
 }

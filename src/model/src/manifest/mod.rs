@@ -28,7 +28,6 @@ pub use self::access::{CERTIFICATE_NAME_PATTERN, KIND_PATTERN, with_issued_secre
 use self::access::{ConnectionAccount, ConnectionUser, Issuance, SharedUsers};
 use self::alerts::{CertificateThresholds, Robots};
 use self::cluster_replication::ClusterSites;
-pub(crate) use self::cluster_replication::assess_role;
 use self::continuous::ContinuousBackup;
 use self::egress::{OperationPolicy, Policy};
 use self::fields::{OtherResources, PodAdditions, Root, Security, ServerChecks};
