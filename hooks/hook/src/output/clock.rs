@@ -39,7 +39,13 @@ impl Clock {
 
 /// Milliseconds since the machine was started, the time in which it was suspended included.
 fn since_boot() -> u64 {
-    let Timespec { tv_sec, tv_nsec } = clock_gettime(ClockId::Boottime);
+    #[cfg(target_os = "linux")]
+    const CLOCK: ClockId = ClockId::Boottime;
+    // On macOS, the monotonic clock keeps counting during sleep.
+    #[cfg(not(target_os = "linux"))]
+    const CLOCK: ClockId = ClockId::Monotonic;
+
+    let Timespec { tv_sec, tv_nsec } = clock_gettime(CLOCK);
     let seconds = u64::try_from(tv_sec).unwrap_or(0);
     let nanoseconds = u64::try_from(tv_nsec).unwrap_or(0);
     seconds * 1_000 + nanoseconds / 1_000_000
