@@ -18,6 +18,7 @@ use crate::error::{Error, Result};
 use crate::kubeconfig::Selection;
 use crate::objects::{CLUSTER_LABEL, ConfigMap};
 use crate::resources::{Resources, Transport, read};
+use crate::{login, transport};
 
 /// How long a request may take, connecting included. The engine counts on it: a command that was
 /// sent takes effect within it or not at all as far as a client can bound that.
@@ -87,17 +88,12 @@ impl Client {
     /// # Errors
     /// When the kubeconfig cannot be read or lacks the context.
     pub async fn from_selection(selection: &Selection, namespace: Option<&str>) -> Result<Self> {
-        let configuration =
-            crate::kubeconfig::load(selection)
-                .await
-                .map_err(|error| Error::NoConfiguration {
-                    why: format!("kubeconfig: {error}"),
-                })?;
-        Self::new(configuration, namespace)
+        let api = login::connect(selection, TIMEOUT).await?;
+        Ok(Self::with_default_namespace(api, namespace))
     }
 
-    /// A client for wherever this program runs: a kubeconfig where `KUBECONFIG` names one, else the
-    /// pod's own token where there is one, else `~/.kube/config`.
+    /// A client for wherever this program runs: as in kubectl, a kubeconfig with a current
+    /// context takes precedence over the pod's own token.
     ///
     /// # Errors
     /// As [`Client::in_cluster`] and [`Client::from_kubeconfig`].
@@ -115,11 +111,8 @@ impl Client {
     /// Whether [`Client::connect`] uses the token of the pod that this process runs in.
     #[must_use]
     pub fn is_in_cluster() -> bool {
-        let selection = Selection::current();
-        std::env::var_os("KUBECONFIG").is_none_or(|path| path.is_empty())
-            && selection.kubeconfig.is_none()
-            && selection.context.is_none()
-            && std::env::var_os("KUBERNETES_SERVICE_HOST").is_some()
+        std::env::var_os("KUBERNETES_SERVICE_HOST").is_some()
+            && !Selection::current().names_a_cluster()
     }
 
     /// A client over an existing connection.
@@ -137,20 +130,14 @@ impl Client {
         Self::over(self.api.clone(), namespace)
     }
 
-    fn new(mut configuration: Config, namespace: Option<&str>) -> Result<Self> {
-        configuration.connect_timeout = Some(TIMEOUT);
-        configuration.read_timeout = None;
-        configuration.write_timeout = None;
-        // A repeated request is a decision of the engine, which observes before it repeats; an
-        // eviction that the library repeats on 429 would outlive the permit that it was sent under.
-        configuration.default_retry = false;
-        let namespace = namespace
-            .unwrap_or(&configuration.default_namespace)
-            .to_owned();
-        let api = kube::Client::try_from(configuration).map_err(|error| Error::Unusable {
-            why: error.to_string(),
-        })?;
-        Ok(Self { api, namespace })
+    fn new(configuration: Config, namespace: Option<&str>) -> Result<Self> {
+        let api = transport::open(configuration, TIMEOUT)?;
+        Ok(Self::with_default_namespace(api, namespace))
+    }
+
+    fn with_default_namespace(api: kube::Client, namespace: Option<&str>) -> Self {
+        let namespace = namespace.unwrap_or(api.default_namespace()).to_owned();
+        Self { api, namespace }
     }
 
     /// The namespace that every call is about.

@@ -1,7 +1,8 @@
 //! Loads the user's kubeconfig and selects a proxy as kubectl does.
 
+use std::env;
 use std::net::IpAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use http::Uri;
@@ -39,37 +40,84 @@ impl Selection {
     /// # Errors
     /// When the file cannot be read.
     pub fn contexts(&self) -> Result<Vec<String>, String> {
-        let file = self
-            .read()
-            .map_err(|error| format!("kubeconfig: {error}"))?;
+        let file = self.require().map_err(|why| format!("kubeconfig: {why}"))?;
         Ok(file.contexts.into_iter().map(|entry| entry.name).collect())
     }
 
-    fn read(&self) -> Result<Kubeconfig, KubeconfigError> {
-        let mut file = self
-            .kubeconfig
-            .as_ref()
-            .map_or_else(Kubeconfig::read, Kubeconfig::read_from)?;
-        file.current_context = self.context.clone().or(file.current_context);
-        Ok(file)
+    /// The same selection with its context fixed, so that a later `kubectl config use-context` does not redirect a running command.
+    pub(crate) fn pinned(&self) -> Self {
+        Self {
+            context: self.read().ok().and_then(|file| file.current_context),
+            ..self.clone()
+        }
     }
+
+    /// Whether a flag or a kubeconfig names a cluster. If none does, kubectl uses the token of the pod that it runs in.
+    pub(crate) fn names_a_cluster(&self) -> bool {
+        self.kubeconfig.is_some()
+            || self.context.is_some()
+            || !self.read().is_ok_and(|file| file.current_context.is_none())
+    }
+
+    /// Like [`Self::read`], but at least one file must exist.
+    fn require(&self) -> Result<Kubeconfig, String> {
+        if self.files().is_empty() {
+            let paths: Vec<_> = search_path()
+                .map(|path| path.display().to_string())
+                .collect();
+            return Err(format!("no file found at `{}`", paths.join(":")));
+        }
+        self.read().map_err(|error| error.to_string())
+    }
+
+    fn read(&self) -> Result<Kubeconfig, KubeconfigError> {
+        let mut merged = Kubeconfig::default();
+        for path in self.files() {
+            let mut file = Kubeconfig::read_from(path)?;
+            file.current_context.take_if(|name| name.is_empty());
+            merged = merged.merge(file)?;
+        }
+        merged.current_context = self.context.clone().or(merged.current_context);
+        Ok(merged)
+    }
+
+    /// The files to merge. Only the one that the flag names must exist.
+    fn files(&self) -> Vec<PathBuf> {
+        match &self.kubeconfig {
+            Some(path) => vec![path.clone()],
+            None => search_path().filter(|path| path.exists()).collect(),
+        }
+    }
+}
+
+/// The entries of `$KUBECONFIG`, or else `~/.kube/config`.
+fn search_path() -> impl Iterator<Item = PathBuf> {
+    let variable = |name| env::var_os(name).filter(|value| !value.is_empty());
+    let paths = match variable("KUBECONFIG") {
+        Some(list) => env::split_paths(&list).collect(),
+        None => Vec::from_iter(variable("HOME").map(|home| Path::new(&home).join(".kube/config"))),
+    };
+    paths.into_iter()
 }
 
 /// The configuration of the selected context.
 pub(crate) async fn load(selection: &Selection) -> Result<Config, String> {
-    let file = selection.read().map_err(|error| error.to_string())?;
+    let file = selection.require()?;
     let names: Vec<_> = file
         .contexts
         .iter()
         .map(|entry| entry.name.as_str())
         .collect();
-    if let Some(context) = file
-        .current_context
-        .as_deref()
-        .filter(|context| !names.contains(context))
-    {
+    let problem = match file.current_context.as_deref() {
+        None => Some("no current context is set".to_owned()),
+        Some(context) if !names.contains(&context) => {
+            Some(format!("context {context} does not exist"))
+        }
+        Some(_) => None,
+    };
+    if let Some(problem) = problem {
         return Err(format!(
-            "context {context} does not exist; pass --context one of: {}",
+            "{problem}; pass --context one of: {}",
             names.join(", ")
         ));
     }
@@ -83,7 +131,7 @@ async fn configure(file: Kubeconfig) -> Result<Config, KubeconfigError> {
     let variable = |name: &str| {
         [name.to_uppercase(), name.to_owned()]
             .iter()
-            .find_map(|name| std::env::var(name).ok().filter(|value| !value.is_empty()))
+            .find_map(|name| env::var(name).ok().filter(|value| !value.is_empty()))
             .unwrap_or_default()
     };
     let proxy = explicit.or_else(|| {

@@ -6,6 +6,7 @@
 pub mod caller;
 pub mod client;
 mod commands;
+mod credentials;
 pub mod degradation;
 pub mod diagnosis;
 pub mod dynamic;
@@ -18,6 +19,7 @@ pub mod growth;
 pub mod inventory;
 pub mod job;
 mod kubeconfig;
+mod login;
 pub mod logs;
 pub mod nodes;
 pub mod objects;
@@ -26,6 +28,7 @@ pub mod place;
 pub mod release;
 pub mod resources;
 pub mod store;
+mod transport;
 
 pub use caller::{DynApi, Refusal};
 pub use client::{Client, TIMEOUT};
