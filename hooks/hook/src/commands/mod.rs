@@ -4,6 +4,7 @@ mod actions;
 mod contexts;
 mod count_nodes;
 mod doctor;
+mod help;
 mod logs;
 mod make_password;
 mod place;
@@ -29,8 +30,8 @@ use crate::{backup, families, run};
 
 /// Run, preview and inspect operations on midships releases of Redis, Valkey, RocketMQ and RabbitMQ.
 ///
-/// In a pod it authenticates with the service account token. Elsewhere it uses $KUBECONFIG or
-/// ~/.kube/config.
+/// Like kubectl, it uses $KUBECONFIG or ~/.kube/config, and otherwise the service account token
+/// of the pod that it runs in.
 #[derive(Debug, Parser)]
 #[command(name = "midships-hook", version, arg_required_else_help = true)]
 #[command(
@@ -59,6 +60,7 @@ const CLUSTER: &str = "Cluster options";
 #[derive(Debug, Subcommand)]
 enum Action {
     /// Reconcile a release with its values (used by the hook Jobs).
+    #[command(hide = true)]
     Run {
         /// Hook phase to run
         #[arg(long, value_enum)]
@@ -68,7 +70,7 @@ enum Action {
         #[command(flatten)]
         requested: Requested,
     },
-    /// Print the steps that `run` would take (dry run).
+    /// Print the steps that a hook Job would take (dry run).
     Plan {
         /// Hook phase to plan [default: before and after]
         #[arg(long, value_enum)]
@@ -130,7 +132,7 @@ enum Action {
 
 /// The complete command line: the shared subcommands, then those of each family.
 fn command_line() -> Command {
-    let command = families::add_commands(Arguments::command());
+    let command = help::grouped(families::add_commands(Arguments::command()));
     let own = std::env::args_os().next().unwrap_or_default();
     if Path::new(&own)
         .file_stem()
@@ -215,6 +217,23 @@ mod tests {
     fn families_add_subcommands_without_conflicts() {
         assert_eq!(command_line().get_about(), Arguments::command().get_about());
         command_line().debug_assert();
+    }
+
+    #[test]
+    fn the_help_lists_each_command_for_people_once_and_none_for_pods() {
+        let help = command_line().render_help().to_string();
+        let listed = |name: &str| help.matches(&format!("\n  {name} ")).count();
+        for command in command_line().get_subcommands() {
+            let name = command.get_name();
+            assert_eq!(listed(name), usize::from(!command.is_hide_set()), "{name}");
+        }
+        for name in ["run", "check", "redis-agent", "rabbitmq-migrate"] {
+            assert_eq!(listed(name), 0, "{name}");
+            assert!(command_line().find_subcommand(name).is_some(), "{name}");
+        }
+        let place = |text| help.find(text).unwrap();
+        assert!(place("Diagnose:") < place("  doctor ") && place("  doctor ") < place("Operate:"));
+        assert!(help.contains("--kubeconfig <FILE>") && help.contains("Exit codes:"));
     }
 
     #[test]

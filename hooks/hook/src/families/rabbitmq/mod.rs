@@ -46,13 +46,13 @@ pub enum RabbitmqCommand {
     #[command(subcommand)]
     Rabbitmq(Request),
     /// Run the sidecar that decides when a RabbitMQ node may start and receive clients.
-    #[command(name = "rabbitmq-agent")]
+    #[command(name = "rabbitmq-agent", hide = true)]
     Agent,
     /// Check that all RabbitMQ nodes form one healthy cluster and deliver a message (`helm test`).
-    #[command(name = "rabbitmq-check")]
+    #[command(name = "rabbitmq-check", hide = true)]
     Check(Source),
     /// Copy definitions and move messages from another RabbitMQ cluster (the Job of `migration.enabled`).
-    #[command(name = "rabbitmq-migrate")]
+    #[command(name = "rabbitmq-migrate", hide = true)]
     Migrate(Source),
 }
 

@@ -46,10 +46,10 @@ pub enum RedisCommand {
     #[command(subcommand)]
     Redis(Request),
     /// Run the agent that keeps a Redis standby from syncing with a primary that has lost its data.
-    #[command(name = "redis-agent")]
+    #[command(name = "redis-agent", hide = true)]
     Agent(Source),
     /// Check every server of a Redis release, then write and read a key on each master (`helm test`).
-    #[command(name = "redis-check")]
+    #[command(name = "redis-check", hide = true)]
     Check(Source),
 }
 

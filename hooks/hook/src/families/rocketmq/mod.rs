@@ -56,6 +56,7 @@ pub const FAMILY: Registration = Registration {
 #[derive(Debug, Subcommand)]
 pub enum RocketmqCommand {
     /// Send a test message to each RocketMQ master and read it back (used by `helm test`).
+    #[command(hide = true)]
     Check(Source),
     /// Query the brokers, topics, consumer groups and messages of any RocketMQ cluster, resend dead letters, and reset offsets.
     Rocketmq(arguments::Rocketmq),
