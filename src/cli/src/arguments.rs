@@ -3,12 +3,12 @@
 use std::path::PathBuf;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use clap::{Args, Parser, Subcommand, ValueEnum};
-use midships_generate::DocsUrl;
+use clap::{ArgGroup, Args, Parser, Subcommand, ValueEnum};
+use midships_generate::{DocsUrl, DocsUrlError};
 use midships_import::Source;
 use midships_publish::Timestamp;
 
-/// Generate, validate, package and publish Helm charts for middleware.
+/// Install, generate, validate, package and publish Helm charts for middleware.
 #[derive(Debug, Parser)]
 #[command(name = "midships", version, max_term_width = 100)]
 pub struct Arguments {
@@ -20,6 +20,8 @@ pub struct Arguments {
 /// What to do.
 #[derive(Debug, Subcommand)]
 pub enum Command {
+    /// Install a chart: publish or load the hook image, then run Helm
+    Install(Install),
     /// Generate the Helm charts and form schemas
     Generate(Generate),
     /// Validate values files against a chart, without Helm or a cluster
@@ -45,6 +47,81 @@ pub enum Command {
     /// Print a shell completion script
     Completions(Completions),
 }
+
+/// Options of `midships install`.
+#[derive(Debug, Args)]
+#[command(after_help = "Needs helm and kubectl on PATH.
+
+Examples:
+  midships install cache redis    (on kind, minikube, k3d or k3s)
+  midships install orders redis-cluster --registry oci://registry.example.org/midships
+
+Exit codes: 0 installed or nothing to change, 1 refused or failed, 2 usage error")]
+#[allow(
+    clippy::struct_excessive_bools,
+    reason = "independent command-line flags"
+)]
+pub struct Install {
+    /// Helm release name
+    pub release: String,
+    /// Built-in chart, such as redis, redis-sentinel, redis-cluster, rabbitmq or rocketmq
+    pub chart: String,
+    /// Release namespace [default: from the kubeconfig context]
+    #[arg(short, long, env = "HELM_NAMESPACE", value_name = "NAME")]
+    pub namespace: Option<String>,
+    /// Create the namespace if it does not exist
+    #[arg(long)]
+    pub create_namespace: bool,
+    /// Values file, as in Helm (repeatable)
+    #[arg(short = 'f', long, value_name = "FILE", value_delimiter = ',')]
+    pub values: Vec<PathBuf>,
+    /// Set a value, as in Helm (repeatable)
+    #[arg(long, value_name = "KEY=VALUE")]
+    pub set: Vec<String>,
+    /// Set a string value, as in Helm (repeatable)
+    #[arg(long, value_name = "KEY=VALUE")]
+    pub set_string: Vec<String>,
+    /// Change the release if it exists, and keep the values that you do not set
+    #[arg(long)]
+    pub upgrade: bool,
+    /// Validate the values and print what would be done, without changing anything
+    #[arg(long)]
+    pub dry_run: bool,
+    /// How long Helm waits for each hook Job
+    #[arg(long, value_name = "DURATION", default_value = "15m")]
+    pub timeout: String,
+    /// Kubeconfig context to use [default: the current context]
+    #[arg(
+        long,
+        visible_alias = "context",
+        env = "HELM_KUBECONTEXT",
+        value_name = "NAME"
+    )]
+    pub kube_context: Option<String>,
+    /// Kubeconfig file to use
+    #[arg(long, value_name = "FILE")]
+    pub kubeconfig: Option<PathBuf>,
+    /// Install from `oci://HOST[:PORT][/PATH]`, and first publish what is missing there
+    #[arg(long, value_name = "URL", help_heading = IMAGE)]
+    pub registry: Option<String>,
+    /// Connect to the registry over HTTP instead of HTTPS
+    #[arg(long, requires = "registry", help_heading = IMAGE)]
+    pub plain_http: bool,
+    /// CA bundle (PEM) of the registry
+    #[arg(long, value_name = "FILE", requires = "registry", conflicts_with = "plain_http", help_heading = IMAGE)]
+    pub ca_file: Option<PathBuf>,
+    /// Registry host that nodes pull images from, if it differs from --registry
+    #[arg(long, value_name = "HOST[:PORT]", requires = "registry", help_heading = IMAGE)]
+    pub pull_registry: Option<String>,
+    /// Shell command that imports the image archive on its standard input into the node $NODE [default: detected for kind, minikube, k3d and k3s]
+    #[arg(long, value_name = "COMMAND", conflicts_with = "registry", help_heading = IMAGE)]
+    pub load_command: Option<String>,
+    /// Linux midships-hook binary or image archive; repeat for each architecture [default: the one installed with midships]
+    #[arg(long, value_name = "FILE", help_heading = IMAGE)]
+    pub hook_image: Vec<PathBuf>,
+}
+
+const IMAGE: &str = "How the hook image reaches the nodes";
 
 /// Options of `midships completions`.
 #[derive(Debug, Args)]
@@ -132,6 +209,13 @@ pub struct Charts {
     /// URL at which you host the midships docs/ directory; chart READMEs and alerts link to it
     #[arg(long, value_name = "URL", value_parser = DocsUrl::parse)]
     pub docs_url: Option<DocsUrl>,
+    /// URL of your midships repository, recorded as `home` and `sources` in the built-in charts
+    #[arg(long, value_name = "URL", value_parser = web_address)]
+    pub source_url: Option<String>,
+}
+
+fn web_address(text: &str) -> Result<String, DocsUrlError> {
+    DocsUrl::parse(text).map(|_| text.to_owned())
 }
 
 /// How `midships check` writes what it finds.
@@ -267,6 +351,7 @@ pub struct Package {
 
 /// Options of `midships publish`.
 #[derive(Debug, Args)]
+#[command(group = ArgGroup::new("hook").args(["with_images", "hook_image"]).multiple(true))]
 #[allow(
     clippy::struct_excessive_bools,
     reason = "independent command-line flags"
@@ -295,14 +380,17 @@ pub struct Publish {
     /// File containing the signing key's password [default: the value of `COSIGN_PASSWORD`]
     #[arg(long, value_name = "FILE", requires = "sign_key")]
     pub sign_password_file: Option<PathBuf>,
-    /// Push this static midships-hook binary as the image PATH/hook and use it in the charts; repeat for each architecture
+    /// Also push the hook and console images that were installed with midships, and use them in the charts
+    #[arg(long)]
+    pub with_images: bool,
+    /// Push this static midships-hook binary or image archive as the image PATH/hook and use it in the charts; repeat for each architecture
     #[arg(long, value_name = "BINARY")]
     pub hook_image: Vec<PathBuf>,
-    /// Push this static midships-console binary as the image PATH/console and use it in the console chart; repeat for each architecture
+    /// Push this static midships-console binary or image archive as the image PATH/console and use it in the console chart; repeat for each architecture
     #[arg(long, value_name = "BINARY")]
     pub console_image: Vec<PathBuf>,
     /// Registry host that nodes pull images from, if it differs from the destination
-    #[arg(long, value_name = "HOST[:PORT]", requires = "hook_image")]
+    #[arg(long, value_name = "HOST[:PORT]", requires = "hook")]
     pub pull_registry: Option<String>,
     /// Skip the image size limit (hook 40 MB, console 50 MB), for example for development builds
     #[arg(long)]

@@ -1,4 +1,4 @@
-//! The binary midships: generate, check, package and publish charts.
+//! The binary midships: install, generate, check, package and publish charts.
 //!
 //! Exit codes: 0 done, 1 refused input, differences or a failed push, 2 usage, or values that could not be checked.
 
@@ -14,8 +14,8 @@ use clap::Parser;
 
 use crate::arguments::{Arguments, Command};
 use crate::commands::{
-    Verdict, change, check, completions, form, generate, image, import, index, offering, package,
-    post_render, publish,
+    Verdict, change, check, completions, form, generate, image, import, index, install, offering,
+    package, post_render, publish,
 };
 use crate::printer::Printer;
 
@@ -26,6 +26,7 @@ fn main() -> ExitCode {
     let mut notes = io::stderr();
     let mut printer = Printer::new(&mut output, &mut notes);
     let result = match &arguments.command {
+        Command::Install(options) => install::run(options, &mut printer),
         Command::Generate(options) => generate::run(options, &mut printer),
         Command::Check(options) => check::run(options, &mut printer),
         Command::Change(options) => change::run(options, &mut printer),

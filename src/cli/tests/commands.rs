@@ -23,15 +23,7 @@ struct Stage {
 impl Stage {
     fn new() -> Self {
         let directory = TempDir::new().unwrap();
-        let hook = Path::new(env!("CARGO_BIN_EXE_midships"))
-            .canonicalize()
-            .unwrap()
-            .with_file_name("midships-hook");
-        let words = vec![
-            (directory.path().display().to_string(), "DIRECTORY"),
-            (format!("'{}'", hook.display()), "PATH/TO/midships-hook"),
-            (hook.display().to_string(), "PATH/TO/midships-hook"),
-        ];
+        let words = vec![(directory.path().display().to_string(), "DIRECTORY")];
         Self { directory, words }
     }
 
@@ -126,7 +118,7 @@ fn generate_writes_once_and_finds_every_change() {
     notes: Generated 1 chart in ./charts and form schemas in ./schemas (0 files created, 1 updated, 0 removed).
     notes: Next, inspect the values, or publish with the hook image so that Helm can install from your registry:
     notes:   helm show values ./charts/rocketmq
-    notes:   midships publish oci://REGISTRY/PATH --chart rocketmq --hook-image PATH/TO/midships-hook
+    notes:   midships publish oci://REGISTRY/PATH --chart rocketmq --with-images
     ");
     assert_snapshot!(stage.run("generate --chart kafka --root ."), @r"
     exit 1
@@ -507,9 +499,9 @@ fn publish_refuses_before_it_connects() {
     assert_snapshot!(stage.run("publish oci://registry/charts --pull-registry other"), @r"
     exit 2
     notes: error: the following required arguments were not provided:
-    notes:   --hook-image <BINARY>
+    notes:   <--with-images|--hook-image <BINARY>>
     notes:
-    notes: Usage: midships publish --hook-image <BINARY> --pull-registry <HOST[:PORT]> <DESTINATION>
+    notes: Usage: midships publish --pull-registry <HOST[:PORT]> <--with-images|--hook-image <BINARY>> <DESTINATION>
     notes:
     notes: For more information, try '--help'.
     ");
@@ -599,7 +591,7 @@ fn an_offering_is_made_checked_and_packed() {
     notes: Generated 1 chart in made/charts and form schemas in made/schemas (ALL files created, 0 updated, 0 removed).
     notes: Next, inspect the values, or publish with the hook image so that Helm can install from your registry:
     notes:   helm show values made/charts/queue
-    notes:   midships publish oci://REGISTRY/PATH --offering queue.yaml --hook-image PATH/TO/midships-hook
+    notes:   midships publish oci://REGISTRY/PATH --offering queue.yaml --with-images
     ");
     assert_snapshot!(stage.run("offering queue.yaml --out made --check"), @r"
     exit 0

@@ -8,8 +8,10 @@ pub mod generate;
 pub mod image;
 pub mod import;
 pub mod index;
+pub mod install;
 pub mod offering;
 mod output;
+mod own_images;
 pub mod package;
 pub mod post_render;
 pub mod publish;
@@ -191,6 +193,20 @@ pub enum Error {
     Push {
         /// Why.
         source: midships_publish::RegistryError,
+    },
+    /// No Linux build of a program was installed with midships.
+    #[snafu(display(
+        "no Linux build of midships-{program} was found with midships; use the release archive, which has the images, or on Linux install midships-{program} in the same directory"
+    ))]
+    NoImage {
+        /// `hook` or `console`.
+        program: &'static str,
+    },
+    /// `install` refuses, or a program that it runs has failed.
+    #[snafu(display("{problem}"))]
+    Install {
+        /// What is wrong, and what to do.
+        problem: String,
     },
     /// The binaries do not form a multi-architecture image.
     #[snafu(display("{source}"))]

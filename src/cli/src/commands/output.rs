@@ -1,5 +1,6 @@
 //! Writes or checks an output directory and reports the result, for `generate` and `offering`.
 
+use std::ffi::OsStr;
 use std::path::Path;
 
 use midships_generate::OutputPlan;
@@ -81,27 +82,19 @@ pub(super) fn write(
 
 /// Suggests how to inspect and publish a chart. `selection` holds the `publish` flags that select it.
 pub(super) fn suggest_next(chart: &Path, selection: &str, printer: &mut Printer<'_>) {
-    let hook = std::env::current_exe()
-        .ok()
-        .map(|own| own.with_file_name("midships-hook"))
-        .filter(|hook| hook.is_file());
-    let hook = hook.map_or_else(
-        || "PATH/TO/midships-hook".to_owned(),
-        |hook| shell_word(&hook),
-    );
     printer.note(format_args!(
         "Next, inspect the values, or publish with the hook image so that Helm can install from your registry:\n  \
-         helm show values {}\n  midships publish oci://REGISTRY/PATH{selection} --hook-image {hook}",
+         helm show values {}\n  midships publish oci://REGISTRY/PATH{selection} --with-images",
         shell_word(chart)
     ));
 }
 
-/// Quotes a path for use in a suggested command.
-pub(super) fn shell_word(path: &Path) -> String {
-    let text = path.display().to_string();
+/// Quotes a path or an argument for use in a suggested command.
+pub(super) fn shell_word(word: impl AsRef<OsStr>) -> String {
+    let text = word.as_ref().display().to_string();
     if text
         .chars()
-        .all(|character| character.is_alphanumeric() || "/._-".contains(character))
+        .all(|character| character.is_alphanumeric() || "/._-=:".contains(character))
     {
         text
     } else {

@@ -6,7 +6,7 @@ use std::path::Path;
 use flate2::read::GzDecoder;
 use midships_generate::{Chart, OwnImage, published_charts};
 use midships_publish::{Package, Timestamp};
-use snafu::{ResultExt, ensure};
+use snafu::{OptionExt, ResultExt, ensure};
 
 use super::offering::sound;
 use super::{
@@ -83,10 +83,12 @@ pub fn chosen(
         chosen = published_charts(images, docs).context(ChartsSnafu)?;
     }
     for name in &options.names {
-        if chosen.iter().all(|known| known.name != *name) {
-            let known: Vec<&str> = chosen.iter().map(|known| known.name.as_str()).collect();
-            let known = known.join(", ");
-            return NoChartSnafu { name, known }.fail();
+        named(&chosen, name)?;
+    }
+    if let Some(url) = &options.source_url {
+        let files = chosen.iter_mut().map(|chart| &mut chart.files);
+        for metadata in files.filter_map(|files| files.get_mut("Chart.yaml")) {
+            metadata.extend(format!("home: \"{url}\"\nsources:\n  - \"{url}\"\n").bytes());
         }
     }
     if !options.names.is_empty() {
@@ -103,6 +105,16 @@ pub fn chosen(
         chosen.push(chart);
     }
     Ok(chosen)
+}
+
+/// The chart with this name.
+pub fn named<'a>(charts: &'a [Chart], name: &str) -> Result<&'a Chart, Error> {
+    let found = charts.iter().find(|chart| chart.name == name);
+    found.with_context(|| {
+        let known: Vec<&str> = charts.iter().map(|chart| chart.name.as_str()).collect();
+        let known = known.join(", ");
+        NoChartSnafu { name, known }
+    })
 }
 
 /// Packs charts from memory.

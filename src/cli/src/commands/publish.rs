@@ -2,20 +2,19 @@
 
 use std::env;
 use std::io::{self, IsTerminal, Read};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use midships_generate::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};
 use midships_publish::{
-    Artifact, Authorities, Bars, Connection, Credentials, Destination, Existing, Image, Lines,
-    Login, Program, Progress, Protocol, Pushed, Registry, RegistryError, SigningKey, Standing,
-    image_artifacts, without_line_end,
+    Artifact, Authorities, Bars, Connection, Credentials, Destination, Existing, Lines, Login,
+    Program, Progress, Protocol, Pushed, Registry, RegistryError, SigningKey, Standing,
+    without_line_end,
 };
 use snafu::{OptionExt, ResultExt};
 
 use super::{
-    ArchitectureSnafu, AuthoritiesSnafu, CredentialsSnafu, Error, ImageSnafu, InputSnafu,
-    NotTextSnafu, OutputSnafu, PushSnafu, RuntimeSnafu, SigningKeySnafu, Verdict, package, read,
+    AuthoritiesSnafu, CredentialsSnafu, Error, InputSnafu, NotTextSnafu, OutputSnafu, PushSnafu,
+    RuntimeSnafu, SigningKeySnafu, Verdict, own_images, package, read,
 };
 use crate::arguments;
 use crate::printer::Printer;
@@ -38,31 +37,13 @@ pub fn run(options: &arguments::Publish, printer: &mut Printer<'_>) -> Result<Ve
     let artifacts = artifacts(options, &destination, printer)?;
     let key = signing_key(options)?;
     let existing = Existing::replaced_if(options.force);
-    let registry =
-        Registry::new(destination, connection(options)?, login(options)?).context(PushSnafu)?;
-    let progress: Arc<dyn Progress> = if io::stderr().is_terminal() {
-        Arc::new(Bars::default())
-    } else {
-        Arc::new(Lines::new(io::stderr()))
-    };
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .context(RuntimeSnafu)?;
-    let pushed = runtime
-        .block_on(push(
-            &registry,
-            &artifacts,
-            existing,
-            key.as_ref(),
-            &progress,
-        ))
-        .context(PushSnafu)?;
+    let connection = connection(options.plain_http, options.ca_file.as_deref())?;
+    let registry = Registry::new(destination, connection, login(options)?).context(PushSnafu)?;
     for Pushed {
         reference,
         digest,
         outcome,
-    } in pushed
+    } in block_on(push(&registry, &artifacts, existing, key.as_ref()))?.context(PushSnafu)?
     {
         printer
             .data(format_args!("{outcome} {reference}@{digest}"))
@@ -71,14 +52,23 @@ pub fn run(options: &arguments::Publish, printer: &mut Printer<'_>) -> Result<Ve
     Ok(Verdict::Done)
 }
 
+/// Runs requests to a registry to their end.
+pub(super) fn block_on<T>(work: impl Future<Output = T>) -> Result<T, Error> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .context(RuntimeSnafu)?;
+    Ok(runtime.block_on(work))
+}
+
 /// How the registry is spoken to.
-fn connection(options: &arguments::Publish) -> Result<Connection, Error> {
-    let protocol = if options.plain_http {
+pub(super) fn connection(plain_http: bool, ca_file: Option<&Path>) -> Result<Connection, Error> {
+    let protocol = if plain_http {
         Protocol::PlainHttp
     } else {
         Protocol::Https
     };
-    let authorities = match &options.ca_file {
+    let authorities = match ca_file {
         Some(path) => Authorities::parse(&read(path)?).context(AuthoritiesSnafu { path })?,
         None => Authorities::default(),
     };
@@ -100,7 +90,7 @@ fn login(options: &arguments::Publish) -> Result<Login, Error> {
 
 /// Where Helm and Docker keep logins, in the order in which Helm looks: `helm registry login` writes the first file,
 /// `docker login` the second.
-fn login_files() -> Vec<PathBuf> {
+pub(super) fn login_files() -> Vec<PathBuf> {
     let path = |name: &str| {
         let value = env::var_os(name).filter(|value| !value.is_empty());
         value.map(PathBuf::from)
@@ -146,31 +136,21 @@ fn artifacts(
     let created = options.created.timestamp;
     let mut artifacts = Vec::new();
     let mut images = Vec::new();
-    for (paths, program, field) in [
-        (&options.hook_image, Program::Hook, HOOK_IMAGE),
-        (&options.console_image, Program::Console, CONSOLE_IMAGE),
+    for (given, program) in [
+        (&options.hook_image, Program::Hook),
+        (&options.console_image, Program::Console),
     ] {
+        let paths = match program {
+            _ if !options.with_images || !given.is_empty() => given.clone(),
+            Program::Hook => own_images::find(program)?,
+            Program::Console => own_images::find(program).unwrap_or_default(),
+        };
         let limit = (!options.allow_large_images).then_some(program.largest());
-        let version = env!("CARGO_PKG_VERSION");
-        let built = paths.iter().map(|path| {
-            Image::with_size_limit(program, &read(path)?, version, created, limit)
-                .context(ImageSnafu)
-        });
-        let built = image_artifacts(built.collect::<Result<_, _>>()?).context(ArchitectureSnafu)?;
-        let Some(tagged) = built.last() else {
-            continue;
-        };
-        let seen = match &options.pull_registry {
-            Some(registry) => destination.seen_as(registry).context(PushSnafu)?,
-            None => destination.clone(),
-        };
-        let name = seen.pull_name(tagged).context(PushSnafu)?;
+        let built = own_images::build(program, &paths, created, limit)?;
+        let pull_registry = options.pull_registry.as_deref();
+        let (built, default) = own_images::in_registry(program, built, destination, pull_registry)?;
         artifacts.extend(built);
-        images.push(OwnImage {
-            field,
-            repository: name.repository,
-            tag: name.tag,
-        });
+        images.extend(default);
     }
     let charts = package::chosen(&options.charts, &images, printer)?;
     artifacts.extend(package::pack(&charts, created)?.iter().map(Artifact::from));
@@ -178,13 +158,17 @@ fn artifacts(
 }
 
 /// Pushes all or, where one of the tags is taken, nothing.
-async fn push(
+pub(super) async fn push(
     registry: &Registry,
     artifacts: &[Artifact],
     existing: Existing,
     key: Option<&SigningKey>,
-    progress: &Arc<dyn Progress>,
 ) -> Result<Vec<Pushed>, RegistryError> {
+    let progress: &Arc<dyn Progress> = &if io::stderr().is_terminal() {
+        Arc::new(Bars::default()) as Arc<dyn Progress>
+    } else {
+        Arc::new(Lines::new(io::stderr()))
+    };
     if existing == Existing::Keep {
         for artifact in artifacts {
             if let Standing::Different { digest } = registry.standing(artifact).await? {

@@ -1,0 +1,330 @@
+//! Makes the chart and its image available to the cluster: through a registry, or by loading the image into the nodes.
+
+use std::collections::BTreeSet;
+use std::env;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use midships_generate::{Chart, OutputPlan, OwnImage, published_charts};
+use midships_publish::{
+    Artifact, Destination, Existing, Image, Login, Program, Registry, Standing, Timestamp,
+};
+use snafu::ResultExt;
+
+use super::nodes::{Loader, Nodes};
+use super::tools::{Tools, attempt, problem};
+use crate::arguments::Install;
+use crate::commands::{
+    ChartsSnafu, Error, GenerateSnafu, ImageSnafu, PushSnafu, own_images, package, publish, write,
+};
+use crate::printer::Printer;
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+const CONSOLE_CHART: &str = "midships-console";
+
+/// Where Helm will find the charts, and what must happen first. Preparing it changes nothing.
+pub struct Delivery {
+    /// The registry path or the directory that has each chart under its name.
+    pub charts: String,
+    /// The flags that Helm needs to read a chart there.
+    pub flags: Vec<OsString>,
+    /// The generated charts; none if the registry has the requested one.
+    pub generated: Vec<Chart>,
+    work: Work,
+}
+
+enum Work {
+    None,
+    Publish {
+        registry: Box<Registry>,
+        images: Vec<Artifact>,
+    },
+    Load {
+        nodes: Nodes,
+        loader: Loader,
+        /// Each image with its name on the nodes.
+        images: Vec<(String, Image)>,
+        directory: PathBuf,
+    },
+}
+
+impl Delivery {
+    pub fn prepare(
+        tools: &Tools,
+        options: &Install,
+        printer: &mut Printer<'_>,
+    ) -> Result<Self, Error> {
+        match &options.registry {
+            Some(address) => Self::through_registry(address, tools, options, printer),
+            None => Self::into_nodes(tools, options, printer),
+        }
+    }
+
+    fn through_registry(
+        address: &str,
+        tools: &Tools,
+        options: &Install,
+        printer: &mut Printer<'_>,
+    ) -> Result<Self, Error> {
+        let destination = Destination::parse(address).context(PushSnafu)?;
+        let connection = publish::connection(options.plain_http, options.ca_file.as_deref())?;
+        let mut delivery = Self {
+            charts: address.trim_end_matches('/').to_owned(),
+            flags: vec!["--version".into(), VERSION.into()],
+            generated: Vec::new(),
+            work: Work::None,
+        };
+        delivery
+            .flags
+            .extend(options.plain_http.then(|| "--plain-http".into()));
+        if let Some(path) = &options.ca_file {
+            delivery.flags.extend(["--ca-file".into(), path.into()]);
+        }
+        // Helm looks, so that an account that may only pull can install a published chart.
+        let chart = delivery.chart(options);
+        match attempt(
+            Command::new("helm")
+                .args(["show", "chart", &chart])
+                .args(&delivery.flags),
+        )? {
+            Ok(_) => {
+                printer.note(format_args!("Using the published chart {chart}:{VERSION}"));
+                return Ok(delivery);
+            }
+            Err(why) if why.contains("not found") => {}
+            Err(why) => printer.note(format_args!("Helm cannot read {chart}: {why}")),
+        }
+        // Listing nodes needs cluster-wide access, which an install does not.
+        let nodes = Nodes::read(tools).ok();
+        let wanted = nodes.as_ref().map(Nodes::architectures).unwrap_or_default();
+        let (mut images, mut defaults) = (Vec::new(), Vec::new());
+        for program in programs(options) {
+            let built = build(program, &wanted, options, printer)?;
+            let pull_registry = options.pull_registry.as_deref();
+            let (built, default) =
+                own_images::in_registry(program, built, &destination, pull_registry)?;
+            images.extend(built);
+            defaults.extend(default);
+        }
+        let login = Login::Stored(publish::login_files());
+        let registry = Box::new(Registry::new(destination, connection, login).context(PushSnafu)?);
+        delivery.generated = generate(&defaults, options)?;
+        delivery.work = Work::Publish { registry, images };
+        Ok(delivery)
+    }
+
+    fn into_nodes(
+        tools: &Tools,
+        options: &Install,
+        printer: &mut Printer<'_>,
+    ) -> Result<Self, Error> {
+        const USE_REGISTRY: &str =
+            "pass --registry oci://HOST/PATH with a registry that the nodes can pull from";
+        let nodes = Nodes::read(tools).map_err(|error| {
+            problem(format!(
+                "{error}\nIf you may not list nodes, {USE_REGISTRY}"
+            ))
+        })?;
+        let loader = options.load_command.clone().map(Loader::Shell);
+        let loader = loader.or_else(|| nodes.loader()).ok_or_else(|| {
+            problem(format!(
+                "the nodes need the hook image, and this is not a kind, minikube, k3d or local k3s cluster; {USE_REGISTRY}, or --load-command"
+            ))
+        })?;
+        let wanted = nodes.architectures();
+        if wanted.len() > 1 {
+            return Err(problem(format!(
+                "the nodes have several CPU architectures; {USE_REGISTRY}"
+            )));
+        }
+        let (mut images, mut defaults) = (Vec::new(), Vec::new());
+        for program in programs(options) {
+            let built = build(program, &wanted, options, printer)?.into_iter();
+            for image in built
+                .filter(|it| wanted.contains(it.architecture().name()))
+                .take(1)
+            {
+                // No public registry can answer for `localhost`, and `imageRegistry` does not apply to it. The digest tells builds apart.
+                let digest = image
+                    .artifact()
+                    .manifest()
+                    .digest()
+                    .trim_start_matches("sha256:");
+                let default = OwnImage {
+                    field: own_images::field(program),
+                    repository: format!("localhost/midships/{}", program.repository()),
+                    tag: format!("{}-{digest:.12}", image.artifact().tag()),
+                };
+                images.push((format!("{}:{}", default.repository, default.tag), image));
+                defaults.push(default);
+            }
+        }
+        let directory = data_directory()?.join(&defaults[0].tag);
+        Ok(Self {
+            charts: directory.join("charts").display().to_string(),
+            flags: Vec::new(),
+            generated: generate(&defaults, options)?,
+            work: Work::Load {
+                nodes,
+                loader,
+                images,
+                directory,
+            },
+        })
+    }
+
+    /// The requested chart, as Helm takes it after [`Self::deliver`].
+    pub fn chart(&self, options: &Install) -> String {
+        format!("{}/{}", self.charts, options.chart)
+    }
+
+    /// What [`Self::deliver`] would do, if anything.
+    pub fn summary(&self) -> Option<String> {
+        match &self.work {
+            Work::None => None,
+            Work::Publish { .. } => Some(format!(
+                "publish the missing images and charts to {}",
+                self.charts
+            )),
+            Work::Load { images, .. } => {
+                let names: Vec<&str> = images.iter().map(|(name, _)| name.as_str()).collect();
+                let (names, charts) = (names.join(" and "), &self.charts);
+                Some(format!(
+                    "load {names} into the nodes, and write the charts to {charts}"
+                ))
+            }
+        }
+    }
+
+    /// Publishes or loads what is missing. `scratch` is a directory for temporary files.
+    pub fn deliver(&self, scratch: &Path, printer: &mut Printer<'_>) -> Result<(), Error> {
+        match &self.work {
+            Work::None => Ok(()),
+            Work::Publish { registry, images } => {
+                printer.note(format_args!("Publishing to {}", self.charts));
+                let charts = package::pack(&self.generated, Timestamp::DEFAULT)?;
+                let charts = charts.iter().map(Artifact::from).collect();
+                publish::block_on(push_missing(registry, images, charts))?
+            }
+            Work::Load {
+                nodes,
+                loader,
+                images,
+                directory,
+            } => {
+                for (name, image) in images {
+                    let lacking = nodes.lacking(name);
+                    if !lacking.is_empty() {
+                        printer.note(format_args!("Loading {name} into the nodes"));
+                        let archive = scratch.join("image.tar");
+                        write(
+                            &archive,
+                            &image
+                                .archive(name, Timestamp::DEFAULT)
+                                .context(ImageSnafu)?,
+                        )?;
+                        loader.load(&archive, &lacking, printer)?;
+                    }
+                }
+                self.generated
+                    .iter()
+                    .try_for_each(|chart| save(chart, directory))
+            }
+        }
+    }
+}
+
+/// Pushes the images and the absent charts. A published chart stays as it is, but an image must be the one that new charts refer to.
+async fn push_missing(
+    registry: &Registry,
+    images: &[Artifact],
+    charts: Vec<Artifact>,
+) -> Result<(), Error> {
+    for image in images {
+        if let Standing::Different { .. } = registry.standing(image).await.context(PushSnafu)? {
+            return Err(problem(format!(
+                "{} is from another build, and the chart is not published with it; pass another path to --registry, or replace the version with `midships publish --with-images --force`",
+                registry.destination().reference(image)
+            )));
+        }
+    }
+    let mut missing = images.to_vec();
+    for chart in charts {
+        if registry.standing(&chart).await.context(PushSnafu)? == Standing::Absent {
+            missing.push(chart);
+        }
+    }
+    let pushed = publish::push(registry, &missing, Existing::Keep, None).await;
+    pushed.map(drop).context(PushSnafu)
+}
+
+/// The programs whose images are delivered, starting with the hook.
+fn programs(options: &Install) -> impl Iterator<Item = Program> {
+    let console = (options.chart == CONSOLE_CHART).then_some(Program::Console);
+    [Program::Hook].into_iter().chain(console)
+}
+
+/// The images of a program. At least one runs on the `wanted` architectures, if those are known.
+fn build(
+    program: Program,
+    wanted: &BTreeSet<&str>,
+    options: &Install,
+    printer: &mut Printer<'_>,
+) -> Result<Vec<Image>, Error> {
+    let name = program.repository();
+    let paths = match program {
+        Program::Hook if !options.hook_image.is_empty() => options.hook_image.clone(),
+        _ => own_images::find(program)?,
+    };
+    printer.note(format_args!("Preparing the {name} image"));
+    let images = own_images::build(program, &paths, Timestamp::DEFAULT, None)?;
+    let built: BTreeSet<&str> = images.iter().map(|it| it.architecture().name()).collect();
+    let missing: Vec<&str> = wanted.difference(&built).copied().collect();
+    if !missing.is_empty() {
+        let gap = format!(
+            "there is no {name} image for the {} nodes",
+            missing.join(" and ")
+        );
+        if wanted.is_disjoint(&built) {
+            return Err(problem(format!(
+                "{gap}; use the archive of a release, which has amd64 and arm64 images, or build midships on such a machine"
+            )));
+        }
+        printer.note(format_args!(
+            "warning: {gap}; keep the release off them with its nodeSelector values"
+        ));
+    }
+    Ok(images)
+}
+
+/// Every chart that works with these images, so that later `helm install` commands find them too.
+fn generate(defaults: &[OwnImage], options: &Install) -> Result<Vec<Chart>, Error> {
+    let mut charts = published_charts(defaults, None).context(ChartsSnafu)?;
+    charts.retain(|chart| chart.name != CONSOLE_CHART || options.chart == CONSOLE_CHART);
+    Ok(charts)
+}
+
+fn data_directory() -> Result<PathBuf, Error> {
+    let path = |name| {
+        env::var_os(name)
+            .map(PathBuf::from)
+            .filter(|it| it.is_absolute())
+    };
+    let data = path("XDG_DATA_HOME").or_else(|| Some(path("HOME")?.join(".local/share")));
+    let data = data.ok_or_else(|| {
+        problem("there is no directory to keep the charts in; set HOME or XDG_DATA_HOME")
+    })?;
+    Ok(data.join("midships"))
+}
+
+/// Writes a chart to `directory/charts/NAME`.
+fn save(chart: &Chart, directory: &Path) -> Result<(), Error> {
+    let name = &chart.name;
+    let files = chart.files.iter();
+    let files = files.map(|(path, bytes)| (format!("charts/{name}/{path}"), bytes.clone()));
+    let mut plan =
+        OutputPlan::for_files(directory, name, files.collect()).context(GenerateSnafu)?;
+    plan.allow_overwrite();
+    plan.apply().context(GenerateSnafu)
+}

@@ -1,0 +1,220 @@
+//! `midships install`: from this program to a running release.
+//!
+//! Helm stays the only writer of the release. Every refusal comes before the first push, load or Helm revision.
+
+mod delivery;
+mod nodes;
+mod progress;
+mod release;
+mod tools;
+
+use std::path::Path;
+use std::process::Command;
+use std::{env, fs, slice};
+
+use midships_generate::models;
+use midships_publish::Timestamp;
+use serde_json::Value;
+use snafu::ResultExt;
+
+use self::delivery::Delivery;
+use self::release::Existing;
+use self::tools::{Tools, attempt, output, parsed, problem, shown};
+use super::output::shell_word;
+use super::{Error, OutputSnafu, ReadSnafu, Verdict, WriteSnafu, package, write};
+use crate::arguments::Install;
+use crate::printer::Printer;
+
+/// Installs or upgrades the release, then prints its notes and the plain Helm commands to standard output.
+///
+/// # Errors
+/// When an input is refused, the release may not be changed, or a program fails.
+pub fn run(options: &Install, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+    check_arguments(options)?;
+    let tools = Tools::select(options)?;
+    let name = options.release.as_str();
+    printer.note(format_args!(
+        "Release {name}, namespace {}, context {}",
+        tools.namespace,
+        tools.context.as_deref().unwrap_or("of this pod")
+    ));
+    let existing = Existing::read(&tools, options)?;
+    require_namespace(&tools, options)?;
+    let delivery = Delivery::prepare(&tools, options, printer)?;
+    let path = env::temp_dir();
+    let scratch = tempfile::tempdir().context(WriteSnafu { path })?;
+    let plan = Plan {
+        options,
+        tools: &tools,
+        existing: &existing,
+        delivery: &delivery,
+    };
+    let is_needed = plan.is_needed(&plan.preview(scratch.path())?, printer)?;
+    let mut helm = plan.helm(&delivery.chart(options));
+    helm.args(&delivery.flags);
+    if options.dry_run {
+        let run = is_needed.then(|| format!("run {}", shown(&helm)));
+        for step in delivery.summary().into_iter().chain(run) {
+            printer
+                .data(format_args!("Would {step}"))
+                .context(OutputSnafu)?;
+        }
+        return Ok(Verdict::Done);
+    }
+    delivery.deliver(scratch.path(), printer)?;
+    // An interrupt during the long wait for Helm would leave it behind.
+    drop(scratch);
+    if is_needed {
+        printer.note(format_args!("Running {}", shown(&helm)));
+        if !progress::follow(&mut helm, &tools, name, printer)? {
+            return Err(problem(format!(
+                "Helm failed; see its error above, and `{}`. Fix the cause and run this command again",
+                tools.plugin_command("doctor", name)
+            )));
+        }
+    } else {
+        let notes = output(&mut tools.helm(&["get", "notes", name]))?;
+        printer.data(notes).context(OutputSnafu)?;
+    }
+    printer.data(plan.next_steps()).context(OutputSnafu)?;
+    Ok(Verdict::Done)
+}
+
+fn check_arguments(options: &Install) -> Result<(), Error> {
+    let known: Vec<&str> = models().map(|model| model.chart).collect();
+    if !known.contains(&options.chart.as_str()) {
+        let (name, known) = (options.chart.clone(), known.join(", "));
+        return Err(Error::NoChart { name, known });
+    }
+    for path in &options.values {
+        if path == Path::new("-") || !fs::metadata(path).context(ReadSnafu { path })?.is_file() {
+            return Err(problem(format!(
+                "--values {}: Helm reads the values twice, so they must be in a regular file",
+                path.display()
+            )));
+        }
+    }
+    Ok(())
+}
+
+fn require_namespace(tools: &Tools, options: &Install) -> Result<(), Error> {
+    let namespace = &tools.namespace;
+    // An account that may not read namespaces can still install.
+    let found = attempt(tools.kubectl().args(["get", "namespace", namespace]))?;
+    if !options.create_namespace && found.is_err_and(|why| why.contains("(NotFound)")) {
+        return Err(problem(format!(
+            "namespace {namespace} does not exist; correct the name, or pass --create-namespace"
+        )));
+    }
+    Ok(())
+}
+
+/// Everything that determines the Helm command.
+struct Plan<'a> {
+    options: &'a Install,
+    tools: &'a Tools,
+    existing: &'a Existing,
+    delivery: &'a Delivery,
+}
+
+impl Plan<'_> {
+    fn helm(&self, chart: &str) -> Command {
+        let options = self.options;
+        let mut helm = match self.existing {
+            Existing::None { has_history } => {
+                let mut helm = self.tools.helm(&["install", &options.release, chart]);
+                helm.args(has_history.then_some("--replace"));
+                helm.args(options.create_namespace.then_some("--create-namespace"));
+                helm
+            }
+            Existing::FailedInstall | Existing::Deployed(_) => self.upgrade(chart),
+        };
+        for path in &options.values {
+            helm.arg("--values").arg(path);
+        }
+        for (flag, values) in [
+            ("--set", &options.set),
+            ("--set-string", &options.set_string),
+        ] {
+            helm.args(values.iter().flat_map(|value| [flag, value]));
+        }
+        helm.args(["--timeout", &options.timeout]);
+        helm
+    }
+
+    fn upgrade(&self, chart: &str) -> Command {
+        let release = &self.options.release;
+        self.tools
+            .helm(&["upgrade", release, chart, "--reset-then-reuse-values"])
+    }
+
+    /// The release that Helm would create. This is where the chart's schema and rules refuse values.
+    fn preview(&self, scratch: &Path) -> Result<Value, Error> {
+        let (delivery, options) = (self.delivery, self.options);
+        let mut helm = self.helm(&delivery.chart(options));
+        if delivery.generated.is_empty() {
+            helm.args(&delivery.flags);
+        } else {
+            let chart = package::named(&delivery.generated, &options.chart)?;
+            let path = scratch.join("chart.tgz");
+            for package in package::pack(slice::from_ref(chart), Timestamp::DEFAULT)? {
+                write(&path, package.archive().bytes())?;
+            }
+            helm = self.helm(&path.display().to_string());
+        }
+        let release = attempt(helm.args(["--dry-run=server", "--output=json"]))?;
+        parsed(&release.map_err(|why| {
+            problem(format!(
+                "nothing was changed, because Helm's dry run failed:\n{why}"
+            ))
+        })?)
+    }
+
+    /// Whether Helm has anything to do. Refuses a change that the user has not asked for.
+    fn is_needed(&self, planned: &Value, printer: &mut Printer<'_>) -> Result<bool, Error> {
+        let name = &self.options.release;
+        let deployed = match self.existing {
+            Existing::None { .. } => return Ok(true),
+            Existing::FailedInstall => {
+                printer.note(format_args!(
+                    "The install of {name} has failed before; trying again, with its values unless you override them"
+                ));
+                return Ok(true);
+            }
+            Existing::Deployed(deployed) => deployed,
+        };
+        let reverted = deployed.reverted(planned).join(", ");
+        if !reverted.is_empty() {
+            return Err(problem(format!(
+                "the last upgrade of {name} has failed, and this one would take back its change of {reverted}; set those values again, or first go back with `helm rollback`"
+            )));
+        }
+        let changes = deployed.changes(planned).join(", ");
+        if changes.is_empty() {
+            printer.note(format_args!(
+                "Release {name} is installed with these values; nothing to change"
+            ));
+        } else if self.options.upgrade {
+            printer.note(format_args!("Changing {changes}"));
+        } else {
+            return Err(problem(format!(
+                "release {name} exists, and differs in: {changes}. Pass --upgrade to change it and keep its other values, or choose another name"
+            )));
+        }
+        Ok(!changes.is_empty())
+    }
+
+    fn next_steps(&self) -> String {
+        const CHART: &str = "CHART_PLACEHOLDER";
+        let options = self.options;
+        let mut upgrade = self.upgrade(CHART);
+        upgrade
+            .args(&self.delivery.flags)
+            .args(["--timeout", &options.timeout]);
+        let upgrade = shown(&upgrade).replace(CHART, &format!("\"$CHARTS/{}\"", options.chart));
+        format!(
+            "\nThis is a plain Helm release. To change it, add --set or --values to:\n  export CHARTS={}\n  {upgrade}",
+            shell_word(&self.delivery.charts)
+        )
+    }
+}

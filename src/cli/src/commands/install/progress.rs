@@ -1,0 +1,107 @@
+//! Reports the release's pods while Helm waits, which it does silently.
+
+use std::collections::BTreeSet;
+use std::process::Command;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+
+use super::tools::{Tools, not_started, text};
+use crate::commands::Error;
+use crate::printer::Printer;
+
+/// The time between two lists of the pods.
+const POLL: Duration = Duration::from_secs(3);
+/// The longest time without a line.
+const HEARTBEAT: Duration = Duration::from_secs(30);
+
+/// Runs Helm, and returns whether it has succeeded.
+pub fn follow(
+    helm: &mut Command,
+    tools: &Tools,
+    release: &str,
+    printer: &mut Printer<'_>,
+) -> Result<bool, Error> {
+    let mut child = helm.spawn().map_err(|error| not_started(helm, &error))?;
+    let selector = format!("--selector=app.kubernetes.io/instance={release}");
+    let began = Instant::now();
+    let (mut polled, mut printed, mut last) = (began, began, String::new());
+    loop {
+        if let Some(status) = child
+            .try_wait()
+            .map_err(|error| not_started(helm, &error))?
+        {
+            return Ok(status.success());
+        }
+        sleep(Duration::from_millis(100));
+        if polled.elapsed() >= POLL {
+            // Progress is optional, so a failed request does not stop the install.
+            let pods = tools.list(&["pods", &selector]);
+            let line = pods.map_or_else(|_| "waiting for Helm".to_owned(), |pods| describe(&pods));
+            polled = Instant::now();
+            let is_running = matches!(child.try_wait(), Ok(None));
+            if is_running && (line != last || printed.elapsed() >= HEARTBEAT) {
+                printer.note(format_args!("{:4} s  {line}", began.elapsed().as_secs()));
+                (printed, last) = (polled, line);
+            }
+        }
+    }
+}
+
+fn describe(pods: &[Value]) -> String {
+    let (mut ready, mut total, mut details) = (0, 0, BTreeSet::new());
+    for pod in pods {
+        if ["Succeeded", "Failed"].contains(&text(pod, "/status/phase")) {
+            continue;
+        }
+        let entries = |key: &str| pod["status"][key].as_array().into_iter().flatten();
+        if let Some(job) = pod["metadata"]["labels"]["job-name"].as_str() {
+            details.insert(format!("waiting for Job {job}"));
+        } else {
+            total += 1;
+            ready += usize::from(
+                entries("conditions").any(|it| it["type"] == "Ready" && it["status"] == "True"),
+            );
+        }
+        for condition in entries("conditions").filter(|it| it["reason"] == "Unschedulable") {
+            details.insert(format!("not scheduled: {}", text(condition, "/message")));
+        }
+        for container in entries("initContainerStatuses").chain(entries("containerStatuses")) {
+            let reason = text(container, "/state/waiting/reason");
+            if !["", "ContainerCreating", "PodInitializing"].contains(&reason) {
+                details.insert(format!("{reason}: {}", text(container, "/image")));
+            }
+        }
+    }
+    let count = (total > 0).then(|| format!("{ready} of {total} pods ready"));
+    let parts: Vec<String> = count.into_iter().chain(details).collect();
+    if parts.is_empty() {
+        return "waiting for Helm".to_owned();
+    }
+    parts.join("; ")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_line_counts_servers_and_gives_each_obstacle_once() {
+        let pulling = json!({"status": {"containerStatuses": [{"image": "redis:8", "state": {"waiting": {"reason": "ImagePullBackOff"}}}]}});
+        let pods = [
+            json!({"status": {"conditions": [{"type": "Ready", "status": "True"}]}}),
+            json!({"status": {"conditions": [{"reason": "Unschedulable", "message": "Insufficient memory"}]}}),
+            json!({"metadata": {"labels": {"job-name": "a-after"}}, "status": {"phase": "Running"}}),
+            json!({"metadata": {"labels": {"job-name": "a-before"}}, "status": {"phase": "Failed"}}),
+            pulling.clone(),
+            pulling,
+        ];
+        assert_eq!(
+            describe(&pods),
+            "1 of 4 pods ready; ImagePullBackOff: redis:8; not scheduled: Insufficient memory; waiting for Job a-after"
+        );
+    }
+}

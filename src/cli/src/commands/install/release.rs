@@ -1,0 +1,224 @@
+//! Reads the existing release, and decides whether it may be changed.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::tools::{Tools, attempt, items, json, parsed, problem, text, version_numbers};
+use crate::arguments::Install;
+use crate::commands::Error;
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+/// Where the values of a chart name the image of the hook or the console.
+const OWN_IMAGES: [&str; 2] = ["/hook/image", "/console/image"];
+
+/// What Helm has recorded under the release's name.
+pub enum Existing {
+    /// Nothing, or only the history of an uninstalled release.
+    None { has_history: bool },
+    /// An install that has never succeeded.
+    FailedInstall,
+    /// A release that has been deployed.
+    Deployed(Deployed),
+}
+
+/// The last successful revision.
+pub struct Deployed {
+    version: String,
+    /// The values that the user has supplied.
+    supplied: Value,
+    /// Those merged with the chart's defaults.
+    computed: Value,
+    /// The supplied values of the newest revision, if that has failed.
+    failed: Option<Value>,
+}
+
+impl Existing {
+    /// Reads the release, and refuses one that no flag allows to change.
+    pub fn read(tools: &Tools, options: &Install) -> Result<Self, Error> {
+        let name = options.release.as_str();
+        let history = match attempt(&mut tools.helm(&["history", name, "--output=json"]))? {
+            Ok(history) => items(parsed(&history)?),
+            Err(why) if why.ends_with("release: not found") => Vec::new(),
+            Err(why) => return Err(problem(format!("unable to read release {name}: {why}"))),
+        };
+        // Revisions before an uninstall belong to an earlier release of the same name.
+        let current = history
+            .rsplit(|entry| entry["status"] == "uninstalled")
+            .next();
+        let current = current.unwrap_or_default();
+        let Some(newest) = current.last() else {
+            let has_history = !history.is_empty();
+            return Ok(Self::None { has_history });
+        };
+        let status = text(newest, "/status");
+        if !["deployed", "failed", "superseded"].contains(&status) {
+            let way_out = match status {
+                "uninstalling" => format!("helm uninstall {name} -n {}", tools.namespace),
+                _ => tools.plugin_command("unlock", name),
+            };
+            return Err(problem(format!(
+                "release {name} is {status}; wait for that Helm command, or if it was interrupted, run `{way_out}`"
+            )));
+        }
+        let values = |entry: &Value, flags: &[&str]| {
+            let revision = format!("--revision={}", entry["revision"]);
+            json(
+                tools
+                    .helm(&["get", "values", name, &revision, "--output=json"])
+                    .args(flags),
+            )
+        };
+        let with_status = |status: &str| current.iter().rfind(|entry| entry["status"] == status);
+        let successful = with_status("deployed").or_else(|| with_status("superseded"));
+        let base = successful.unwrap_or(newest);
+        let computed = values(base, &["--all"])?;
+        let version = own_version(base, &computed, options)?;
+        own_version(newest, &computed, options)?;
+        if successful.is_none() {
+            return Ok(Self::FailedInstall);
+        }
+        Ok(Self::Deployed(Deployed {
+            version,
+            supplied: values(base, &[])?,
+            computed,
+            failed: (status != "deployed")
+                .then(|| values(newest, &[]))
+                .transpose()?,
+        }))
+    }
+}
+
+/// The chart version of a revision, unless it is of another chart or newer than this program.
+fn own_version(revision: &Value, computed: &Value, options: &Install) -> Result<String, Error> {
+    let (name, chart, installed) = (&options.release, &options.chart, text(revision, "/chart"));
+    // Other projects have charts named redis or rabbitmq too.
+    let is_ours =
+        chart == "nfs-storage" || OWN_IMAGES.iter().any(|at| computed.pointer(at).is_some());
+    let version = installed.strip_prefix(&format!("{chart}-"));
+    let Some(version) = version.filter(|it| is_ours && it.starts_with(char::is_numeric)) else {
+        return Err(problem(format!(
+            "release {name} exists with the chart {installed}, which is not the midships chart {chart}; choose another name or namespace"
+        )));
+    };
+    if version_numbers(version) > version_numbers(VERSION) {
+        return Err(problem(format!(
+            "release {name} has chart version {version}, which is newer than midships {VERSION}; use midships {version} or later, or go back with `helm rollback`"
+        )));
+    }
+    Ok(version.to_owned())
+}
+
+impl Deployed {
+    /// What an upgrade would change, given the release of its dry run.
+    pub fn changes(&self, planned: &Value) -> Vec<String> {
+        let mut changes = differing(&self.supplied, &planned["config"]);
+        for at in OWN_IMAGES {
+            let is_changed = |key| {
+                let at = format!("{at}/{key}");
+                let default = || planned["chart"]["values"].pointer(&at);
+                planned["config"].pointer(&at).or_else(default) != self.computed.pointer(&at)
+            };
+            if is_changed("repository") || is_changed("tag") {
+                changes.push(at[1..].replace('/', "."));
+            }
+        }
+        if self.version != VERSION {
+            changes.push(format!("chart version ({} to {VERSION})", self.version));
+        }
+        if self.failed.is_some() {
+            changes.push("status (the last upgrade has failed)".to_owned());
+        }
+        changes
+    }
+
+    /// The values of a failed upgrade that this one would silently take back. They can be in effect, for example after a timeout.
+    pub fn reverted(&self, planned: &Value) -> Vec<String> {
+        let Some(failed) = &self.failed else {
+            return Vec::new();
+        };
+        let changed = differing(&self.supplied, &planned["config"]);
+        let mut reverted = differing(&self.supplied, failed);
+        reverted.retain(|path| !changed.contains(path));
+        reverted
+    }
+}
+
+/// The dotted paths of the values that differ. An absent table equals an empty one.
+fn differing(old: &Value, new: &Value) -> Vec<String> {
+    fn walk(path: &str, old: Option<&Value>, new: Option<&Value>, found: &mut Vec<String>) {
+        let is_table = |side: Option<&Value>| side.is_none_or(Value::is_object);
+        if path.is_empty() || (is_table(old) && is_table(new)) {
+            let tables = [old, new]
+                .into_iter()
+                .flatten()
+                .filter_map(Value::as_object);
+            for key in tables
+                .flat_map(|table| table.keys())
+                .collect::<BTreeSet<_>>()
+            {
+                let [old, new] = [old, new].map(|side| side?.get(key));
+                walk(&format!("{path}.{key}"), old, new, found);
+            }
+        } else if old != new {
+            found.push(path[1..].to_owned());
+        }
+    }
+    let mut found = Vec::new();
+    walk("", Some(old), Some(new), &mut found);
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn deployed(supplied: Value, failed: Option<Value>) -> Deployed {
+        Deployed {
+            version: VERSION.to_owned(),
+            supplied,
+            computed: json!({"hook": {"image": {"repository": "r", "tag": "1"}}}),
+            failed,
+        }
+    }
+
+    fn planned(supplied: &Value, tag: &str) -> Value {
+        json!({"config": supplied, "chart": {"values": {"hook": {"image": {"repository": "r", "tag": tag}}}}})
+    }
+
+    #[test]
+    fn changes_name_values_the_image_and_the_version() {
+        let mut release = deployed(Value::Null, None);
+        assert!(release.changes(&planned(&json!({}), "1")).is_empty());
+        let values = json!({"shards": {"count": 4}, "labels": {}, "version": null});
+        assert_eq!(
+            release.changes(&planned(&values, "2")),
+            ["shards.count", "version", "hook.image"]
+        );
+        release.version = "0.3.0".to_owned();
+        assert!(
+            release.changes(&planned(&Value::Null, "1"))[0].starts_with("chart version (0.3.0")
+        );
+    }
+
+    #[test]
+    fn an_image_that_the_user_has_set_hides_a_new_default() {
+        let values = json!({"hook": {"image": {"tag": "1"}}});
+        let release = deployed(values.clone(), None);
+        assert!(release.changes(&planned(&values, "2")).is_empty());
+    }
+
+    #[test]
+    fn values_of_a_failed_upgrade_must_be_repeated_or_replaced() {
+        let shards = |count: u8| json!({"shards": {"count": count}});
+        let release = deployed(shards(3), Some(shards(4)));
+        assert_eq!(
+            release.reverted(&planned(&shards(3), "1")),
+            ["shards.count"]
+        );
+        assert!(release.reverted(&planned(&shards(4), "1")).is_empty());
+        assert!(release.reverted(&planned(&shards(5), "1")).is_empty());
+    }
+}

@@ -1,0 +1,170 @@
+//! Runs Helm and kubectl, both on the same context and namespace.
+
+use std::env;
+use std::io::{self, ErrorKind};
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+use serde_json::Value;
+
+use crate::arguments::Install;
+use crate::commands::Error;
+use crate::commands::output::shell_word;
+
+/// The first Helm with `--reset-then-reuse-values`.
+const OLDEST_HELM: [u64; 3] = [3, 14, 0];
+
+/// The cluster and namespace of an install.
+pub struct Tools {
+    kubeconfig: Option<PathBuf>,
+    /// `None` in a pod that uses its own token.
+    pub context: Option<String>,
+    pub namespace: String,
+}
+
+impl Tools {
+    /// Checks both programs, and fixes the context so that `kubectl config use-context` cannot redirect a later step.
+    pub fn select(options: &Install) -> Result<Self, Error> {
+        let version = output(Command::new("helm").args(["version", "--short"]))?;
+        if version_numbers(&version) < OLDEST_HELM {
+            return Err(problem(format!(
+                "Helm {version} is too old; install Helm 3.14 or later"
+            )));
+        }
+        let mut tools = Self {
+            kubeconfig: options.kubeconfig.clone(),
+            context: options.kube_context.clone().filter(|name| !name.is_empty()),
+            namespace: options.namespace.clone().unwrap_or_default(),
+        };
+        if tools.context.is_none() {
+            match attempt(tools.kubectl().args(["config", "current-context"]))? {
+                Ok(context) => tools.context = Some(context),
+                Err(_) if env::var_os("KUBERNETES_SERVICE_HOST").is_some() => {}
+                Err(why) => {
+                    return Err(problem(format!(
+                        "no cluster is selected ({why}); pass --kube-context, or create a cluster, for example with `kind create cluster`"
+                    )));
+                }
+            }
+        }
+        if tools.namespace.is_empty() {
+            tools.namespace = output(&mut tools.helm(&["env", "HELM_NAMESPACE"]))?;
+        }
+        Ok(tools)
+    }
+
+    /// A Helm command.
+    pub fn helm(&self, arguments: &[&str]) -> Command {
+        let mut helm = Command::new("helm");
+        helm.args(arguments);
+        self.aim(&mut helm, "--kube-context");
+        helm
+    }
+
+    /// A kubectl command that still needs its verb.
+    pub fn kubectl(&self) -> Command {
+        let mut kubectl = Command::new("kubectl");
+        self.aim(&mut kubectl, "--context");
+        kubectl
+    }
+
+    /// The items that `kubectl get` lists.
+    pub fn list(&self, arguments: &[&str]) -> Result<Vec<Value>, Error> {
+        let mut get = self.kubectl();
+        get.args(["get", "--output=json", "--request-timeout=20s"]);
+        Ok(items(json(get.args(arguments))?["items"].take()))
+    }
+
+    /// A command of the kubectl plugin, to paste.
+    pub fn plugin_command(&self, verb: &str, release: &str) -> String {
+        let mut kubectl = Command::new("kubectl");
+        self.aim(kubectl.args(["midships", verb, release]), "--context");
+        shown(&kubectl)
+    }
+
+    fn aim(&self, command: &mut Command, context_flag: &str) {
+        if !self.namespace.is_empty() {
+            command.args(["-n", &self.namespace]);
+        }
+        if let Some(context) = &self.context {
+            command.args([context_flag, context]);
+        }
+        if let Some(path) = &self.kubeconfig {
+            command.arg("--kubeconfig").arg(path);
+        }
+    }
+}
+
+/// An error that says what is wrong and what to do.
+pub fn problem(problem: impl Into<String>) -> Error {
+    Error::Install {
+        problem: problem.into(),
+    }
+}
+
+/// The error for a program that did not start.
+pub fn not_started(command: &Command, error: &io::Error) -> Error {
+    let program = command.get_program().display();
+    problem(match error.kind() {
+        ErrorKind::NotFound => format!("{program} was not found; install it, and add it to PATH"),
+        _ => format!("unable to run {program}: {error}"),
+    })
+}
+
+/// Runs a command that may fail. Returns its standard output, or else its standard error.
+pub fn attempt(command: &mut Command) -> Result<Result<String, String>, Error> {
+    let ended = command.stdin(Stdio::inherit()).output();
+    let ended = ended.map_err(|error| not_started(command, &error))?;
+    let text = |bytes| String::from_utf8_lossy(bytes).trim().to_owned();
+    Ok(if ended.status.success() {
+        Ok(text(&ended.stdout))
+    } else {
+        Err(text(&ended.stderr))
+    })
+}
+
+/// The standard output of a command that must succeed.
+pub fn output(command: &mut Command) -> Result<String, Error> {
+    attempt(command)?.map_err(|why| problem(format!("`{}` failed: {why}", shown(command))))
+}
+
+/// The JSON output of a command that must succeed.
+pub fn json(command: &mut Command) -> Result<Value, Error> {
+    parsed(&output(command)?)
+}
+
+/// Parses a program's JSON output. Helm prints the name of a chart that it has pulled before it.
+pub fn parsed(text: &str) -> Result<Value, Error> {
+    let is_preamble = |line: &&str| line.starts_with("Pulled: ") || line.starts_with("Digest: ");
+    let lines: Vec<&str> = text.lines().skip_while(is_preamble).collect();
+    serde_json::from_str(&lines.concat())
+        .map_err(|error| problem(format!("Helm or kubectl printed invalid JSON: {error}")))
+}
+
+/// The entries of a JSON array; none for anything else.
+pub fn items(array: Value) -> Vec<Value> {
+    match array {
+        Value::Array(items) => items,
+        _ => Vec::new(),
+    }
+}
+
+/// A string in a JSON document; empty if it is absent.
+pub fn text<'a>(document: &'a Value, pointer: &str) -> &'a str {
+    let found = document.pointer(pointer).and_then(Value::as_str);
+    found.unwrap_or_default()
+}
+
+/// A command as it is typed in a shell.
+pub fn shown(command: &Command) -> String {
+    let words = [command.get_program()]
+        .into_iter()
+        .chain(command.get_args());
+    words.map(shell_word).collect::<Vec<_>>().join(" ")
+}
+
+/// The major, minor and patch numbers of a version such as `v3.14.2+gabc`.
+pub fn version_numbers(version: &str) -> [u64; 3] {
+    let mut parts = version.trim_start_matches('v').split(['.', '-', '+']);
+    [(); 3].map(|()| parts.next().and_then(|it| it.parse().ok()).unwrap_or(0))
+}

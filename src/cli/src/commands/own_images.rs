@@ -1,0 +1,103 @@
+//! Finds and builds the images of the hook and the console, for `publish` and `install`.
+
+use std::io::{self, Read};
+use std::path::PathBuf;
+use std::{env, fs};
+
+use flate2::read::GzDecoder;
+use midships_generate::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};
+use midships_publish::{Artifact, Destination, Image, Program, Timestamp, image_artifacts};
+use serde_json::Value;
+use snafu::{OptionExt, ResultExt};
+
+use super::{ArchitectureSnafu, Error, ImageSnafu, NoImageSnafu, PushSnafu, ReadSnafu, read};
+
+/// The files that were installed with this binary: the release archive's images, or else the program in the same directory.
+pub(super) fn find(program: Program) -> Result<Vec<PathBuf>, Error> {
+    let name = program.repository();
+    let own = env::current_exe().and_then(fs::canonicalize).ok();
+    let found = own.and_then(|own| {
+        let images = own.parent()?.with_file_name("images");
+        let mut found =
+            Vec::from(["amd64", "arm64"].map(|cpu| images.join(format!("{name}-{cpu}.tar"))));
+        found.retain(|path| path.is_file());
+        let sibling = own.with_file_name(format!("midships-{name}"));
+        if found.is_empty() && cfg!(target_os = "linux") && sibling.is_file() {
+            found.push(sibling);
+        }
+        Some(found).filter(|found| !found.is_empty())
+    });
+    found.context(NoImageSnafu { program: name })
+}
+
+/// Builds one image from each binary, or from the binary in each archive of `midships image`.
+pub(super) fn build(
+    program: Program,
+    paths: &[PathBuf],
+    created: Timestamp,
+    limit: Option<usize>,
+) -> Result<Vec<Image>, Error> {
+    let one = |path: &PathBuf| {
+        let mut bytes = read(path)?;
+        if bytes.get(257..262) == Some(b"ustar") {
+            bytes = binary_in(&bytes, program).context(ReadSnafu { path })?;
+        }
+        Image::with_size_limit(program, &bytes, env!("CARGO_PKG_VERSION"), created, limit)
+            .context(ImageSnafu)
+    };
+    paths.iter().map(one).collect()
+}
+
+fn binary_in(archive: &[u8], program: Program) -> io::Result<Vec<u8>> {
+    let manifest: Value = serde_json::from_slice(&file_in(archive, "manifest.json")?)?;
+    let layer = manifest[0]["Layers"][0].as_str().unwrap_or("layer");
+    let layer = file_in(archive, layer)?;
+    let name = format!("midships-{}", program.repository());
+    file_in(GzDecoder::new(layer.as_slice()), &name)
+}
+
+fn file_in(archive: impl Read, name: &str) -> io::Result<Vec<u8>> {
+    for entry in tar::Archive::new(archive).entries()? {
+        let mut entry = entry?;
+        if *entry.path_bytes() == *name.as_bytes() {
+            let mut bytes = Vec::new();
+            entry.read_to_end(&mut bytes)?;
+            return Ok(bytes);
+        }
+    }
+    Err(io::Error::other(format!(
+        "the archive has no {name}; pass the program's binary, or its archive from `midships image`"
+    )))
+}
+
+/// The field of the charts that names a program's image.
+pub(super) fn field(program: Program) -> &'static str {
+    match program {
+        Program::Hook => HOOK_IMAGE,
+        Program::Console => CONSOLE_IMAGE,
+    }
+}
+
+/// What to push for the images of one program, and the chart default that refers to it.
+pub(super) fn in_registry(
+    program: Program,
+    images: Vec<Image>,
+    destination: &Destination,
+    pull_registry: Option<&str>,
+) -> Result<(Vec<Artifact>, Option<OwnImage>), Error> {
+    let artifacts = image_artifacts(images).context(ArchitectureSnafu)?;
+    let Some(tagged) = artifacts.last() else {
+        return Ok((artifacts, None));
+    };
+    let seen = match pull_registry {
+        Some(registry) => destination.seen_as(registry).context(PushSnafu)?,
+        None => destination.clone(),
+    };
+    let name = seen.pull_name(tagged).context(PushSnafu)?;
+    let default = OwnImage {
+        field: field(program),
+        repository: name.repository,
+        tag: name.tag,
+    };
+    Ok((artifacts, Some(default)))
+}

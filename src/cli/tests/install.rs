@@ -1,0 +1,193 @@
+//! `midships install` with scripts in place of Helm, kubectl and kind. The scenario `install-command` runs the real Helm.
+
+#![cfg(test)]
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::process::Command;
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+const HELM: &str = r#"case "$*" in
+  version*) cat version ;;
+  env*) echo shop ;;
+  history*) cat history 2>/dev/null || { echo 'Error: release: not found' >&2; exit 1; } ;;
+  'get values'*) cat values ;;
+  *--dry-run*) echo '{}' ;;
+  *) echo "helm $*" >>changes ;;
+esac"#;
+const KUBECTL: &str = r#"case "$*" in
+  *current-context) echo kind-lab ;;
+  *' nodes '*) cat nodes ;;
+esac"#;
+const KIND: &str = r#"echo "kind $1 $2 $3" >>changes; cp "$4" loaded.tar"#;
+
+/// An unpacked release archive with an image for each architecture, and a kind cluster of arm64 nodes.
+struct Laptop(TempDir);
+
+impl Laptop {
+    fn new() -> Self {
+        let laptop = Self(TempDir::new_in(env!("CARGO_TARGET_TMPDIR")).unwrap());
+        let home = laptop.0.path();
+        fs::create_dir(home.join("bin")).unwrap();
+        fs::hard_link(env!("CARGO_BIN_EXE_midships"), home.join("bin/midships"))
+            .or_else(|_| {
+                fs::copy(env!("CARGO_BIN_EXE_midships"), home.join("bin/midships")).map(drop)
+            })
+            .unwrap();
+        for (name, script) in [("helm", HELM), ("kubectl", KUBECTL), ("kind", KIND)] {
+            laptop.write(name, format!("#!/bin/sh\n{script}\n"));
+            fs::set_permissions(home.join(name), fs::Permissions::from_mode(0o700)).unwrap();
+        }
+        for (name, machine) in [("amd64", 62), ("arm64", 183)] {
+            let mut header = [0; 64];
+            header[..6].copy_from_slice(b"\x7fELF\x02\x01");
+            (header[16], header[18]) = (3, machine);
+            laptop.write(name, header);
+            laptop.run(
+                &format!("image --binary {name} --out images/hook-{name}.tar"),
+                0,
+            );
+        }
+        laptop.write("version", "v3.14.0+g1");
+        laptop.set_node("arm64", &json!([]));
+        laptop
+    }
+
+    fn set_node(&self, architecture: &str, images: &Value) {
+        let node = json!({
+            "spec": {"providerID": "kind://docker/lab/lab-control-plane"},
+            "status": {"nodeInfo": {"architecture": architecture}, "images": [{"names": images}]},
+        });
+        self.write("nodes", json!({"items": [node]}).to_string());
+    }
+
+    fn write(&self, name: &str, content: impl AsRef<[u8]>) {
+        fs::write(self.0.path().join(name), content).unwrap();
+    }
+
+    fn read(&self, name: &str) -> String {
+        String::from_utf8_lossy(&fs::read(self.0.path().join(name)).unwrap_or_default())
+            .into_owned()
+    }
+
+    fn run(&self, arguments: &str, code: i32) -> String {
+        let home = self.0.path();
+        let output = Command::new(home.join("bin/midships"))
+            .args(arguments.split(' '))
+            .current_dir(home)
+            .env_clear()
+            .env("HOME", home)
+            .env("PATH", format!("{}:/usr/bin:/bin", home.display()))
+            .output()
+            .unwrap();
+        let said = String::from_utf8([output.stderr, output.stdout].concat()).unwrap();
+        assert_eq!(output.status.code(), Some(code), "{arguments}: {said}");
+        said
+    }
+
+    fn refuses(&self, arguments: &str, phrase: &str) {
+        let said = self.run(arguments, 1);
+        assert!(said.contains(phrase), "{arguments}: {said}");
+        assert_eq!(self.read("changes"), "", "{arguments}");
+    }
+}
+
+/// One test, because a script cannot be run while another thread's child still has it open for writing.
+#[test]
+fn install_refuses_before_any_change_and_loads_the_image_for_the_nodes() {
+    let laptop = Laptop::new();
+    refuses_bad_input(&laptop);
+    refuses_releases_that_no_flag_may_change(&laptop);
+    loads_the_image_once(&laptop);
+}
+
+fn refuses_bad_input(laptop: &Laptop) {
+    laptop.refuses("install cache reddis", "available charts: ");
+    laptop.refuses("install cache redis -f -", "regular file");
+    laptop.refuses("install cache redis -f absent.yaml", "absent.yaml");
+    laptop.refuses("install cache redis --registry example.org", "oci://");
+    laptop.refuses(
+        "install cache redis --hook-image amd64",
+        "no hook image for the arm64 nodes",
+    );
+    laptop.refuses(
+        "install ui midships-console",
+        "no Linux build of midships-console",
+    );
+    laptop.write("version", "v3.13.3+g1");
+    laptop.refuses("install cache redis", "Helm 3.14 or later");
+    laptop.write("version", "v4.0.0");
+}
+
+fn refuses_releases_that_no_flag_may_change(laptop: &Laptop) {
+    let ours = json!({"hook": {"image": {}}});
+    for (chart, status, values, phrase) in [
+        ("redis-999.0.0", "deployed", &ours, "newer than midships"),
+        (
+            "redis-cluster-0.3.0",
+            "deployed",
+            &ours,
+            "not the midships chart redis",
+        ),
+        (
+            "redis-0.3.0",
+            "failed",
+            &json!({}),
+            "not the midships chart redis",
+        ),
+        (
+            "redis-0.3.0",
+            "pending-upgrade",
+            &ours,
+            "kubectl midships unlock cache -n shop",
+        ),
+    ] {
+        laptop.write(
+            "history",
+            json!([{"revision": 1, "chart": chart, "status": status}]).to_string(),
+        );
+        laptop.write("values", values.to_string());
+        laptop.refuses("install cache redis --upgrade", phrase);
+    }
+    fs::remove_file(laptop.0.path().join("history")).unwrap();
+}
+
+fn loads_the_image_once(laptop: &Laptop) {
+    let said = laptop.run("install cache redis --set version=8.8", 0);
+    let charts = said
+        .split_once("export CHARTS=")
+        .unwrap()
+        .1
+        .lines()
+        .next()
+        .unwrap()
+        .trim_matches('\'');
+    let flags = "-n shop --kube-context kind-lab --set version=8.8 --timeout 15m";
+    let helm = format!("helm install cache {charts}/redis {flags}\n");
+    assert_eq!(
+        laptop.read("changes"),
+        format!("kind load image-archive --name=lab\n{helm}")
+    );
+    let image = said
+        .split_once("Loading ")
+        .unwrap()
+        .1
+        .split(' ')
+        .next()
+        .unwrap();
+    let loaded = laptop.read("loaded.tar");
+    assert!(loaded.contains(image) && loaded.contains(r#""architecture":"arm64""#));
+    let (repository, tag) = image.split_once(':').unwrap();
+    let values = laptop.read(&format!("{charts}/rabbitmq/values.yaml"));
+    assert!(
+        values.contains(repository) && values.contains(tag),
+        "{image}"
+    );
+
+    laptop.set_node("arm64", &json!([image]));
+    laptop.write("changes", "");
+    laptop.run("install cache redis --set version=8.8", 0);
+    assert_eq!(laptop.read("changes"), helm);
+}
