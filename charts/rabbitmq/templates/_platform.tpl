@@ -44,7 +44,7 @@
 {{- $reference := include "rabbitmq.image" (dict "root" . "image" $image) }}
 {{- if and (regexMatch `^(([a-z0-9-]+\.)?docker\.io/)?midships/hook:[^@]+$` $reference) (ne $image.pullPolicy "Never") }}
   {{- $_ := set $image "pullPolicy" "Never" }}
-  {{- $message := printf "hook.image: %s is a placeholder and is never pulled. Run `midships publish` with --hook-image and install the published chart (docs/platform/publishing.md), or set hook.image.repository to your own copy. If the image is preloaded on every node, set hook.image.pullPolicy to Never." $reference }}
+  {{- $message := printf "hook.image: %s is a placeholder and is never pulled. Use `midships install`, or run `midships publish` with --with-images or --hook-image and install the published chart (docs/platform/publishing.md), or set hook.image.repository to your own copy. If the image is preloaded on every node, set hook.image.pullPolicy to Never." $reference }}
   {{- $old := dig "data" "desired.json" "{}" .midships.installed | fromJson | dig "values" (dict) }}
   {{- $isInUse := and (eq (dig "hook" "image" "repository" "" $old) $image.repository) (eq (get $old "imageRegistry") .Values.imageRegistry) }}
   {{- if and .midships.isLive (not $isInUse) }}

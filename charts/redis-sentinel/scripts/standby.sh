@@ -51,7 +51,7 @@ sync_lock_lines() {
 # A standby is ready once it has synced. It stays ready when the primary is lost.
 probe_standby() {
   if grep -q -x 'replicaof 127.0.0.1 1' "$configuration"; then
-    echo 'this standby has data of its own and does not replicate; the hook Job of an upgrade reports what to do' >&2
+    echo 'this standby has data of its own and does not replicate; run helm upgrade, which replaces the data only if the primary has all of it or replication.discardLocalData is true' >&2
     return 1
   fi
   standby_of="$(standby_upstream)"

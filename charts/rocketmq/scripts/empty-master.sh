@@ -41,7 +41,7 @@ await_restore() {
 # Deletes a replica's store if the hook has marked it, which only brokers.discardUnreadMessages allows.
 discard_marked_store() {
   if [ -e /data/discard-store ]; then
-    echo 'deleting the messages of this replica, as brokers.discardUnreadMessages demands'
+    echo 'deleting the messages of this replica, because brokers.discardUnreadMessages is true'
     rm -rf /data/store
     rm /data/discard-store
   fi

@@ -254,16 +254,16 @@ impl Report {
             Self::Resumed {
                 operation,
                 place: Some(place),
-                epoch,
+                ..
             } => {
-                format!("{operation}: resumed at {place}, epoch {epoch}")
+                format!("{operation}: resumed at {place}, where an earlier Job stopped")
             }
             Self::Resumed {
                 operation,
                 place: None,
-                epoch,
+                ..
             } => {
-                format!("{operation}: closing the finished plan, epoch {epoch}")
+                format!("{operation}: an earlier Job completed every step; recording the result")
             }
             Self::HandedOver {
                 operation,

@@ -153,8 +153,9 @@ where
                 Look::Settled { verdict, relief } => (verdict, relief),
                 Look::Endless => {
                     let rounds = effort.limits.rounds;
-                    let why =
-                        format!("the step needs more than the {rounds} rounds of queries allowed");
+                    let why = format!(
+                        "the state of the servers was still incomplete after reading it {rounds} times, so the step stopped"
+                    );
                     return Ok((Established::No(defect(&effort.place.name, why)), effort));
                 }
             };

@@ -122,7 +122,9 @@ impl<S: Step> Survey<'_, S> {
         }
         Ok(Planning::Refused(defect(
             self.operation.name(),
-            format!("planning needs more than the {rounds} rounds of queries allowed"),
+            format!(
+                "the state of the servers was still incomplete after reading it {rounds} times, so no plan was made"
+            ),
         )))
     }
 }

@@ -246,7 +246,7 @@ pub fn drill(selection: &Selection, program: Option<&Path>) -> Result<(), Failur
         source.require_product(&PRODUCTS)?;
         if is_latest && let Err(problem) = check_latest_backup(&store) {
             note(&format!(
-                "WARNING: a restore would ask for a backup ID: {}",
+                "WARNING: a restore of `latest` would be refused; name a backup ID instead: {}",
                 problem.why
             ));
         }

@@ -61,7 +61,7 @@ pub fn check_deferrable(missing: &str, changes: &[Change]) -> Result<(), Problem
                 return Err(Problem::new(
                     path,
                     format!(
-                        "this change needs access to the servers before the apply, but {missing} does not exist yet"
+                        "this change needs access to the servers before the manifests are applied, but {missing} does not exist yet"
                     ),
                     "correct the name, or add the Secret first and change this field afterwards",
                 ));

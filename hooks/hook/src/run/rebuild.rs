@@ -66,7 +66,7 @@ pub fn dispensable(
         ));
     } else if let Some(one) = stranded.iter().find(|one| !one.is_fenced) {
         skip(&format!(
-            "node {} is down, and Kubernetes has not fenced it",
+            "node {} is down, but may still run its pods; if it is powered off, delete the Node or add the taint node.kubernetes.io/out-of-service",
             one.node
         ));
     } else {

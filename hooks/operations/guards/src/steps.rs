@@ -149,7 +149,9 @@ pub(crate) enum Goal {
 impl Goal {
     fn reason(self) -> &'static str {
         match self {
-            Self::MembersProtected => "protecting members from an apply without hooks",
+            Self::MembersProtected => {
+                "protecting StatefulSets from deletion by an upgrade that skips the hooks"
+            }
             Self::PodsResized => "resizing pods in place, without a restart",
             Self::PodsRelabeled => {
                 "these pods keep running, and get the new chart's pod template at their next restart"
@@ -158,7 +160,9 @@ impl Goal {
                 "these pods hold the only copy of their data, so the chart update does not restart them"
             }
             Self::DrainedClaimsMarked => "recording which PVCs belong to drained pods",
-            Self::ProtectionLifted => "allowing the apply to delete drained members",
+            Self::ProtectionLifted => {
+                "the members to remove are drained, so their StatefulSets may now be deleted"
+            }
             Self::StatefulSetsOrphaned => {
                 "recreating StatefulSets around their pods; global.storageClass applies to new PVCs only"
             }
@@ -285,7 +289,7 @@ pub(crate) fn observed<'a>(
     match seen.answer(scope) {
         Some(Ok(snapshot)) => Ok(snapshot),
         Some(Err(fault)) => Err(format!("{}: {}", fault.object, fault.why)),
-        None => Err("the observation is incomplete".to_owned()),
+        None => Err("the current state has not been read yet".to_owned()),
     }
 }
 

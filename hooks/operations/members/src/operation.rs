@@ -312,7 +312,7 @@ impl Operation for MemberOperation {
         }
         let why = match self.request {
             Request::Stop if self.groups.is_empty() => "the masters keep their roles across a stop",
-            Request::Reopen => "no master is fenced",
+            Request::Reopen => "no master has its writes blocked",
             _ => "the request has been carried out already",
         };
         Planning::Nothing {

@@ -56,7 +56,7 @@ pub(crate) fn observed<'a>(seen: &'a Observation, group: &String) -> Result<&'a 
     match seen.answer(group) {
         Some(Ok(group)) => Ok(group),
         Some(Err(fault)) => Err(format!("{}: {}", fault.object, fault.why)),
-        None => Err("the observation is incomplete".to_owned()),
+        None => Err("the current state has not been read yet".to_owned()),
     }
 }
 

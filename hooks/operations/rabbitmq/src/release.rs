@@ -190,7 +190,7 @@ impl Operation for RabbitmqOperation {
         let why = match self.evaluate(seen) {
             Ok(planning) => return planning,
             Err(Pending::Refused(problem)) => return Planning::Refused(problem),
-            Err(Pending::Queries(_)) => "the observation is incomplete".to_owned(),
+            Err(Pending::Queries(_)) => "the current state has not been read yet".to_owned(),
             Err(Pending::Wait(why)) => why,
         };
         Planning::Wait {

@@ -129,7 +129,7 @@ impl Step for RabbitmqStep {
 
     fn assess(&self, _: Direction, seen: &Observation) -> Verdict<Command> {
         self.evaluate(seen).unwrap_or_else(|pending| match pending {
-            Pending::Queries(_) => wait("the observation is incomplete"),
+            Pending::Queries(_) => wait("the current state has not been read yet"),
             Pending::Wait(why) => Verdict::Wait {
                 why,
                 progress: None,

@@ -49,7 +49,7 @@ pub(super) fn read(
         };
         let (parser, offset) = streams
             .get_mut(shard)
-            .ok_or_else(|| broken("has no base"))?;
+            .ok_or_else(|| broken("has no full snapshot to start from"))?;
         let known = offset
             .checked_sub(frame.offset)
             .ok_or_else(|| broken("has a hole"))?;

@@ -78,7 +78,7 @@ fn start<'a>(
     }
     if let Some(wait) = pacing.wait(now()) {
         reporter.log(&format!(
-            "waiting {} seconds before the next chain, because its base forks the servers",
+            "waiting {} seconds before recording again, because that starts with a full snapshot, which forks the servers",
             wait.as_secs()
         ));
     }

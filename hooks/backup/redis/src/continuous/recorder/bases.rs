@@ -108,7 +108,7 @@ impl Bases<'_> {
                 self.has_passed(&contents)
             })? {
                 return Err(unavailable(
-                    "the base",
+                    "the full snapshot",
                     "a shard failed over or the recorder fell behind while it was taken, so the recorder takes another",
                 ));
             }
@@ -130,7 +130,10 @@ impl Bases<'_> {
     fn has_passed(&self, contents: &Contents) -> Result<bool> {
         let state = self.queue.state();
         if !state.is_recording() {
-            return Err(unavailable("the base", "its chain has ended"));
+            return Err(unavailable(
+                "the full snapshot",
+                "recording was interrupted while it was taken, so the recorder takes another",
+            ));
         }
         let includes = |(cursor, object): (&Cursor, &Object)| {
             object.details.get("slots") == cursor.slots.as_ref()

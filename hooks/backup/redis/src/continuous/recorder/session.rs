@@ -90,13 +90,13 @@ impl<'a> Session<'a> {
         (head.installation, head.cursors) = (installation, shards.iter().map(cursor).collect());
         head.site_mut().origin = reporter.site.origin();
         let id = Archive::new_id();
-        reporter.log(&format!("starting chain {id}"));
+        reporter.log(&format!("starting recording {id}"));
         Self::new(reporter, id, head, &[])
     }
 
     /// Continues a chain where the store has it.
     pub fn resume(reporter: &'a Reporter, chain: Chain) -> Result<Self> {
-        reporter.log(&format!("continuing chain {}", chain.id));
+        reporter.log(&format!("continuing recording {}", chain.id));
         // A base may have been completed while the segments that it needs were still in the buffer. Their bytes arrive again, later.
         let bases = chain.bases.iter().map(|base| base.ready);
         let (usable, lost): (Vec<_>, Vec<_>) =
@@ -176,7 +176,7 @@ impl<'a> Session<'a> {
             queue.close();
             let cause = queue.state().head.ended.clone();
             if !cause.is_empty() {
-                reporter.log(&format!("WARNING: chain {chain} has ended: {cause}"));
+                reporter.log(&format!("WARNING: recording {chain} has ended: {cause}; no time between now and the next full snapshot can be restored"));
             }
         });
         if let Ok(timeline) = reporter

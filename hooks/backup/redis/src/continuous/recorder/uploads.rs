@@ -55,7 +55,7 @@ impl Uploads<'_> {
                         status.drained = fence.map(|fence| (fence, self.chain.to_owned()));
                     });
                 }
-                Ok(false) => return state.end("another recorder took over the chain"),
+                Ok(false) => return state.end("another recorder took over this recording"),
                 Err(_) if is_closed && self.reporter.site.is_stopping() => return,
                 Err(_) => {
                     state.sealed.push_front((buffer, head));
