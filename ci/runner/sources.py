@@ -14,6 +14,8 @@ INTERPRETERS = {"python": rb"python3?", "shell": rb"(ba|da)?sh", "javascript": r
 
 def language_of(file: Path) -> str | None:
     """The language of a file, from its suffix or else its shebang line."""
+    if file.match(".github/workflows/*.yml"):
+        return "workflows"
     if file.suffix:
         return next((language for language, suffixes in SUFFIXES.items() if file.suffix in suffixes), None)
     with file.open("rb") as content:

@@ -12,7 +12,8 @@ from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
 
-from .bed import CACHE, output
+from .bed import CACHE, command_result, output
+from .trial import Failed
 
 
 @cache
@@ -53,3 +54,15 @@ def python_programs(packages: Path) -> Path:
         output(["nice", home / "bin/python", "-m", "pip", "install", "--quiet", "--requirement", packages])
         (home / "ready").touch()
     return home / "bin"
+
+
+def conda_program(name: str, *packages: str) -> Path:
+    """A program from pinned conda-forge packages, installed once. Without micromamba, the one on the PATH."""
+    home = CACHE / "quality" / packages[0].replace("=", "-")
+    program, why = home / "bin" / name, "micromamba is not installed"
+    if not program.exists() and shutil.which("micromamba"):
+        shutil.rmtree(home, ignore_errors=True)
+        why = command_result(["micromamba", "create", "-y", "-q", "-p", home, "-c", "conda-forge", *packages]).stderr.strip()
+    if found := shutil.which(program) or shutil.which(name):
+        return Path(found)
+    raise Failed(f"{name} is not available ({why}); install micromamba, or {' and '.join(packages)}")
