@@ -121,8 +121,10 @@ async fn serve(
 fn guard_stall(stream: &TcpStream) -> io::Result<()> {
     let socket = SockRef::from(stream);
     let keepalive = TcpKeepalive::new().with_time(STALLED);
-    socket.set_tcp_keepalive(&keepalive.with_interval(STALLED / 3))?;
-    socket.set_tcp_user_timeout(Some(STALLED))
+    // macOS lacks this option.
+    #[cfg(target_os = "linux")]
+    socket.set_tcp_user_timeout(Some(STALLED))?;
+    socket.set_tcp_keepalive(&keepalive.with_interval(STALLED / 3))
 }
 
 #[cfg(test)]
