@@ -26,7 +26,7 @@ pub fn follow(
     let mut child = helm.spawn().map_err(|error| not_started(helm, &error))?;
     let selector = format!("--selector=app.kubernetes.io/instance={release}");
     let began = Instant::now();
-    let (mut polled, mut printed, mut last) = (began, began, String::new());
+    let (mut polled, mut reported, mut last) = (began, began, String::new());
     loop {
         if let Some(status) = child
             .try_wait()
@@ -41,9 +41,9 @@ pub fn follow(
             let line = pods.map_or_else(|_| "waiting for Helm".to_owned(), |pods| describe(&pods));
             polled = Instant::now();
             let is_running = matches!(child.try_wait(), Ok(None));
-            if is_running && (line != last || printed.elapsed() >= HEARTBEAT) {
+            if is_running && (line != last || reported.elapsed() >= HEARTBEAT) {
                 printer.note(format_args!("{:4} s  {line}", began.elapsed().as_secs()));
-                (printed, last) = (polled, line);
+                (reported, last) = (polled, line);
             }
         }
     }

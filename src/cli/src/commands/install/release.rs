@@ -19,7 +19,7 @@ pub enum Existing {
     /// An install that has never succeeded.
     FailedInstall,
     /// A release that has been deployed.
-    Deployed(Deployed),
+    Deployed(Box<Deployed>),
 }
 
 /// The last successful revision.
@@ -78,14 +78,14 @@ impl Existing {
         if successful.is_none() {
             return Ok(Self::FailedInstall);
         }
-        Ok(Self::Deployed(Deployed {
+        Ok(Self::Deployed(Box::new(Deployed {
             version,
             supplied: values(base, &[])?,
             computed,
             failed: (status != "deployed")
                 .then(|| values(newest, &[]))
                 .transpose()?,
-        }))
+        })))
     }
 }
 
