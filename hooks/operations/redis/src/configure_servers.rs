@@ -22,11 +22,12 @@ use crate::vocabulary::Query;
 
 /// The settings that a running server gets back if they were changed by hand.
 ///
-/// The AOF is only ever turned on. Turning it off would leave a stale file, which the next start loads instead of the snapshot.
+/// The AOF is only ever turned on. Turning it off would leave a stale file, which the next start loads instead of the snapshot. The
+/// standby of a cluster keeps no AOF.
 #[must_use]
 pub fn enforced_settings(desired: &Desired) -> BTreeMap<String, String> {
     let mut settings = desired.settings.clone();
-    if settings.contains_key("appendfsync") {
+    if settings.contains_key("appendfsync") && !(desired.is_cluster() && desired.is_standby()) {
         settings.insert("appendonly".to_owned(), "yes".to_owned());
     }
     settings

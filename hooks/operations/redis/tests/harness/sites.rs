@@ -12,6 +12,7 @@ use midships_engine::step::{Limits, Operation, Phase, Planning};
 use midships_model::manifest::values::ClusterReplication;
 use midships_model::redis::replication::Role::{self, Primary, Standby};
 use midships_operations_redis::cluster_standby::{self, SiteStep};
+use midships_operations_redis::configure_servers::enforced_settings;
 use midships_operations_redis::simulation::desired;
 use midships_operations_redis::steps::Observation;
 use midships_operations_redis::{Desired, Query};
@@ -190,6 +191,18 @@ fn standby() -> Site {
 fn beside_a_primary(mut site: Site, may_split: bool) -> Site {
     (site.is_other_primary, site.may_split) = (true, may_split);
     site
+}
+
+#[test]
+fn only_a_primary_has_its_aof_turned_on() {
+    for (role, expected) in [(Primary, Some("yes")), (Standby, None)] {
+        let mut desired = values(role, false).desired;
+        desired
+            .settings
+            .insert("appendfsync".to_owned(), "everysec".to_owned());
+        let settings = enforced_settings(&desired);
+        assert_eq!(settings.get("appendonly").map(String::as_str), expected);
+    }
 }
 
 #[test]
