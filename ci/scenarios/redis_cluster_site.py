@@ -97,11 +97,11 @@ class ClusterSite(RedisRelease):
         selector = f"midships/cluster={self.full_name}"
         return [process for name in ("midships-hook", "redis-server") for process in pod_processes(self, selector, name)]
 
-    def feeder_megabytes(self) -> float:
-        """The peak resident memory of the feeder."""
+    def feeder_megabytes(self, field: str) -> float:
+        """A memory field of the feeder's /proc/PID/status."""
         [process] = pod_processes(self, f"midships/metrics={self.full_name}-standby", "midships-hook")
         status = Path(f"/proc/{process.pid}/status").read_text()
-        return round(int(status.partition("VmHWM:")[2].split()[0]) / 1_000, 1)
+        return round(int(status.partition(f"{field}:")[2].split()[0]) / 1_000, 1)
 
     def failure(self, action: str, change: dict[str, Any]) -> str:
         """Runs a Helm command that must fail, forgets the change, and returns Helm's output."""

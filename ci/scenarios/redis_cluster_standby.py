@@ -61,14 +61,16 @@ def measure_lag(east: ClusterSite, west: ClusterSite, ledger: Ledger) -> None:
         time.sleep(1)
     trial.figure("writes per second", round(ledger.close(writer)["rate"]))
     trial.figure("highest reported lag, seconds", round(max(lags.values()), 1))
-    trial.figure("peak memory of the feeder, MB", west.feeder_megabytes())
+    trial.figure("peak resident memory of the feeder, MB", west.feeder_megabytes("VmHWM"))
+    trial.figure("of which mapped files, MB", west.feeder_megabytes("RssFile"))
 
 
 def check_standby(west: ClusterSite) -> None:
     """It rejects writes, is healthy, and is not promoted while its primary runs."""
     trial = west.trial
     trial.check("READONLY" in west.cli(west.pod_names()[0], "SET", "a", "1"), "the standby accepted a write")
-    trial.equal(list(west.findings()), ["site-role"], "the findings of a healthy standby")
+    # The second cluster has one node.
+    trial.equal(sorted(west.findings()), ["single-node", "site-role"], "the findings of a healthy standby")
     trial.check("still a primary" in west.failure("upgrade", {"replication": {"role": "Primary"}}), "promoted beside the primary")
 
 
@@ -83,6 +85,7 @@ def follow_changes(east: ClusterSite, west: ClusterSite, ledger: Ledger) -> None
     time.sleep(5)
     west.await_following(3)
     trial.equal(west.state()["chain"], chain, "the chain after a failover and restarts")
+    trial.check("server-drift" not in west.findings(), "a restarted standby server differs from the values")
     east.succeed("upgrade", {"shards": {"count": 4}})
     west.await_trouble("set shards.count to 4")
     trial.check("standby-disconnected" in west.findings(), "doctor does not report the missing shard")

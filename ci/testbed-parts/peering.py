@@ -30,7 +30,9 @@ def connect() -> None:
             f"iptables -C {translate} 2>/dev/null || iptables -A {translate}",
         )
         for network in [*Path("/run/netns").glob(f"{name}-node*"), Path(f"{name}-client")]:
-            inside(network.name, f"ip route replace {balanced} via {subnet}.0.1 dev eth0 onlink")
+            # Both clusters reach the control plane's own address in that range, where an object store can listen.
+            for target in (balanced, f"{subnet}.64.254/32"):
+                inside(network.name, f"ip route replace {target} via {subnet}.0.1 dev eth0 onlink")
 
 
 def disconnect() -> None:
