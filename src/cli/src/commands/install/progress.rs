@@ -68,10 +68,13 @@ fn describe(pods: &[Value]) -> String {
             details.insert(format!("not scheduled: {}", text(condition, "/message")));
         }
         for container in entries("initContainerStatuses").chain(entries("containerStatuses")) {
-            let reason = text(container, "/state/waiting/reason");
-            if !["", "ContainerCreating", "PodInitializing"].contains(&reason) {
-                details.insert(format!("{reason}: {}", text(container, "/image")));
-            }
+            let image = text(container, "/image");
+            details.extend(match text(container, "/state/waiting/reason") {
+                "" | "ContainerCreating" | "PodInitializing" => None,
+                // A container alternates between these two.
+                "ErrImagePull" | "ImagePullBackOff" => Some(format!("cannot pull {image}")),
+                reason => Some(format!("{reason}: {image}")),
+            });
         }
     }
     let count = (total > 0).then(|| format!("{ready} of {total} pods ready"));
@@ -101,7 +104,7 @@ mod tests {
         ];
         assert_eq!(
             describe(&pods),
-            "1 of 4 pods ready; ImagePullBackOff: redis:8; not scheduled: Insufficient memory; waiting for Job a-after"
+            "1 of 4 pods ready; cannot pull redis:8; not scheduled: Insufficient memory; waiting for Job a-after"
         );
     }
 }
