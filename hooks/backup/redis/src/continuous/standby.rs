@@ -121,7 +121,9 @@ impl<'a> Coordinator<'a> {
         });
         let mut status = status::of(&seen, &choice, plan.as_ref());
         status.stop = stopped;
-        if status.trouble != self.status.trouble {
+        // Servers that do not respond hide a problem, and do not solve it.
+        let is_hidden = status.trouble.is_none() && choice.is_undecided;
+        if status.trouble != self.status.trouble && !is_hidden {
             (site.settings().log)(&status.trouble.as_ref().map_or_else(
                 || "no replication problem".to_owned(),
                 |it| format!("WARNING: {}: {}; {}", it.object, it.why, it.remedy),

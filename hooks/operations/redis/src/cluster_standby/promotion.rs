@@ -20,7 +20,9 @@ const SERVER_SECONDS: i64 = 45;
 fn holder(one: Member, slots: String) -> Holder {
     let mut holder = Holder::default();
     (holder.pod, holder.slots) = (one.server.pod.clone(), slots);
-    (holder.keys, holder.offset) = (one.permanent_keys(), one.offset());
+    holder.keys = one.permanent_keys();
+    // An offset means nothing outside a chain.
+    holder.offset = one.stream().map_or(0, |_| one.offset());
     holder
 }
 
@@ -60,12 +62,12 @@ fn slots(record: &Record, chain: &str, shard: usize) -> String {
         .unwrap_or_default()
 }
 
-/// Whether a standby server has the data of a holder, in `chain` or else from before a demotion.
+/// Whether a standby server has the data of a holder, in `chain` or else by its number of keys.
 fn has_data(one: Member, chain: &str, holder: &Holder) -> bool {
     match one.stream() {
         Some(stream) => stream.chain == chain && one.offset() >= holder.offset,
         None => {
-            chain.is_empty()
+            (chain.is_empty() || holder.offset == 0)
                 && one.is_standby()
                 && !one.is_loading()
                 && one.permanent_keys() >= holder.keys
@@ -125,24 +127,40 @@ pub(super) fn newest_copy(site: &Site, record: &Record, seen: &Observation) -> O
     (!copy.holders.is_empty()).then_some(copy)
 }
 
-/// The newest chain, with an empty server for each shard that has lost it.
+/// What is left of the newest chain. A shard that lacks it takes a server with keys of unknown origin, as after a reinstall on kept
+/// volumes, or with `discardLostSlots` an empty one.
 fn partial_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Dataset> {
     let mut copy = Dataset::default();
-    copy.chain = site
-        .members(seen)
-        .filter_map(Member::stream)
-        .map(|it| it.chain)
-        .max()?;
-    let found = of_chain(site, record, &copy.chain, &[], seen)
-        .into_iter()
-        .enumerate();
-    let fill = |(shard, found): (usize, Option<Holder>)| {
-        let empty = site
-            .members(seen)
-            .find(|one| one.shard as usize == shard && !one.has_keys());
-        found.or_else(|| Some(holder(empty?, slots(record, &copy.chain, shard))))
+    let streams = site.members(seen).filter_map(Member::stream);
+    let found = match streams.map(|it| it.chain).max() {
+        Some(chain) => {
+            copy.chain = chain;
+            of_chain(site, record, &copy.chain, &[], seen)
+        }
+        None => vec![None; site.shards.len()],
     };
-    copy.holders = found.map(fill).collect::<Option<_>>()?;
+    let is_usable = |one: &Member| {
+        if one.has_keys() {
+            // After a demotion, such keys may be much older than those of the other shards.
+            one.is_standby()
+                && one.stream().is_none()
+                && (record.handover.is_none() || site.discards_lost_slots)
+        } else {
+            site.discards_lost_slots
+        }
+    };
+    let fill = |(shard, found): (usize, Option<Holder>)| {
+        let other = site
+            .members(seen)
+            .filter(|one| one.shard as usize == shard && is_usable(one))
+            .max_by_key(|one| (one.has_keys(), one.permanent_keys()));
+        found.or_else(|| Some(holder(other?, slots(record, &copy.chain, shard))))
+    };
+    copy.holders = found
+        .into_iter()
+        .enumerate()
+        .map(fill)
+        .collect::<Option<_>>()?;
     Some(copy)
 }
 
@@ -225,8 +243,8 @@ fn choose(
         newest_copy(site, record, seen)
             .filter(|copy| may_guess || (stopped.chain.is_empty() && copy.chain.is_empty()))
     };
-    let lost =
-        || partial_copy(site, record, seen).filter(|_| may_guess && site.discards_lost_slots);
+    let is_partial = copy.is_none();
+    let lost = || partial_copy(site, record, seen).filter(|_| may_guess && site.is_confirmed);
     let Some(mut copy) = copy.or_else(lost) else {
         let why = "no complete copy: a shard has no running server with the data";
         return wait_up_to(SERVER_SECONDS, why, seen).unwrap_or_else(|| {
@@ -243,7 +261,7 @@ fn choose(
     // After a canceled demotion, the data still continues the same chain as before.
     if is_exact && stopped.is_complete {
         entries.push(set(ORIGIN, &copy.chain));
-    } else if !copy.chain.is_empty() {
+    } else if is_partial || !copy.chain.is_empty() {
         entries.extend(remove(&[ORIGIN]));
     }
     site.write(entries, format!("choosing {}", describe(&copy)))
@@ -259,7 +277,9 @@ pub(super) fn describe(copy: &Dataset) -> String {
         Some(time) => format!(
             "the data that the servers had, which the feeder last confirmed for {time}; the shards may differ"
         ),
-        None if copy.chain.is_empty() => "the data from before the demotion".to_owned(),
+        None if copy.chain.is_empty() && copy.holders.iter().all(|it| !it.slots.is_empty()) => {
+            "the data from before the demotion".to_owned()
+        }
         None => "the data that the servers had, of an unknown time".to_owned(),
     }
 }

@@ -334,6 +334,25 @@ fn only_a_forced_upgrade_promotes_beside_a_primary() {
     assert!(release.is_primary() && release.site().record().origin.is_none());
 }
 
+/// An RDB file that was converted or copied has no replication ID, and an uninstall deletes the record of a demotion.
+#[test]
+fn a_forced_promotion_keeps_data_of_unknown_origin() {
+    for shards in [&[0, 1][..], &[1]] {
+        let mut start = beside_a_primary(standby(), true);
+        for server in &mut start.servers {
+            server.is_fed = !shards.contains(&server.shard);
+        }
+        start.state.clear();
+        let release = Release::new(start);
+        assert!(release.upgrade(&values(Primary, false)).is_err());
+        release.upgrade(&values(Primary, true)).unwrap();
+        let site = release.site();
+        assert!(release.is_primary() && site.record().origin.is_none());
+        assert!(site.servers.iter().all(|it| it.writes >= 100));
+        assert!(site.record().promoted.unwrap().contains("servers had"));
+    }
+}
+
 #[test]
 fn a_demotion_that_cannot_hand_over_its_writes_leaves_them_running() {
     let release = Release::new(primary());
