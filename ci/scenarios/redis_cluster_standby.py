@@ -62,7 +62,8 @@ def measure_lag(east: ClusterSite, west: ClusterSite, ledger: Ledger) -> None:
     trial.figure("writes per second", round(ledger.close(writer)["rate"]))
     trial.figure("highest reported lag, seconds", round(max(lags.values()), 1))
     trial.figure("peak resident memory of the feeder, MB", west.feeder_megabytes("VmHWM"))
-    trial.figure("of which mapped files, MB", west.feeder_megabytes("RssFile"))
+    # The test bed keeps images in memory, so the mapped binary counts as shared memory.
+    trial.figure("of which the mapped binary, MB", west.feeder_megabytes("RssFile") + west.feeder_megabytes("RssShmem"))
 
 
 def check_standby(west: ClusterSite) -> None:
@@ -85,7 +86,7 @@ def follow_changes(east: ClusterSite, west: ClusterSite, ledger: Ledger) -> None
     time.sleep(5)
     west.await_following(3)
     trial.equal(west.state()["chain"], chain, "the chain after a failover and restarts")
-    trial.check("server-drift" not in west.findings(), "a restarted standby server differs from the values")
+    trial.equal(west.findings().get("server-drift"), None, "the drift of a restarted standby server")
     east.succeed("upgrade", {"shards": {"count": 4}})
     west.await_trouble("set shards.count to 4")
     trial.check("standby-disconnected" in west.findings(), "doctor does not report the missing shard")
