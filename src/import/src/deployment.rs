@@ -22,6 +22,8 @@ pub(crate) struct Deployment {
     pub chart_version: Key,
     /// Whether all keys that identify the source are also those of another chart.
     pub is_ambiguous: bool,
+    /// Whether only keys such as `primary` suggest Valkey rather than Redis.
+    pub is_product_assumed: bool,
     /// Whether a parent chart, whose defaults are unknown, includes it.
     pub is_subchart: bool,
 }
@@ -38,11 +40,14 @@ impl Deployment {
         let source = other.map(|other| {
             format!("Confirm that the source is {name}. cloudpirates-{other} has the same keys but other defaults; to choose, pass --from.")
         });
+        let product = self.is_product_assumed.then(|| {
+            "Confirm that the source runs Valkey. Only keys such as `primary` suggest it; for Redis, pass --from bitnami-redis.".to_owned()
+        });
         let parent = self.is_subchart.then(|| {
             "The parent chart can have its own defaults for this subchart, such as a password or a master name. \
              If the input lacks them, import the output of `helm get values --all`.".to_owned()
         });
-        source.into_iter().chain(parent).collect()
+        source.into_iter().chain(product).chain(parent).collect()
     }
 }
 

@@ -14,9 +14,13 @@ pub(crate) struct Directive {
 
 pub(crate) const TEMPLATED: &str = "Helm templates are not evaluated; replace it with its result";
 
-/// The lines of a text, which may end with LF, CRLF or CR.
+/// The lines of a text, which may end with LF, CRLF or CR. Among lines that end with LF, a CR does not end a comment.
 pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
-    text.lines().flat_map(|line| line.split('\r'))
+    let has_line_feeds = text.trim().contains('\n');
+    text.lines().flat_map(move |line| {
+        let is_comment = has_line_feeds && line.trim_start().starts_with('#');
+        line.split(move |c| c == '\r' && !is_comment)
+    })
 }
 
 /// Parses text, or a list of lines. `separators` end the name of a directive.
@@ -58,7 +62,10 @@ pub(crate) fn parse(key: &Key, separators: &[char]) -> Vec<Directive> {
                         || line.contains("extraConfiguration") => {}
                 _ => unreadable(TEMPLATED),
             }
-        } else if let Some((name, value)) = line.split_once(separators) {
+        } else if let Some(end) = line.find(separators) {
+            // In Java properties, a space ends the name too, and `=` or `:` may follow it.
+            let (name, rest) = (&line[..end], line[end..].trim_start());
+            let value = rest.strip_prefix(separators).unwrap_or(rest);
             let name = unquoted(name.trim());
             directives.push(Directive {
                 name: name.to_owned(),

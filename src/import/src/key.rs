@@ -230,6 +230,15 @@ impl Key {
         })
     }
 
+    /// Reads a switch that a Helm template tests, for which even the string `"false"` is true.
+    pub fn condition(&self, default: bool) -> bool {
+        let is_quoted = self.value().is_string() && self.boolean() == Some(false);
+        if is_quoted {
+            self.changed("read as true, like every non-empty string in a Helm template");
+        }
+        is_quoted || self.switch(default)
+    }
+
     /// Reads a count. Any other value is reported as unsupported.
     pub fn count(&self, default: u16) -> u32 {
         u32::from(self.text().parse().unwrap_or_else(|_| {
@@ -277,7 +286,7 @@ impl Key {
         self.leaves().into_iter().filter_map(lost).collect()
     }
 
-    fn leaves(&self) -> Vec<Self> {
+    pub fn leaves(&self) -> Vec<Self> {
         let children = self.0.children.borrow();
         if children.is_empty() {
             return vec![self.clone()];

@@ -81,7 +81,7 @@ pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<Imported
     table::finish(&deployment.root);
     let intended = protection::Intended::of(&draft);
     repair::withhold(&mut draft, &secrets::Passwords::of(&input.documents));
-    protection::inspect(&mut draft, deployment, &input.documents);
+    protection::inspect(&mut draft, deployment, &input);
     input.finish(options);
     repair::until_valid(&mut draft)?;
     intended.keep(&mut draft)?;

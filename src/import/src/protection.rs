@@ -6,9 +6,10 @@
 use snafu::ensure;
 
 use crate::deployment::{Deployment, NOT_IN_INPUT};
-use crate::directives::TEMPLATED;
+use crate::directives::{self, TEMPLATED};
 use crate::draft::Draft;
 use crate::error::{Error, IncompleteSnafu};
+use crate::input::Input;
 use crate::key::{Key, UNKNOWN};
 use crate::table::is_one_of;
 
@@ -38,20 +39,43 @@ fn protects(key: &Key, note: &str) -> bool {
         || (note == UNKNOWN && path.contains("password"))
 }
 
+/// Reports the passwords and ACL in a section that is not imported, so that `inspect` finds them.
+pub(crate) fn point_out(section: &Key, note: &str) {
+    for key in section.leaves().iter().filter(|key| protects(key, "")) {
+        // Comments in configuration text do not count.
+        if directives::lines(&key.text()).nth(1).is_some() {
+            directives::parse(key, &[' ', '\t']);
+        }
+        for part in key.leaves().iter().filter(|part| protects(part, "")) {
+            part.unsupported(note);
+        }
+    }
+}
+
+/// Whether a lost key stands for settings that could not be read. These can set a password whatever the source's switch says.
+fn hides_settings(key: &Key, note: &str) -> bool {
+    let path = key.path().to_lowercase();
+    note.contains(NOT_IN_INPUT)
+        || (note == TEMPLATED && is_one_of(&path, "*[line-* *[include*"))
+        || is_one_of(&path, "*extravalkeyconfigs* *extrasecretvalkeyconfigs")
+}
+
 /// Looks for signs that a source without a password is protected after all. Call it before other deployments get their verdicts.
-pub(crate) fn inspect(draft: &mut Draft, deployment: &Deployment, documents: &[Key]) {
+pub(crate) fn inspect(draft: &mut Draft, deployment: &Deployment, input: &Input) {
     let open = draft.assigned(SOURCE).filter(|one| one.value == "None");
     let Some(switch) = open.map(|one| one.key.clone()) else {
         return;
     };
-    let losses: Vec<_> = documents.iter().flat_map(Key::losses).collect();
-    let is_unread = |note: &str| note.contains(NOT_IN_INPUT) || note == TEMPLATED;
-    let is_partial = deployment.is_subchart || losses.iter().any(|loss| is_unread(&loss.1));
+    let losses: Vec<_> = input.documents.iter().flat_map(Key::losses).collect();
+    let is_partial = deployment.is_subchart
+        || input.has_empty_file
+        || losses.iter().any(|loss| loss.1 == TEMPLATED);
+    let is_hidden = losses.iter().any(|(key, note)| hides_settings(key, note));
     let reason = if !switch.losses().is_empty() {
         "the source's switch for the password could not be read"
     } else if losses.iter().any(|(key, note)| protects(key, note)) {
         "an unsupported key configures a password or ACL"
-    } else if is_partial && switch.is_empty() {
+    } else if is_hidden || (is_partial && switch.is_empty()) {
         "a part of the source's configuration is missing, and may set a password"
     } else {
         return;

@@ -29,7 +29,8 @@ pub(crate) fn is_sensitive(name: &str) -> bool {
         "*existing* *file *files *path *module *passthrough",
     ) || is_one_of(name, "*/auth-secret */auth-tls-secret");
     !is_reference
-        && (is_one_of(&letters, SENSITIVE) || is_one_of(name, "*_KEY *SECRET_* *PASS_* *TOKEN_*"))
+        && (is_one_of(&letters, SENSITIVE)
+            || is_one_of(name, "*_KEY *SECRET_* *PASS_* *TOKEN_* *_HEADERS *_LICENSE"))
 }
 
 /// Whether text has an address with credentials, before its host or in its query.

@@ -1,8 +1,8 @@
 //! Recognizes the source of a resource or of Helm values.
 
 use super::evidence::{
-    Evidence, bitnami_chart, distinctive, is_unmistakable, last_segment, likely, of_reference,
-    product, strength,
+    Evidence, bitnami_chart, distinctive, is_unmistakable, is_unrelated, last_segment, likely,
+    mentions, of_reference, product, strength,
 };
 use super::wrappers::Release;
 use crate::deployment::Deployment;
@@ -126,7 +126,13 @@ fn blocks(release: &Release, options: &Options) -> Vec<Block> {
             .map_or(found, proven)
     };
     let named = bitnami_chart(&release.chart);
-    let by_keys = || distinctive(values).filter(|_| !is_umbrella(values));
+    let name = if release.chart.is_empty() {
+        values.file()
+    } else {
+        &release.chart
+    };
+    let is_related = forced.is_some() || !is_unrelated(values, name);
+    let by_keys = || distinctive(values).filter(|_| is_related && !is_umbrella(values));
     match of_reference(&release.repository, &release.chart).or_else(by_keys) {
         Some(Evidence::For(source)) => return at("", Some(corrected(proven(source)))),
         Some(Evidence::Against) => return at("", forced.map(proven)),
@@ -138,12 +144,8 @@ fn blocks(release: &Release, options: &Options) -> Vec<Block> {
     if let Some(source) = named.filter(|_| is_bitnami_version) {
         return at("", Some(corrected(proven(source))));
     }
-    let name = if release.chart.is_empty() {
-        values.file()
-    } else {
-        &release.chart
-    };
-    let own = likely(values, name).filter(|_| release.chart.is_empty() || product(name).is_some());
+    let own = likely(values, name)
+        .filter(|_| is_related && (release.chart.is_empty() || product(name).is_some()));
     let is_other_version =
         named.is_some() && release.version.is_given() && !release.chart.contains("valkey");
     let own = own.filter(|found| !is_other_version || found.0.bitnami_chart().is_none());
@@ -198,6 +200,10 @@ pub(super) fn deployments(release: &Release, options: &Options) -> Vec<Deploymen
             )
         };
         let global = release.values.child("global");
+        let names = format!("{} {} {path}", last_segment(root.file()), release.chart);
+        let is_product_assumed = source == Source::BitnamiValkey
+            && options.from.is_none()
+            && !mentions(&root, &names, "*valkey*");
         Deployment {
             source,
             id: format!("{}/{path}", release.id)
@@ -213,6 +219,7 @@ pub(super) fn deployments(release: &Release, options: &Options) -> Vec<Deploymen
             alias: alias.to_owned(),
             chart_version,
             is_ambiguous,
+            is_product_assumed,
             is_subchart: !path.is_empty(),
         }
     };

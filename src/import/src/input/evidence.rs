@@ -54,6 +54,11 @@ const OF_OWN_PRODUCTS: &str = "sentinel replica commonConfiguration global.redis
 const OTHER_PRODUCTS: &str = "*postgres* *timescale* *mysql* *mariadb* *mongo* *kafka* *zookeeper* *memcached* *etcd* *elasticsearch* *opensearch* \
     *minio* *nats *cassandra* *clickhouse* *influxdb* *keydb* *dragonfly* *grafana* *keycloak* *jenkins* *spark *seaweedfs*";
 
+/// The places where charts name the image of their product.
+const IMAGES: &str = "image image.repository image.name master.image server.image.repository";
+/// Keys that outweigh an image with an unknown name.
+const OF_OWN_LAYOUT: &str = "architecture sentinel replica commonConfiguration usePassword auth.enabled auth.existingSecret hardAntiAffinity";
+
 /// The names under which applications keep the address of a server.
 const ADDRESSES: &str = "host hosts hostname url urls uri addr addrs address addresses endpoint endpoints connectionUrl* connectionString";
 /// Keys that only make sense to a chart that runs the server.
@@ -156,6 +161,27 @@ fn has_other_image(values: &Key) -> bool {
     is_other_product(&image) || (image.contains("bitnami") && product(&image).is_none())
 }
 
+/// Whether a block or its name matches one of the lower-case patterns.
+pub(super) fn mentions(values: &Key, name: &str, patterns: &str) -> bool {
+    let text = format!("{name} {}", values.value());
+    is_one_of(&text.to_lowercase(), patterns)
+}
+
+/// Whether values run the image of some other product, and share only a few keys with one of the charts.
+pub(super) fn is_unrelated(values: &Key, name: &str) -> bool {
+    IMAGES
+        .split(' ')
+        .any(|path| !values.at(path).text().is_empty())
+        && !mentions(
+            values,
+            last_segment(name),
+            "*redis* *valkey* *rabbit* *erlang*",
+        )
+        && !has_bitnami_image(values)
+        && !values.at(OF_OWN_LAYOUT).is_given()
+        && strength(values).is_none_or(|fit| !fit.has_several_proofs())
+}
+
 /// The chart that a block's image belongs to, if that is Bitnami's.
 fn chart_of_image(values: &Key) -> Option<Source> {
     let repository = values.at("image.repository").text().to_lowercase();
@@ -175,7 +201,15 @@ fn is_client(values: &Key) -> bool {
     };
     // A parent chart can keep its own settings in the block of a subchart that it switches on.
     let is_switched = values.at("enabled install deploy").is_given();
-    let sections = ["sentinel", "cluster", "master", "standalone"].map(|name| values.child(name));
+    let sections = [
+        "sentinel",
+        "cluster",
+        "master",
+        "standalone",
+        "global.redis",
+        "global.valkey",
+    ]
+    .map(|path| values.at(path));
     !values.at(OF_SERVERS).is_given()
         && strength(values).is_none_or(|fit| !fit.is_conclusive())
         && ((has_address(values) && !is_switched) || sections.iter().any(has_address))

@@ -27,6 +27,8 @@ pub(crate) struct Input {
     /// Everything but plain values, with Lists unpacked and patches merged.
     pub objects: Vec<Key>,
     pub warnings: Vec<String>,
+    /// Whether a file has no text at all, like the output of a command that failed.
+    pub has_empty_file: bool,
     releases: Vec<Release>,
     deployments: Vec<Deployment>,
 }
@@ -35,9 +37,14 @@ impl Input {
     pub fn read(files: &[(String, Vec<u8>)], options: &Options) -> Result<Self, Error> {
         let mut input = Self::default();
         for (name, bytes) in files {
-            input
-                .documents
-                .extend(parse::file(name, bytes, &mut input.warnings)?);
+            let documents = parse::file(name, bytes, &mut input.warnings)?;
+            if documents.is_empty() && bytes.trim_ascii().is_empty() {
+                input.has_empty_file = true;
+                input.warnings.push(format!(
+                    "Check why {name} is empty. If a command such as `helm get values` failed, import again."
+                ));
+            }
+            input.documents.extend(documents);
         }
         let layers = input.collect_objects();
         let plain = layers
@@ -126,6 +133,7 @@ impl Input {
                 alias: kind.to_owned(),
                 chart_version: Key::default(),
                 is_ambiguous: false,
+                is_product_assumed: false,
                 is_subchart: false,
             });
         };
@@ -277,11 +285,13 @@ impl Input {
 
 fn is_selected(deployment: &Deployment, options: &Options) -> bool {
     let id = format!("/{}/", deployment.id).to_lowercase();
+    let namespace = format!("{}/", deployment.namespace);
+    let is_named = |key: &str| id.contains(&format!("/{key}/"));
     options
         .from
         .is_none_or(|source| source == deployment.source)
-        && options
-            .key
-            .as_ref()
-            .is_none_or(|key| id.contains(&format!("/{}/", key.to_lowercase())))
+        && options.key.as_ref().is_none_or(|key| {
+            let key = key.to_lowercase();
+            is_named(&key) || key.strip_prefix(&namespace).is_some_and(is_named)
+        })
 }

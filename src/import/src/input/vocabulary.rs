@@ -156,6 +156,10 @@ impl Fit {
         self.source.is_some_and(|one| one.bitnami_chart().is_some())
     }
 
+    pub const fn has_several_proofs(&self) -> bool {
+        self.proof >= 2 * PROOF
+    }
+
     /// Whether it has more than one weak proof.
     pub const fn is_conclusive(&self) -> bool {
         self.proof > COMMON

@@ -50,7 +50,7 @@ impl Unwrapper<'_> {
                 .at("helmCharts releases")
                 .items()
                 .iter()
-                .map(|entry| self.listed(entry))
+                .map(|entry| self.listed(object, entry))
                 .collect(),
         }
     }
@@ -90,6 +90,7 @@ impl Unwrapper<'_> {
             release.version = repository.at("spec.ref.tag spec.ref.semver");
         }
         let mut files = spec.at("chart.spec.valuesFiles valuesSecrets").items();
+        let mut targeted = Vec::new();
         for reference in spec.child("valuesFrom").items() {
             let data = self.object(&reference.child("kind").text(), &reference, object);
             let data = data.child(if reference.child("kind").is("Secret") {
@@ -104,18 +105,31 @@ impl Unwrapper<'_> {
             } else if path.is_empty() {
                 files.push(reference);
             } else if content.is_given() {
-                release.set(&path.text(), &content);
+                targeted.push((path.text(), content));
             } else {
                 // The tables handle this like any other placeholder. A password needs no value.
-                release.set(&path.text(), &path.parsed("${valuesFrom}".into()));
+                targeted.push((path.text(), path.parsed("${valuesFrom}".into())));
             }
         }
+        // In k3s, the HelmChartConfig of the same name overrides the values of a HelmChart.
+        let mut overrides = Key::default();
+        if object.child("kind").is("HelmChart") {
+            overrides = self
+                .object("HelmChartConfig", &object.child("metadata"), object)
+                .child("spec");
+        }
+        files.extend(overrides.child("valuesSecrets").items());
         self.require(&mut release, files);
-        release.values = release
-            .values
-            .merged(&embedded(&spec.at("values valuesContent"), self.warnings)?);
-        for (path, value) in spec.child("set").fields() {
-            release.set(&path, &value);
+        for layer in [spec, &overrides] {
+            for name in ["valuesContent", "values"] {
+                release.values = release
+                    .values
+                    .merged(&embedded(&layer.child(name), self.warnings)?);
+            }
+        }
+        // A reference with a `targetPath` overrides even the inline values.
+        for (path, value) in targeted.into_iter().chain(spec.child("set").fields()) {
+            release.set(&path, &typed(&value));
         }
         Ok(release)
     }
@@ -146,17 +160,20 @@ impl Unwrapper<'_> {
         let mut files = helm.child("valueFiles").items();
         files.retain(|file| !(is_packaged && file.is("values.yaml")));
         self.require(&mut release, files);
-        release.set_all(&helm.child("parameters"));
+        release.set_all(&helm.child("parameters"), false);
         Ok(release)
     }
 
-    /// An entry of kustomize's `helmCharts` or helmfile's `releases`.
-    fn listed(&mut self, entry: &Key) -> Result<Release, Error> {
+    /// An entry of kustomize's `helmCharts` or helmfile's `releases`. In both, the namespace of the file overrides the entry's.
+    fn listed(&mut self, object: &Key, entry: &Key) -> Result<Release, Error> {
         let name = entry.at("releaseName name").text();
         let mut release = Release {
             id: format!("release/{name}"),
             name,
-            namespace: entry.child("namespace").text(),
+            namespace: object
+                .child("namespace")
+                .or(entry.child("namespace").text())
+                .text(),
             chart: entry.at("chart name").text(),
             repository: entry.child("repo").text(),
             version: entry.child("version"),
@@ -179,7 +196,8 @@ impl Unwrapper<'_> {
             .iter()
             .fold(release.values, |values, layer| values.merged(layer));
         self.require(&mut release, files);
-        release.set_all(&entry.child("set"));
+        release.set_all(&entry.child("set"), false);
+        release.set_all(&entry.child("setString"), true);
         Ok(release)
     }
 
@@ -199,13 +217,26 @@ impl Unwrapper<'_> {
     }
 }
 
+/// The value of a `--set` parameter, in which `false` is no string.
+fn typed(value: &Key) -> Key {
+    if value.value().is_string() && value.text().eq_ignore_ascii_case("false") {
+        value.parsed(false.into())
+    } else {
+        value.clone()
+    }
+}
+
 impl Release {
-    fn set_all(&mut self, parameters: &Key) {
+    fn set_all(&mut self, parameters: &Key, are_strings: bool) {
         for parameter in parameters.items() {
-            self.set(
-                &parameter.child("name").text(),
-                &parameter.at("value values"),
-            );
+            let value = parameter.at("value values");
+            let is_string = are_strings || parameter.child("forceString").is("true");
+            let value = match value.value().as_bool() {
+                Some(switch) if is_string => value.parsed(switch.to_string().into()),
+                _ if is_string => value,
+                _ => typed(&value),
+            };
+            self.set(&parameter.child("name").text(), &value);
         }
     }
 

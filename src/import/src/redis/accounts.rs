@@ -7,6 +7,8 @@ use crate::prelude::*;
 pub(super) const DEFAULT_USER: &str =
     "the default user is the administrator; give applications users in authentication.users";
 pub(super) const NO_LOGIN: &str = "no password is valid for the source's default user";
+pub(super) const RESTRICTED: &str =
+    "the source restricts its default user, which is the administrator here";
 const FROM_SECRET: &str = "the password is read from a Secret";
 
 /// The arguments of a directive. With unbalanced quotes, they are split at spaces.
@@ -74,10 +76,12 @@ impl Account {
 }
 
 /// Maps the last `requirepass` and `aclfile`, and the `user` lines. The latter two replace what `requirepass` sets.
+///
+/// `file` can also be the section with which a chart or operator mounts an ACL file.
 pub(super) fn import(draft: &mut Draft, required: &Key, users: &[Key], file: &Key) {
     let is_set = |key: &Key| words(key).iter().any(|word| !word.is_empty());
     let accounts: Vec<_> = users.iter().map(|key| (Account::of(key), key)).collect();
-    let mut is_required = is_set(required);
+    let (mut is_required, mut is_open) = (is_set(required), false);
     for (index, (account, key)) in accounts.iter().enumerate() {
         let mut later = accounts[index + 1..].iter();
         match later.find(|other| other.0.name == account.name) {
@@ -85,16 +89,20 @@ pub(super) fn import(draft: &mut Draft, required: &Key, users: &[Key], file: &Ke
             Some(_) => key.not_needed("overridden by a later directive"),
             None if account.name == "default" => {
                 default_user(draft, account, key);
-                is_required &= account.is_on && account.accepts_any_password;
+                is_required &= !account.closes_server();
+                is_open = !account.closes_server();
             }
             None => user(draft, account, key),
         }
     }
-    if is_set(file) {
+    if is_set(file) || file.value().is_object() {
         file.unsupported("declare ACL users in authentication.users, with passwords from Secrets");
-        draft.protection = Some("the source has an ACL file");
+        withdraw_password(draft, "the source has an ACL file");
     } else if is_required {
         password(draft, required, "the value of requirepass");
+    }
+    if is_open && draft.get("authentication.source") == "Secret" {
+        draft.step("Give every client the password. The source's default user has nopass, so clients may connect without one today.");
     }
     file.not_needed("empty");
     required.not_needed("empty, or replaced by the ACL rules of the default user");
@@ -111,6 +119,7 @@ fn default_user(draft: &mut Draft, account: &Account, key: &Key) {
     }
     if !account.has_all_rights() {
         key.unsupported(DEFAULT_USER);
+        return withdraw_password(draft, RESTRICTED);
     }
     if !account.passwords.is_empty() {
         password(draft, key, "the default user's password");
@@ -137,6 +146,14 @@ fn user(draft: &mut Draft, account: &Account, key: &Key) {
 /// Gives the default user a new password, because the source accepts none of those in the input.
 pub(super) fn generate_password(draft: &mut Draft, reason: &str) {
     draft.adjust("authentication.source", "Generated", reason);
+}
+
+/// Requires a new password, because the one in the input may not have an administrator's rights in the source.
+pub(super) fn withdraw_password(draft: &mut Draft, reason: &'static str) {
+    draft.protection = Some(reason);
+    if draft.get("authentication.source") == "Secret" {
+        generate_password(draft, reason);
+    }
 }
 
 fn password(draft: &mut Draft, key: &Key, content: &str) {

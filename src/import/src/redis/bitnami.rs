@@ -6,6 +6,11 @@ use crate::bitnami::{self, IGNORED, PARENTS, Release};
 use crate::kubernetes::service::{FIXED_PORTS, keep_name, service};
 use crate::kubernetes::{pod, scheduling, storage};
 use crate::prelude::*;
+use crate::protection::point_out;
+use crate::version::{Product, Series, numbers};
+
+const OWN_PASSWORD: &str =
+    "replicas cannot have their own password or ACL; all servers use authentication";
 
 const ROOT: Table = &[
     ("tls auth.acl", Optional),
@@ -104,21 +109,45 @@ struct Layout {
     replicas: u32,
 }
 
+/// Whether the values have only the key names from before `redis` chart 14.
+fn has_legacy_keys(root: &Key) -> bool {
+    root.at("usePassword cluster.enabled cluster.slaveCount slave configmap")
+        .is_given()
+        && !root
+            .at("auth architecture replica commonConfiguration")
+            .is_given()
+}
+
+/// The server series that `--source-version` or the image tag states.
+fn stated_series(context: &Context<'_>) -> Option<Series> {
+    let tag = numbers(&context.root().at("image.tag").text());
+    let series = |version: &[u32]| Product::Redis.series(version);
+    series(&context.server_version).or_else(|| series(&tag))
+}
+
+/// Reports old keys beside a server that later charts ship. Redis 6.2 came with both chart generations.
+fn doubt_generation(draft: &mut Draft, context: &Context<'_>) {
+    if context.chart_version.is_empty()
+        && has_legacy_keys(context.root())
+        && stated_series(context).is_some_and(|series| series >= (6, 2))
+    {
+        draft.protection = Some("the source's chart may ignore usePassword");
+        draft.step("Import again with the chart version, as in --source-version chart-18.6.2. From version 14, the chart ignores keys such as usePassword and cluster.");
+    }
+}
+
 impl Layout {
     fn of(context: &Context<'_>) -> Self {
         let root = context.root();
         let product = context.deployment.source.bitnami_chart().unwrap_or("redis");
-        let has_legacy_keys = root
-            .at("usePassword cluster.enabled cluster.slaveCount slave configmap")
-            .is_given()
-            && !root
-                .at("auth architecture replica commonConfiguration")
-                .is_given();
+        // No chart before version 14 ships Redis 7.
+        let looks_legacy =
+            has_legacy_keys(root) && stated_series(context).is_none_or(|series| series.0 < 7);
         let is_legacy = product == "redis"
             && context
                 .chart_version
                 .first()
-                .map_or(has_legacy_keys, |major| *major < 14);
+                .map_or(looks_legacy, |major| *major < 14);
         let [architecture, replica, count] = if is_legacy {
             ["cluster.enabled", "slave", "cluster.slaveCount"]
         } else {
@@ -166,6 +195,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
         layout.product,
         layout.is_legacy.then_some((6, 2)),
     );
+    doubt_generation(&mut draft, context);
     let (auth, enabled) = if layout.is_legacy {
         apply(&mut draft, root, LEGACY, "");
         for name in ["securityContext", "containerSecurityContext"] {
@@ -228,6 +258,9 @@ fn configuration(
         .child("disableCommands")
         .or(json!(["FLUSHDB", "FLUSHALL"]));
     let data = context.config_map(&existing);
+    if layout.replicas > 0 && !has_sentinel {
+        point_out(&data.child("replica.conf"), OWN_PASSWORD);
+    }
     if data.is_given() {
         for key in files.iter().chain([&disabled]) {
             key.not_needed("existingConfigmap takes precedence");
@@ -269,6 +302,9 @@ fn without_sentinel(draft: &mut Draft, release: &Release<'_>, layout: &Layout) {
         &layout.architecture,
         (&layout.count, path),
     );
+    if layout.replicas > 0 {
+        point_out(&layout.replica, OWN_PASSWORD);
+    }
     if draft.chart == "redis-sentinel" {
         layout.replica.changed("replicas use the master's settings");
     }

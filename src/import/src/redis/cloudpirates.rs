@@ -222,7 +222,20 @@ fn configuration(context: &Context<'_>, is_valkey: bool, conf: &mut Conf) {
         }
     }
     conf.text(&root.child("extraConfig"));
-    conf.flags(&root.child("extraFlags"));
+    // The Redis chart appends its password to the file, and the Valkey chart passes it as the last flag.
+    let flags = root.child("extraFlags");
+    if is_valkey {
+        conf.flags(&flags);
+    }
+    if root.at("auth.enabled").condition(true) {
+        conf.prefer_chart_password();
+    }
+    if !is_valkey {
+        conf.flags(&flags);
+        if root.at("auth.acl.enabled").switch(false) {
+            conf.push("aclfile", root.at("auth.acl"));
+        }
+    }
 }
 
 fn master_service(draft: &mut Draft, key: &Key, _: &str) {

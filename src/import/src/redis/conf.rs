@@ -188,6 +188,19 @@ impl Conf {
         last
     }
 
+    /// Drops the `requirepass` lines so far, because the password of the source's chart replaces them.
+    pub fn prefer_chart_password(&mut self) {
+        for key in self.take("requirepass") {
+            key.not_needed("the password of the source's chart takes precedence");
+        }
+    }
+
+    /// Whether the last `requirepass` so far has this value.
+    pub fn requires(&self, password: &str) -> bool {
+        let last = self.0.iter().rfind(|one| one.0 == "requirepass");
+        last.is_some_and(|one| words(&one.1) == [password])
+    }
+
     /// Maps the directives. Resources and storage must be mapped first.
     pub fn apply(mut self, draft: &mut Draft) {
         let version = Version::deserialize(draft.get("version")).unwrap_or(Version::RECOMMENDED);

@@ -70,26 +70,49 @@ fn matches(pattern: &[u8], name: &[u8]) -> bool {
     reached[name.len()]
 }
 
+/// The path of an `include` directive.
+fn included_path(directive: &Directive) -> Option<String> {
+    let path = words(&directive.key).concat();
+    let is_include = directive.name.eq_ignore_ascii_case("include");
+    is_include.then(|| path.trim_start_matches("./").to_owned())
+}
+
 /// The server files of the input, each parsed once.
 struct Files<'a>(Vec<(&'a str, Vec<Directive>)>);
 
 impl Files<'_> {
+    /// The number of trailing segments that a path has in common with that of a file.
+    fn likeness(&self, path: &str, index: usize) -> usize {
+        let names = self.0[index].0.rsplit(['/', '\\']);
+        path.rsplit(['/', '\\'])
+            .zip(names)
+            .take_while(|(pattern, name)| matches(pattern.as_bytes(), name.as_bytes()))
+            .count()
+    }
+
+    /// Whether another included path fits a file at least as well. One file cannot stand for two.
+    fn is_contested(&self, path: &str, index: usize) -> bool {
+        let is_exact = |path: &str| !path.contains(['*', '?']);
+        let others = self.0.iter().enumerate().filter(|file| file.0 != index);
+        let mut paths = others
+            .flat_map(|(_, file)| &file.1)
+            .filter_map(included_path);
+        is_exact(path)
+            && paths.any(|other| {
+                other != path
+                    && is_exact(&other)
+                    && self.likeness(&other, index) >= self.likeness(path, index)
+            })
+    }
+
     /// The files that a directive of the file `from` includes, in the order of their names.
     ///
     /// The user's copies are not at the server's paths, so the files whose paths have the most trailing segments in common win.
     fn included(&self, from: usize, directive: &Directive) -> Vec<usize> {
-        if !directive.name.eq_ignore_ascii_case("include") {
+        let Some(path) = included_path(directive) else {
             return Vec::new();
-        }
-        let path = words(&directive.key).concat();
-        let likeness = |index: &usize| {
-            let pairs = path
-                .rsplit(['/', '\\'])
-                .zip(self.0[*index].0.rsplit(['/', '\\']));
-            pairs
-                .take_while(|(pattern, name)| matches(pattern.as_bytes(), name.as_bytes()))
-                .count()
         };
+        let likeness = |index: &usize| self.likeness(&path, *index);
         let others = (0..self.0.len()).filter(|index| *index != from);
         let best = others
             .clone()
@@ -98,6 +121,7 @@ impl Files<'_> {
             .unwrap_or(0);
         let mut found: Vec<_> = others
             .filter(|index| best > 0 && likeness(index) == best)
+            .filter(|index| !self.is_contested(&path, *index))
             .collect();
         found.sort_by_key(|index| self.0[*index].0);
         found

@@ -198,6 +198,9 @@ fn configuration(draft: &mut Draft, context: &Context<'_>, has_storage: bool) {
     let files = context.config_map(&section.at("redisConfig.additionalRedisConfig"));
     conf.text(&files.child("redis-additional.conf"));
     conf.dynamic(&spec.at("redisConfig.dynamicConfig"));
+    if !spec.child("acl").is_empty() {
+        conf.push("aclfile", spec.child("acl"));
+    }
     conf.apply(draft);
     files.not_needed(IGNORED);
 }

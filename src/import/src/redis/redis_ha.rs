@@ -89,7 +89,13 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     }
     hard.not_needed("affinity takes precedence");
     volume(&mut draft, root);
-    let conf = configuration(&mut draft, root);
+    let mut conf = configuration(&mut draft, root);
+    // The chart appends its password to the configuration. In a custom one, it only replaces the placeholder.
+    if root.child("auth").condition(false)
+        && (root.at("redis.customConfig").is_empty() || conf.requires("replace-default-auth"))
+    {
+        conf.prefer_chart_password();
+    }
     sentinel::configuration(&mut draft, &root.at("sentinel.customConfig"), "");
     apply(&mut draft, root, ROOT, "");
     sentinel::place_like_servers(&mut draft, root);
@@ -114,7 +120,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
 fn password(draft: &mut Draft, release: &Release<'_>) {
     let root = release.context.root();
     let (enabled, key) = (root.child("auth"), root.child("authKey").or("auth"));
-    if enabled.switch(false) {
+    if enabled.condition(false) {
         draft.set("authentication.source", "Secret", &enabled);
         release.password(
             draft,
@@ -136,7 +142,7 @@ fn password(draft: &mut Draft, release: &Release<'_>) {
             "",
         );
     }
-    if root.at("sentinel.auth").switch(false) {
+    if root.at("sentinel.auth").condition(false) {
         draft.protection = Some(sentinel::PROTECTED);
     }
     sentinel::require_password(draft, &root.at("sentinel.auth"), "sentinel.auth", false);

@@ -69,7 +69,7 @@ pub(super) fn chart_password(
     enabled: &Key,
     own_key: &str,
 ) {
-    if enabled.switch(true) {
+    if enabled.condition(true) {
         draft.set("authentication.source", "Secret", enabled);
         release.password(
             draft,

@@ -149,6 +149,10 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     apply(&mut draft, root, ROOT, "");
     release.workload(&mut draft, root);
     conf.text(&root.at("valkeyConfig extraConfig"));
+    // The chart's ACL file replaces what `requirepass` sets.
+    if root.at("auth.enabled").condition(false) {
+        conf.prefer_chart_password();
+    }
     conf.apply(&mut draft);
     release.common(&mut draft);
     keep_name(
@@ -199,7 +203,7 @@ fn volume(draft: &mut Draft, root: &Key, is_new: bool, has_replicas: bool) {
 fn users(draft: &mut Draft, release: &Release<'_>, conf: &mut Conf) {
     let auth = release.context.root().child("auth");
     let (enabled, existing) = (auth.child("enabled"), auth.child("usersExistingSecret"));
-    if !enabled.switch(false) {
+    if !enabled.condition(false) {
         draft.set("authentication.source", "None", &enabled);
         return auth.not_needed("authentication is disabled");
     }
@@ -224,6 +228,7 @@ fn users(draft: &mut Draft, release: &Release<'_>, conf: &mut Conf) {
         if name == "default" {
             if !accounts::has_all_rights(&rules.text()) {
                 rules.unsupported(accounts::DEFAULT_USER);
+                accounts::withdraw_password(draft, accounts::RESTRICTED);
             }
             draft.set("authentication.secretKey", key, &user);
         } else {

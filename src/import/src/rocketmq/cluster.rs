@@ -211,6 +211,10 @@ fn brokers(draft: &mut Draft, context: &Context<'_>) {
         volume
             .unsupported("only a ConfigMap is read; copy the properties to brokers.configuration");
     }
+    if volume.is_given() && !data.is_given() {
+        conf::access_control(draft, &Key::default(), "");
+        draft.step("Pass the ConfigMap with the brokers' properties too. The values enforce ACL, because the missing properties may turn it on.");
+    }
     spec.child("volumes")
         .not_needed("the chart mounts its own configuration");
     component(draft, context, spec, "brokers");

@@ -39,7 +39,7 @@ const PROPERTIES: Table = &[
 ];
 
 pub(super) fn properties(draft: &mut Draft, key: &Key) {
-    for directive in directives::parse(key, &['=', ':']) {
+    for directive in directives::parse(key, &['=', ':', ' ', '\t']) {
         if directive.is_templated {
             directive.key.unsupported(TEMPLATED);
             if is_one_of(&directive.name, ACL) {
@@ -56,7 +56,7 @@ pub(super) fn properties(draft: &mut Draft, key: &Key) {
 }
 
 /// Any value but `false`, such as a placeholder, may turn ACL on.
-fn access_control(draft: &mut Draft, key: &Key, _: &str) {
+pub(super) fn access_control(draft: &mut Draft, key: &Key, _: &str) {
     if key.boolean() == Some(false) {
         return key.not_needed("this value needs no setting");
     }

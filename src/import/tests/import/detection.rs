@@ -204,6 +204,11 @@ fn client_settings_and_other_products_are_no_servers() {
         "redis: {enabled: true, pdb: {enabled: false}, resources: {}}",
         "init: {waitForRedis: {enabled: true, resourcesPreset: nano}}",
         "bus: {cluster: {replicas: 3}}",
+        "{image: {repository: example/alerts}, service: {clusterPort: 9094}, replicaCount: 1}",
+        "{image: {repository: example/planner}, dataStorage: 5Gi}",
+        "{image: {name: documents}, cluster: {replicas: 3}}",
+        "master: {image: example/builds, resources: {}}",
+        "{global: {redis: {host: kv, auth: {enabled: true}}}, redis: {install: false}}",
         "dashboards: {extraPlugins: [clock]}",
         "{master: {replicaCount: 3}, data: {replicaCount: 2}}",
         "{architecture: standalone, primary: {}, image: {repository: mirror/postgresql, tag: 16.1.0-debian-11-r0}}",
@@ -220,4 +225,14 @@ fn a_file_name_does_not_hide_a_subchart() {
         .unsupported(&[])
         .has("authentication.source: Generated")
         .advises("helm get values --all", true);
+}
+
+#[test]
+fn valkey_is_confirmed_unless_something_names_it() {
+    let text = b"{architecture: standalone, primary: {persistence: {size: 1Gi}}}";
+    for (name, is_asked) in [("values.yaml", true), ("valkey.yaml", false)] {
+        import_files(&[(name.to_owned(), text.to_vec())], |_| {})
+            .unwrap()
+            .advises("source runs Valkey", is_asked);
+    }
 }

@@ -110,3 +110,27 @@ fn resources_of_other_namespaces_keep_their_own_users_and_secrets() {
     assert_eq!(granted, [["mq", "mq"], ["shop", "shop"]]);
     assert!(!outcome.report.is_complete());
 }
+
+#[test]
+fn the_namespace_of_a_kustomization_applies_to_its_charts() {
+    let map = |namespace: &str, seconds: u8| {
+        format!(
+            "{{kind: ConfigMap, metadata: {{name: a, namespace: {namespace}}}, data: {{redis.conf: timeout {seconds}}}}}"
+        )
+    };
+    let charts = "{namespace: prod, helmCharts: [{name: redis, version: 18.6.2, valuesInline: {existingConfigmap: a}}]}";
+    try_import(&[charts, &map("dev", 1), &map("prod", 2)], |_| {})
+        .unwrap()
+        .has("tuning.timeoutSeconds: 2")
+        .advises("kubectl -n prod get secret", true);
+}
+
+#[test]
+fn a_unique_name_can_be_selected_with_its_namespace() {
+    let select = |key: &str| {
+        let text = "{kind: Redis, metadata: {name: a, namespace: prod}, spec: {}}";
+        try_import(&[text], |options| options.key = Some(key.into())).is_ok()
+    };
+    assert!(select("prod/Redis/a"));
+    assert!(!select("dev/Redis/a"));
+}

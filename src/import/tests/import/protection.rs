@@ -1,7 +1,7 @@
 //! A protected source stays protected, no credential becomes valid, and the report names those that clients need.
 
 use midships_import::Source;
-use midships_import::Status::Changed;
+use midships_import::Status::{Changed, Unsupported};
 use serde_json::{Value, json};
 
 use crate::seeded::{cases, pick, random, respell};
@@ -229,6 +229,7 @@ fn rocketmq_keeps_its_acl_on_every_version() {
             &[
                 "aclEnable=true",
                 "aclEnable = TRUE",
+                "aclEnable true",
                 "authenticationEnabled={{ .a }}",
             ],
         );
@@ -310,4 +311,216 @@ fn a_file_with_comments_in_another_encoding_keeps_its_password() {
     import_files(&files, |_| {})
         .unwrap()
         .reports("conf[requirepass]", Changed);
+}
+
+fn from(source: Source, text: &str) -> Outcome {
+    try_import(&[text], |options| options.from = Some(source)).unwrap()
+}
+
+#[test]
+fn empty_input_is_not_taken_for_default_values() {
+    for source in [Source::RedisHa, Source::ValkeyHelm] {
+        assert_protected(from(source, "\n").advises("0.yaml is empty", true));
+        for text in [
+            "null\n",
+            "{}",
+            "USER-SUPPLIED VALUES:\nnull\n",
+            "USER-SUPPLIED VALUES:\n",
+        ] {
+            from(source, text).has("authentication.source: None");
+        }
+    }
+}
+
+#[test]
+fn an_old_switch_does_not_open_a_later_server() {
+    for (tag, expected) in [
+        ("6.0.9", "None"),
+        ("6.2.7", "Generated"),
+        ("7.2.4", "Secret"),
+    ] {
+        let outcome = imported(&format!(
+            "{{image: {{repository: bitnami/redis, tag: {tag}}}, usePassword: false}}"
+        ));
+        assert_eq!(source_of(&outcome), expected, "{tag}");
+        outcome.advises("with the chart version", expected != "None");
+    }
+    try_import(&["usePassword: false"], |options| {
+        options.source_version = Some("7.2".into())
+    })
+    .unwrap()
+    .has("authentication.source: Secret");
+}
+
+#[test]
+fn the_layer_that_wins_in_the_source_decides_the_password() {
+    let flux = "{kind: HelmRelease, metadata: {name: a}, spec: {chart: {spec: {chart: redis-ha}}, values: {auth: OLD},
+        valuesFrom: [{kind: ConfigMap, name: b, valuesKey: c, targetPath: auth}]}}\n---\n{kind: ConfigMap, metadata: {name: b}, data: {c: 'NEW'}}";
+    let k3s = "{kind: HelmChart, metadata: {name: a}, spec: {chart: redis-ha, valuesContent: 'auth: OLD'}}\n---\n\
+        {kind: HelmChartConfig, metadata: {name: a}, spec: {valuesContent: 'auth: NEW'}}";
+    let argo = "{kind: Application, metadata: {name: a}, spec: {source: {chart: redis-ha,
+        helm: {values: 'auth: OLD', parameters: [{name: auth, value: 'NEW'}]}}}}";
+    for text in [flux, k3s, argo] {
+        for (is_on, expected) in [(true, "Secret"), (false, "None")] {
+            let text = text
+                .replace("NEW", &is_on.to_string())
+                .replace("OLD", &(!is_on).to_string());
+            assert_eq!(source_of(&imported(&text)), expected, "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_quoted_false_turns_the_password_on() {
+    for text in [
+        "{hardAntiAffinity: true, auth: 'false'}",
+        "{architecture: standalone, auth: {enabled: 'false'}}",
+        "{kind: Application, metadata: {name: a}, spec: {source: {chart: redis-ha, helm: {parameters: [{name: auth, value: 'false', forceString: true}]}}}}",
+        "releases: [{name: a, chart: a/redis-ha, setString: [{name: auth, value: false}]}]",
+    ] {
+        imported(text).has("authentication.source: Secret");
+    }
+    imported("{hardAntiAffinity: true, auth: no}").has("authentication.source: None");
+}
+
+#[test]
+fn one_file_does_not_stand_for_two_includes() {
+    for name in ["a/c.conf", "c.conf"] {
+        let files = [
+            ("redis.conf", "include a/c.conf\ninclude b/c.conf"),
+            (name, "timeout 1"),
+        ];
+        let files = files.map(|(name, text)| (name.to_owned(), text.as_bytes().to_vec()));
+        assert_protected(
+            import_files(&files, |_| {})
+                .unwrap()
+                .has("tuning.timeoutSeconds: 1"),
+        );
+    }
+}
+
+#[test]
+fn a_password_of_the_replicas_is_reported() {
+    let with = |replica: &str| {
+        imported(&format!(
+            "{{auth: {{enabled: false}}, replica: {{replicaCount: 1, {replica}}}}}"
+        ))
+    };
+    assert_protected(
+        with(r#"configuration: "hz 20\nrequirepass s3cr3t""#)
+            .reports("replica.configuration[requirepass]", Unsupported),
+    );
+    assert_protected(&with("extraFlags: [--requirepass, s3cr3t]"));
+    with(r#"configuration: "hz 20\n# requirepass s3cr3t""#).has("authentication.source: None");
+}
+
+#[test]
+fn a_missing_part_outweighs_a_switch_that_is_off() {
+    for text in [
+        "{architecture: standalone, auth: {enabled: false}, existingConfigmap: more}",
+        "{auth: {enabled: false}, commonConfiguration: include /etc/more.conf}",
+        "{auth: {enabled: false}, commonConfiguration: '{{ .Values.more }}'}",
+        "{dataStorage: {}, auth: {enabled: false}, extraSecretValkeyConfigs: true}",
+        "releases: [{name: a, chart: a/redis-ha, values: [{auth: false}], secrets: [more.yaml]}]",
+        "{kind: HelmRelease, metadata: {name: a}, spec: {chart: {spec: {chart: redis-ha}}, values: {auth: false}, valuesFrom: [{kind: Secret, name: more}]}}",
+    ] {
+        assert_protected(&imported(text));
+    }
+    imported("{kind: Broker, metadata: {name: a}, spec: {volumes: [{configMap: {name: more}}]}}")
+        .has("accessControl.enforced: true")
+        .advises("missing properties", true);
+}
+
+#[test]
+fn the_password_that_the_source_reads_last_is_kept() {
+    let (own, login) = (
+        "auth: true, existingSecret: login",
+        "auth: {existingSecret: login}",
+    );
+    for (source, auth, rest, is_kept) in [
+        (
+            Source::RedisHa,
+            own,
+            "redis: {customConfig: requirepass replace-default-auth}",
+            true,
+        ),
+        (
+            Source::RedisHa,
+            own,
+            "redis: {config: {requirepass: s3cr3t}}",
+            true,
+        ),
+        (
+            Source::RedisHa,
+            own,
+            "redis: {customConfig: requirepass s3cr3t}",
+            false,
+        ),
+        (
+            Source::CloudPiratesRedis,
+            login,
+            "extraConfig: requirepass s3cr3t",
+            true,
+        ),
+        (
+            Source::CloudPiratesRedis,
+            login,
+            "extraFlags: [--requirepass s3cr3t]",
+            false,
+        ),
+        (
+            Source::CloudPiratesValkey,
+            login,
+            "config: {extraConfig: [requirepass s3cr3t]}",
+            true,
+        ),
+        (
+            Source::BitnamiRedis,
+            login,
+            "commonConfiguration: requirepass s3cr3t",
+            false,
+        ),
+    ] {
+        let outcome = from(source, &format!("{{{auth}, {rest}}}"));
+        outcome.has("authentication.source: Secret");
+        assert_eq!(
+            outcome.values["authentication"]["secretName"] == "login",
+            is_kept,
+            "{rest}"
+        );
+    }
+}
+
+#[test]
+fn a_password_gains_no_rights() {
+    for text in [
+        "user default on >s3cr3t ~cache:* +get",
+        "requirepass s3cr3t\nuser default on nopass ~cache:* +get",
+        "{auth: {enabled: true, aclUsers: {default: {permissions: '~cache:* +get', password: s3cr3t}}}}",
+        "{auth: {existingSecret: login}, commonConfiguration: aclfile /etc/users.acl}",
+        "{auth: {existingSecret: login, acl: {enabled: true, existingSecret: users}}, config: {content: hz 20}}",
+        "{kind: Redis, metadata: {name: a}, spec: {kubernetesConfig: {redisSecret: {name: login, key: a}}, acl: {secret: {secretName: users}}}}",
+    ] {
+        let outcome = imported(text);
+        assert_eq!(source_of(&outcome), "Generated", "{text}");
+        assert_protected(&outcome);
+    }
+    imported("requirepass s3cr3t\nuser default on nopass ~* +@all")
+        .advises("Give every client the password", true);
+}
+
+#[test]
+fn a_carriage_return_does_not_end_a_comment() {
+    imported("requirepass s3cr3t\n# old\rrequirepass \"\"\n").has("authentication.source: Secret");
+    imported("# old\rrequirepass s3cr3t\r\n").has("authentication.source: Secret");
+}
+
+#[test]
+fn headers_and_licenses_in_variables_are_withheld() {
+    for name in ["OTEL_EXPORTER_OTLP_HEADERS", "NEW_RELIC_LICENSE"] {
+        imported(&format!(
+            "master: {{extraEnvVars: [{{name: {name}, value: team=s3cr3t}}]}}"
+        ))
+        .has("server.pod.env: null");
+    }
 }

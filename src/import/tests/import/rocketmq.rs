@@ -49,3 +49,11 @@ fn transfers_between_the_same_clusters_are_one_release() {
         .unsupported(&[])
         .has("topics: [a, b]");
 }
+
+#[test]
+fn a_space_separates_a_property_from_its_value() {
+    let settings = r#"{kind: ConfigMap, metadata: {name: settings}, data: {broker-common.conf: "aclEnable true\nbrokerRole : SYNC_MASTER"}}"#;
+    try_import(&[BROKER, settings], |_| {})
+        .unwrap()
+        .has("{accessControl.enforced: true, brokers.replication: Synchronous}");
+}
