@@ -55,7 +55,7 @@ const OTHER_PRODUCTS: &str = "*postgres* *timescale* *mysql* *mariadb* *mongo* *
     *minio* *nats *cassandra* *clickhouse* *influxdb* *keydb* *dragonfly* *grafana* *keycloak* *jenkins* *spark *seaweedfs*";
 
 /// The places where charts name the image of their product.
-const IMAGES: &str = "image image.repository image.name master.image server.image.repository";
+const IMAGES: &str = "image image.repository image.name master.image master.image.repository server.image.repository";
 /// Keys that outweigh an image with an unknown name.
 const OF_OWN_LAYOUT: &str = "architecture sentinel replica commonConfiguration usePassword auth.enabled auth.existingSecret hardAntiAffinity";
 

@@ -208,6 +208,7 @@ fn client_settings_and_other_products_are_no_servers() {
         "{image: {repository: example/planner}, dataStorage: 5Gi}",
         "{image: {name: documents}, cluster: {replicas: 3}}",
         "master: {image: example/builds, resources: {}}",
+        "master: {image: {repository: example/training}}",
         "{global: {redis: {host: kv, auth: {enabled: true}}}, redis: {install: false}}",
         "dashboards: {extraPlugins: [clock]}",
         "{master: {replicaCount: 3}, data: {replicaCount: 2}}",

@@ -346,7 +346,7 @@ fn an_old_switch_does_not_open_a_later_server() {
         outcome.advises("with the chart version", expected != "None");
     }
     try_import(&["usePassword: false"], |options| {
-        options.source_version = Some("7.2".into())
+        options.source_version = Some("7.2".into());
     })
     .unwrap()
     .has("authentication.source: Secret");
