@@ -197,6 +197,15 @@ async fn an_expired_credential_is_renewed_before_a_request() {
 }
 
 #[test]
+fn a_parse_error_names_the_file_and_does_not_quote_it() {
+    let at = Workstation::new();
+    let text = "users:\n- name: a\n  user: {token: hunter2}\ncontexts: 1\n";
+    let file = at.write("broken", text);
+    let said = at.run(&[("KUBECONFIG", &file)]).unwrap_err();
+    assert!(said.contains(&file) && !said.contains("hunter2"), "{said}");
+}
+
+#[test]
 fn kubectl_refreshes_an_expired_oidc_token() {
     let at = Workstation::new();
     let token = |expiry: u64| {

@@ -67,15 +67,17 @@ impl Selection {
                 .collect();
             return Err(format!("no file found at `{}`", paths.join(":")));
         }
-        self.read().map_err(|error| error.to_string())
+        self.read()
     }
 
-    fn read(&self) -> Result<Kubeconfig, KubeconfigError> {
+    fn read(&self) -> Result<Kubeconfig, String> {
         let mut merged = Kubeconfig::default();
         for path in self.files() {
-            let mut file = Kubeconfig::read_from(path)?;
+            let mut file = Kubeconfig::read_from(&path).map_err(|error| unusable(&path, &error))?;
             file.current_context.take_if(|name| name.is_empty());
-            merged = merged.merge(file)?;
+            merged = merged
+                .merge(file)
+                .map_err(|error| unusable(&path, &error))?;
         }
         merged.current_context = self.context.clone().or(merged.current_context);
         Ok(merged)
@@ -88,6 +90,16 @@ impl Selection {
             None => search_path().filter(|path| path.exists()).collect(),
         }
     }
+}
+
+/// Only the first line of the error is kept, because the parser goes on to quote the file, which has credentials.
+fn unusable(path: &Path, error: &KubeconfigError) -> String {
+    let why = error.to_string();
+    format!(
+        "{}: {}; correct the file, or use the output of `kubectl config view --minify --flatten`",
+        path.display(),
+        why.lines().next().unwrap_or_default()
+    )
 }
 
 /// The entries of `$KUBECONFIG`, or else `~/.kube/config`.

@@ -183,16 +183,18 @@ impl Plan<'_> {
             }
             Existing::Deployed(deployed) => deployed,
         };
-        let reverted = deployed.reverted(planned).join(", ");
+        let named = release::named(self.options);
+        let reverted = deployed.reverted(planned, &named).join(", ");
         if !reverted.is_empty() {
             return Err(problem(format!(
-                "the last upgrade of {name} has failed, and this one would take back its change of {reverted}; set those values again, or first go back with `helm rollback`"
+                "the last upgrade of {name} has failed, and this one would take back its change of {reverted}; set each of them to the value that you want"
             )));
         }
         let changes = deployed.changes(planned).join(", ");
         if changes.is_empty() {
             printer.note(format_args!(
-                "Release {name} is installed with these values; nothing to change"
+                "Release {name} is installed with these values; nothing to change. To check its health, run `{}`",
+                self.tools.plugin_command("doctor", name)
             ));
         } else if self.options.upgrade {
             printer.note(format_args!("Changing {changes}"));
@@ -212,8 +214,13 @@ impl Plan<'_> {
             .args(&self.delivery.flags)
             .args(["--timeout", &options.timeout]);
         let upgrade = shown(&upgrade).replace(CHART, &format!("\"$CHARTS/{}\"", options.chart));
+        let cluster = if options.kubeconfig.is_some() || options.kube_context.is_some() {
+            "\nThe commands above use your current context. Add the context and kubeconfig flags of the command below."
+        } else {
+            ""
+        };
         format!(
-            "\nThis is a plain Helm release. To change it, add --set or --values to:\n  export CHARTS={}\n  {upgrade}",
+            "{cluster}\nThis is a plain Helm release. To change it, add --set or --values to:\n  export CHARTS={}\n  {upgrade}",
             shell_word(&self.delivery.charts)
         )
     }

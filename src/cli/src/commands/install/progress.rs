@@ -73,6 +73,9 @@ fn describe(pods: &[Value]) -> String {
                 "" | "ContainerCreating" | "PodInitializing" => None,
                 // A container alternates between these two.
                 "ErrImagePull" | "ImagePullBackOff" => Some(format!("cannot pull {image}")),
+                "CrashLoopBackOff" => Some(format!(
+                    "CrashLoopBackOff: {image} (`kubectl midships doctor` gives the cause)"
+                )),
                 reason => Some(format!("{reason}: {image}")),
             });
         }

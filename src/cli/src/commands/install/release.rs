@@ -1,7 +1,9 @@
 //! Reads the existing release, and decides whether it may be changed.
 
 use std::collections::BTreeSet;
+use std::fs;
 
+use midships_generate::read_yaml;
 use serde_json::Value;
 
 use super::tools::{Tools, attempt, items, json, parsed, problem, text, version_numbers};
@@ -133,15 +135,37 @@ impl Deployed {
     }
 
     /// The values of a failed upgrade that this one would silently take back. They can be in effect, for example after a timeout.
-    pub fn reverted(&self, planned: &Value) -> Vec<String> {
+    pub fn reverted(&self, planned: &Value, named: &[String]) -> Vec<String> {
         let Some(failed) = &self.failed else {
             return Vec::new();
         };
         let changed = differing(&self.supplied, &planned["config"]);
         let mut reverted = differing(&self.supplied, failed);
-        reverted.retain(|path| !changed.contains(path));
+        reverted.retain(|path| !changed.contains(path) && !named.contains(path));
         reverted
     }
+}
+
+/// The dotted paths of the values that the command line sets. Helm has already accepted them.
+pub fn named(options: &Install) -> Vec<String> {
+    let settings = options.set.iter().chain(&options.set_string);
+    let files = options
+        .values
+        .iter()
+        .filter_map(|path| read_yaml(&fs::read_to_string(path).ok()?).ok())
+        .flat_map(|(documents, _)| documents);
+    settings
+        .flat_map(|setting| keys(setting))
+        .chain(files.flat_map(|values| differing(&Value::Null, &values)))
+        .collect()
+}
+
+/// The paths in one `--set`. A list counts as one value.
+fn keys(setting: &str) -> impl Iterator<Item = String> {
+    setting.split(',').filter_map(|pair| {
+        let key = pair.split_once('=')?.0.split('[').next()?;
+        Some(key.replace("\\.", "."))
+    })
 }
 
 /// The dotted paths of the values that differ. An absent table equals an empty one.
@@ -215,10 +239,14 @@ mod tests {
         let shards = |count: u8| json!({"shards": {"count": count}});
         let release = deployed(shards(3), Some(shards(4)));
         assert_eq!(
-            release.reverted(&planned(&shards(3), "1")),
+            release.reverted(&planned(&shards(3), "1"), &[]),
             ["shards.count"]
         );
-        assert!(release.reverted(&planned(&shards(4), "1")).is_empty());
-        assert!(release.reverted(&planned(&shards(5), "1")).is_empty());
+        let named: Vec<_> = keys(r"users[0].name=a,shards.count=3,labels.a\.b={x,y}").collect();
+        assert_eq!(named, ["users", "shards.count", "labels.a.b"]);
+        for (count, named) in [(4, &[][..]), (5, &[]), (3, &named)] {
+            let planned = planned(&shards(count), "1");
+            assert!(release.reverted(&planned, named).is_empty());
+        }
     }
 }

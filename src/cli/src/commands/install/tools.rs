@@ -31,6 +31,12 @@ impl Tools {
                 "Helm {version} is too old; install Helm 3.14 or later"
             )));
         }
+        if let Some(path) = options.kubeconfig.as_ref().filter(|path| !path.exists()) {
+            return Err(problem(format!(
+                "--kubeconfig {}: the file does not exist; correct the path",
+                path.display()
+            )));
+        }
         let mut tools = Self {
             kubeconfig: options.kubeconfig.clone(),
             context: options.kube_context.clone().filter(|name| !name.is_empty()),
