@@ -122,6 +122,10 @@ class Writer:
         site.bed.leave_to_end(self._process.kill)
         print(json.dumps(target), file=self._process.stdin, flush=True)
 
+    def end(self) -> None:
+        """Makes the current round of commands the last one, without waiting for their replies."""
+        print(file=self._process.stdin, flush=True)
+
     def stop(self) -> dict[str, Any]:
         """Returns its summary."""
         return dict(json.loads(self._process.communicate()[0]))

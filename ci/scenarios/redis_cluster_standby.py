@@ -97,7 +97,8 @@ def follow_changes(east: ClusterSite, west: ClusterSite, ledger: Ledger) -> None
 
 def switch_over(laptop: Laptop, east: ClusterSite, west: ClusterSite, ledger: Ledger) -> None:
     """Runs the commands that `doctor` prints, under writes."""
-    trial, text = east.trial, laptop.run(PAIR)
+    # The warnings are the gap of the scale-out, and the second cluster's single node.
+    trial, text = east.trial, laptop.run(PAIR, 1)
     trial.check("Replication, up, lag" in text, "the pair has no link with a lag")
     commands = [line.strip() for line in text.partition("is safe now")[2].splitlines() if line.strip().startswith("helm ")]
     trial.equal([command.rpartition("--kube-context ")[2] for command in commands], ["east", "west"], "the contexts of the commands")
@@ -135,12 +136,13 @@ def fail_over(east: ClusterSite, west: ClusterSite, ledger: Ledger) -> None:
     processes = east.processes()
     for process in processes:
         process.signal(signal.SIGSTOP)
-    ledger.close(writer)
+    writer.end()
     new, began = Writer(west), time.time()
     west.succeed("upgrade", FORCED)
     first = new.stop()
     for process in processes:
         process.signal(signal.SIGKILL)
+    ledger.close(writer)
     lost = ledger.acknowledged.total() - (sum(west.counters().values()) - sum(first["acknowledged"].values()))
     trial.figure("failover: RPO, acknowledged writes", lost)
     trial.figure("failover: RPO, seconds", round(lost / RATE, 1))
