@@ -822,8 +822,7 @@ replication:
   # unreplicated writes may be lost. Allowed: true, false.
   forcePromotion: false
   # Stop a forced promotion at this time, such as `2026-01-31T14:02:30Z`. Later writes are left out. Empty
-  # applies the whole recording. Allowed: ^([0-9]{4}-[0-9]{2}-[0-9]{2}[T
-  # ][0-9]{2}:[0-9]{2}(:[0-9]{2}([.][0-9]{1,9})?)?(Z|[+-][0-9]{2}:[0-9]{2}))?$.
+  # applies the whole recording. Allowed: a time with a zone, such as 2026-01-31T14:02:30Z, or empty.
   promoteAt: ""
   # Let a standby replace data that its primary does not have, as when the old primary rejoins after a forced
   # promotion. It confirms one sync. Allowed: true, false.
