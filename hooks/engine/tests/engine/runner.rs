@@ -736,7 +736,7 @@ fn a_survey_has_limits() {
         &Curious { endless: true },
         "a",
     );
-    assert!(refusal(endless).why.contains("more than the 3 rounds"));
+    assert!(refusal(endless).why.contains("reading it 3 times"));
     let before = locked(&ground).clock;
     let waiting = run(
         &mut ToyWorld::new(&ground, "b"),
