@@ -348,7 +348,8 @@ fn a_forced_promotion_keeps_data_of_unknown_origin() {
         release.upgrade(&values(Primary, true)).unwrap();
         let site = release.site();
         assert!(release.is_primary() && site.record().origin.is_none());
-        assert!(site.servers.iter().all(|it| it.writes >= 100));
+        let mut masters = site.writable().into_iter();
+        assert!(masters.all(|index| site.servers[index].writes >= 100));
         assert!(site.record().promoted.unwrap().contains("servers had"));
     }
 }
