@@ -1,12 +1,26 @@
-//! The risk of a change to `replication.role` in `redis-cluster`.
+//! Applies the site roles of the other Redis charts to `redis-cluster`.
 
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::manifest::values::ClusterReplication;
-use crate::redis::replication::Role;
+use crate::redis::replication::{Replication, Role};
 use crate::redis::takeover::Takeover;
 use crate::risk::Assessment;
+
+impl ClusterReplication {
+    /// The fields that the other Redis charts have too, without the values of hidden ones.
+    #[must_use]
+    pub fn common(&self) -> Replication {
+        Replication {
+            role: self.role,
+            force_promotion: self.force_promotion,
+            discard_local_data: self.discard_local_data,
+            ..Replication::default()
+        }
+        .effective()
+    }
+}
 
 /// Adds the consequences of a role change, given the complete values of a `redis-cluster` release.
 pub(crate) fn assess(old: &Value, new: &Value, assessment: &mut Assessment) {

@@ -194,7 +194,7 @@ mod tests {
     fn each_field_has_the_path_and_default_that_the_templates_store() {
         let charts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../charts");
         let mut stored = Vec::new();
-        for chart in ["redis", "rocketmq"] {
+        for chart in ["redis", "redis-cluster", "rocketmq"] {
             let text = std::fs::read_to_string(format!("{charts}/{chart}/fields.json")).unwrap();
             let file: Value = serde_json::from_str(&text).unwrap();
             for field in file["manifest"].as_array().unwrap() {
@@ -216,7 +216,14 @@ mod tests {
             let value = match default {
                 Value::Bool(is_set) => json!(!is_set),
                 Value::Array(_) => json!(["host:9876"]),
-                Value::String(text) => json!(format!("{text}x")),
+                Value::String(text) => match text.as_str() {
+                    "None" => json!("Primary"),
+                    "S3" => json!("PVC"),
+                    "Path" => json!("VirtualHost"),
+                    "Secret" => json!("WebIdentity"),
+                    "Auto" => json!("SHA256"),
+                    free => json!(format!("{free}x")),
+                },
                 number => json!(number.as_u64().unwrap() + 1),
             };
             let mut expected = defaults.clone();

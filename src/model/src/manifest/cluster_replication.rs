@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::backup::{Location, RELEASE_PATTERN};
 use crate::fields::NAME_OR_EMPTY_PATTERN;
-use crate::redis::replication::{Replication, Role};
+use crate::redis::role::Role;
 
 /// An absolute time with a zone. A relative time would change its meaning in a retry.
 const TIME_PATTERN: &str = "^([0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9]{2}:[0-9]{2}(:[0-9]{2}([.][0-9]{1,9})?)?(Z|[+-][0-9]{2}:[0-9]{2}))?$";
@@ -79,18 +79,6 @@ impl Default for ClusterReplication {
 }
 
 impl ClusterReplication {
-    /// The fields that the other Redis charts have too, without the values of hidden ones.
-    #[must_use]
-    pub fn common(&self) -> Replication {
-        Replication {
-            role: self.role,
-            force_promotion: self.force_promotion,
-            discard_local_data: self.discard_local_data,
-            ..Replication::default()
-        }
-        .effective()
-    }
-
     /// The other site's release as `NAMESPACE/FULLNAME`, given the names of this one.
     #[must_use]
     pub fn release(&self, namespace: &str, full_name: &str) -> String {

@@ -15,6 +15,7 @@ pub mod patterns;
 pub mod persistence;
 pub mod replication;
 pub(crate) mod risks;
+pub(crate) mod role;
 pub mod rules;
 pub mod rules_of_servers;
 pub mod server;

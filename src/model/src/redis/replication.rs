@@ -4,23 +4,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::patterns;
+pub use super::role::Role;
 use super::takeover::{SourceWrites, Takeover};
 use crate::risk::{Assessment, RiskKind};
 use crate::rules::prelude::*;
-
-/// The role of a release among sites.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Role {
-    /// No other site.
-    #[schemars(extend("x-help-zh" = "没有其他站点"))]
-    None,
-    /// Accepts writes, and can switch over to a standby.
-    #[schemars(extend("x-help-zh" = "接受写入，可切换到备站点"))]
-    Primary,
-    /// A read-only copy of a primary.
-    #[schemars(extend("x-help-zh" = "主站点的只读副本"))]
-    Standby,
-}
 
 /// Replication between sites.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
