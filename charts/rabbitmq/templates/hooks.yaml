@@ -5,15 +5,6 @@
 {{- $templates := dict }}
 {{- $_ := set $pods "server" (include "rabbitmq.serverTemplate" .) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
-{{- $preparesInstall := $.Values.connectionSecret.enabled }}
-{{- if and $.midships.isLive (not $.midships.installed) }}
-{{- range (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace "").items }}
-{{- $preparesInstall = or $preparesInstall (and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) (not .spec.volumeName)) }}
-{{- end }}
-{{- range $.Values.imagePullSecrets }}
-{{- $preparesInstall = and $preparesInstall (or (not $.midships.createsSecrets) (lookup "v1" "Secret" $.Release.Namespace .)) }}
-{{- end }}
-{{- end }}
 {{- $hasOwnSecrets := gt (len (include "rabbitmq.hookSecrets" . | fromJson)) (len (include "rabbitmq.generatedSecrets" . | fromJsonArray)) }}
 {{- $checksInstall := or (not .midships.initsPassword) $hasOwnSecrets .Values.tls.secretName .Values.topology.definitions.configMapName }}
 {{- if not $.midships.uniqueObjects }}
@@ -261,7 +252,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -278,7 +269,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -482,7 +473,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -506,7 +497,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -543,7 +534,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}

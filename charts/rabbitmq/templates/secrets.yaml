@@ -2,7 +2,8 @@
 {{/* The hook Job that creates the missing generated Secrets. Random values in a template would change with every GitOps render. */}}
 {{- $name := include "rabbitmq.fullName" . }}
 {{- $exists := .Release.IsUpgrade }}
-{{- range include "rabbitmq.generatedSecrets" . | fromJsonArray }}
+{{- $secrets := include "rabbitmq.generatedSecrets" . | fromJsonArray }}
+{{- range $secrets }}
 {{- $exists = and $exists (lookup "v1" "Secret" $.Release.Namespace .) }}
 {{- end }}
 apiVersion: v1
@@ -180,12 +181,11 @@ spec:
                 - ALL
             {{- end }}
 
-        {{- range $secret, $source := dict "password" .Values.authentication.source "cookie" .Values.cookie.source }}
-        {{- if eq $source "Generated" }}
-        - name: {{ $secret }}
+        {{- range without $secrets (print $name "-hook") }}
+        - name: {{ trimPrefix (print $name "-") . }}
           image: {{ include "rabbitmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
           imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
-          args: [make-password, {{ $name }}-{{ $secret }}, --namespace, {{ $.Release.Namespace | quote }}, --cluster, {{ $name }}]
+          args: [make-password, {{ . }}, --namespace, {{ $.Release.Namespace | quote }}, --cluster, {{ $name }}]
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rabbitmq.resources" $.Values.hook.resources | nindent 12 }}
@@ -199,7 +199,6 @@ spec:
               drop:
                 - ALL
             {{- end }}
-        {{- end }}
         {{- end }}
 {{- if .midships.initsPassword }}
 ---
@@ -348,7 +347,7 @@ spec:
         - name: hook
           image: {{ include "rabbitmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
           imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
-          args: [make-password, {{ join ", " (include "rabbitmq.generatedSecrets" . | fromJsonArray) }}, --namespace, {{ .Release.Namespace | quote }}, --cluster, {{ $name }}]
+          args: [make-password, {{ join ", " $secrets }}, --namespace, {{ .Release.Namespace | quote }}, --cluster, {{ $name }}]
           env:
             - name: MIDSHIPS_IDENTITY
               valueFrom:

@@ -319,16 +319,6 @@ spec:
 
       {{- end }}
 {{- end }}
-{{- $preparesInstall := $.Values.connectionSecret.enabled }}
-{{- if and $.midships.isLive (not $.midships.installed) }}
-{{- range (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace "").items }}
-{{- $preparesInstall = or $preparesInstall (and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) (not .spec.volumeName)) }}
-{{- end }}
-{{- range $.Values.imagePullSecrets }}
-{{- $preparesInstall = and $preparesInstall (or (not $.midships.createsSecrets) (lookup "v1" "Secret" $.Release.Namespace .)) }}
-{{- end }}
-{{- end }}
-{{- $hasPreflight := include "redis-cluster.mergesPreflight" . }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
@@ -412,7 +402,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -429,7 +419,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -696,7 +686,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -720,7 +710,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -757,7 +747,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
@@ -769,7 +759,7 @@ metadata:
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-{{- if $hasPreflight }}
+{{- if $.midships.mergesPreflight }}
 {{ include "redis-cluster.beforeJobWithPreflight" . }}
 {{- else }}
 {{ include "redis-cluster.beforeJob" . }}

@@ -134,23 +134,6 @@ spec:
 {{- end }}
 {{- end }}
 
-{{/* Whether the check is a container of the pre-install Job, which saves a Job. That is safe while that Job only checks the user's Secret. */}}
-{{- define "redis-cluster.mergesPreflight" -}}
-{{- if and .midships.isFirstInstall (eq .Values.authentication.source "Secret") }}
-{{- $name := include "redis-cluster.fullName" . }}
-{{- $preparesInstall := $.Values.connectionSecret.enabled }}
-{{- if and $.midships.isLive (not $.midships.installed) }}
-{{- range (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace "").items }}
-{{- $preparesInstall = or $preparesInstall (and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) (not .spec.volumeName)) }}
-{{- end }}
-{{- range $.Values.imagePullSecrets }}
-{{- $preparesInstall = and $preparesInstall (or (not $.midships.createsSecrets) (lookup "v1" "Secret" $.Release.Namespace .)) }}
-{{- end }}
-{{- end }}
-{{- if not $preparesInstall }}true{{ end }}
-{{- end }}
-{{- end }}
-
 {{/* Helm does not print the log of an init container, so this is an ordinary one. It gets no token, and a rollback skips its check. */}}
 {{- define "redis-cluster.beforeJobWithPreflight" -}}
 {{- $job := include "redis-cluster.beforeJob" . | fromYaml }}
@@ -176,7 +159,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if not (include "redis-cluster.mergesPreflight" $) }}pre-install,{{ end }}pre-upgrade
+    helm.sh/hook: {{ if not $.midships.mergesPreflight }}pre-install,{{ end }}pre-upgrade
     helm.sh/hook-weight: "-7"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -193,7 +176,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if not (include "redis-cluster.mergesPreflight" $) }}pre-install,{{ end }}pre-upgrade
+    helm.sh/hook: {{ if not $.midships.mergesPreflight }}pre-install,{{ end }}pre-upgrade
     helm.sh/hook-weight: "-6"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}

@@ -56,13 +56,28 @@
 {{- end }}
 {{- end }}
 
-{{/* Decides whether the generated Secrets are created while the servers' pods start, instead of before the apply. They are not if anything
-     else may need them first: the connection Secret, a user's own hook, or a Deployment that would start with an empty optional volume. */}}
+{{/* Decides which Jobs an install runs. */}}
 {{- define "redis.planFirstInstall" -}}
+{{- /* Whether the pre-install Job has to create the connection Secret, or delete the PVCs that an undone install never bound. That Job
+       cannot start if only the apply creates its pull Secret. */}}
+{{- $prepares := .Values.connectionSecret.enabled }}
+{{- if and .midships.isLive (not .midships.installed) }}
+{{- $name := include "redis.fullName" . }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- $prepares = or $prepares (and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) (not .spec.volumeName)) }}
+{{- end }}
+{{- range .Values.imagePullSecrets }}
+{{- $prepares = and $prepares (or (not $.midships.createsSecrets) (lookup "v1" "Secret" $.Release.Namespace .)) }}
+{{- end }}
+{{- end }}
+{{- $_ := set .midships "preparesInstall" (not (empty $prepares)) }}
+{{- /* Whether the generated Secrets are created while the servers' pods start, instead of before the apply. They are not if anything
+       else may need them first: the connection Secret, a user's own hook, or a Deployment that would start with an empty optional volume. */}}
 {{- $isFirst := and .midships.isLive .Release.IsInstall (not .midships.installed) }}
 {{- $needsThemFirst := or .Values.connectionSecret.enabled .Values.extraManifests (contains "/charts/" .Template.BasePath) }}
 {{- $needsThemFirst = or $needsThemFirst (include "redis.siteRole" .) (.Values.backup.continuous).enabled }}
-{{- $_ := set .midships "isFirstInstall" $isFirst }}
+{{- /* The preflight check is a container of the pre-install Job, which saves a Job, while that Job only checks the user's Secret. */}}
+{{- $_ := set .midships "mergesPreflight" (and $isFirst (eq .Values.authentication.source "Secret") (not $prepares)) }}
 {{- $_ := set .midships "initsPassword" (and $isFirst .midships.hasCurrentHook (not $needsThemFirst) (not .Values.stopped) (eq .Values.authentication.source "Generated")) }}
 {{- end }}
 

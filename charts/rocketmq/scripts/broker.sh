@@ -75,6 +75,7 @@ configuration=/var/rocketmq/broker.conf
   fi
   # Told by the pod, whose probe opens it (opening.sh), and not by the configuration, which may be newer.
   if [ -n "${MIDSHIPS_STARTS_CLOSED:-}" ]; then
+    echo "$broker_version" >/var/rocketmq/broker-version
     : >/var/rocketmq/started-closed
     echo 'brokerPermission=4'
   fi

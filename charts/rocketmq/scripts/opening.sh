@@ -24,7 +24,12 @@ why='no replica connected within 30 s'
 if has_socket $((port + 1)) 01; then
   why='a replica is connected'
   # Before 5.0 it is sent nothing until its first heartbeat, which comes five to six seconds after it has connected.
-  [ "$(cat /var/rocketmq/started-closed)" -le $((now + 7)) ] || echo $((now + 7)) >/var/rocketmq/started-closed
+  # Replicas are upgraded first, so none is older than its master.
+  case "$(cat /var/rocketmq/broker-version 2>/dev/null)" in
+    '' | 4.*) opens=$((now + 7)) ;;
+    *) opens="$now" ;;
+  esac
+  [ "$(cat /var/rocketmq/started-closed)" -le "$opens" ] || echo "$opens" >/var/rocketmq/started-closed
 fi
 if [ "$now" -lt "$(cat /var/rocketmq/started-closed)" ]; then
   echo 'the master stays read-only until a replica connects, for up to 30 s'

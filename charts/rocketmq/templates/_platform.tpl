@@ -58,6 +58,23 @@
 {{- end }}
 {{- end }}
 
+{{/* Decides which Jobs an install runs. */}}
+{{- define "rocketmq.planFirstInstall" -}}
+{{- /* Whether the pre-install Job has to create the connection Secret, or delete the PVCs that an undone install never bound. That Job
+       cannot start if only the apply creates its pull Secret. */}}
+{{- $prepares := .Values.connectionSecret.enabled }}
+{{- if and .midships.isLive (not .midships.installed) }}
+{{- $name := include "rocketmq.fullName" . }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- $prepares = or $prepares (and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) (not .spec.volumeName)) }}
+{{- end }}
+{{- range .Values.imagePullSecrets }}
+{{- $prepares = and $prepares (or (not $.midships.createsSecrets) (lookup "v1" "Secret" $.Release.Namespace .)) }}
+{{- end }}
+{{- end }}
+{{- $_ := set .midships "preparesInstall" (not (empty $prepares)) }}
+{{- end }}
+
 {{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. */}}
 {{- define "rocketmq.guardPlaceholder" -}}
 {{- $image := .Values.hook.image }}

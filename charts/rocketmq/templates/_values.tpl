@@ -27,6 +27,7 @@
 {{- $_ := set .midships "createsSecrets" true }}
 {{- $_ := set .Values.tls "secretName" (.Values.tls.secretName | default (print (include "rocketmq.fullName" .) "-tls")) }}
 {{- end }}
+{{- include "rocketmq.planFirstInstall" . }}
 {{- include "rocketmq.splitValues" (list . $fields.manifest) }}
 {{- include "rocketmq.guardPlaceholder" . }}
 {{- end }}

@@ -14,15 +14,6 @@
 {{- if and .Values.brokers.enabled .Values.controllers.enabled }}
 {{- $_ := set $pods "controller" (include "rocketmq.controllerTemplate" .) }}
 {{- end }}
-{{- $preparesInstall := $.Values.connectionSecret.enabled }}
-{{- if and $.midships.isLive (not $.midships.installed) }}
-{{- range (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace "").items }}
-{{- $preparesInstall = or $preparesInstall (and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) (not .spec.volumeName)) }}
-{{- end }}
-{{- range $.Values.imagePullSecrets }}
-{{- $preparesInstall = and $preparesInstall (or (not $.midships.createsSecrets) (lookup "v1" "Secret" $.Release.Namespace .)) }}
-{{- end }}
-{{- end }}
 {{- $checksInstall := or .Values.accessControl.secretName (and .Values.brokers.enabled (or .Values.topics .Values.consumerGroups (ne .Values.nameServers.source "Own"))) }}
 {{- define "rocketmq.afterJob" -}}
 spec:
@@ -270,7 +261,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -287,7 +278,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -753,7 +744,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -777,7 +768,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -814,7 +805,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if or $preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if or $.midships.preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}

@@ -24,6 +24,16 @@ struct Probed {
 
 /// Probes a pod with these sockets and this mark, whose broker takes commands or does not.
 fn probe(sockets: &[&str], mark: Option<&str>, takes_commands: bool) -> Probed {
+    probe_version(None, sockets, mark, takes_commands)
+}
+
+/// The same for a pod that has recorded its version, which pods of older charts have not.
+fn probe_version(
+    version: Option<&str>,
+    sockets: &[&str],
+    mark: Option<&str>,
+    takes_commands: bool,
+) -> Probed {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
     let generated =
@@ -40,6 +50,9 @@ fn probe(sockets: &[&str], mark: Option<&str>, takes_commands: bool) -> Probed {
     if let Some(mark) = mark {
         fs::write(root.join("started-closed"), mark).unwrap();
     }
+    if let Some(version) = version {
+        fs::write(root.join("broker-version"), format!("{version}\n")).unwrap();
+    }
     let mut shell = Command::new("sh");
     let ended = shell.args(["-c", &script]).current_dir(root).output();
     Probed {
@@ -54,6 +67,30 @@ fn a_master_stays_closed_at_first_also_when_a_replica_has_just_connected() {
     for sockets in [&[][..], &[LISTENING], &[LISTENING, REPLICA]] {
         let probed = probe(sockets, JUST_STARTED, true);
         assert!(!probed.passes && !probed.is_told_to_open, "{probed:?}");
+    }
+}
+
+#[test]
+fn from_version_5_a_master_opens_as_soon_as_a_replica_is_connected() {
+    for (version, opens) in [
+        ("", false),
+        ("4.9.7", false),
+        ("5.0.0", true),
+        ("5.5.0", true),
+    ] {
+        for sockets in [
+            &[LISTENING][..],
+            &[LISTENING, OUTGOING],
+            &[LISTENING, REPLICA],
+        ] {
+            let probed = probe_version(Some(version), sockets, JUST_STARTED, true);
+            let expected = opens && sockets.contains(&REPLICA);
+            assert_eq!(
+                (probed.passes, probed.is_told_to_open),
+                (expected, expected),
+                "{version} {sockets:?}"
+            );
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use snafu::{ResultExt, Snafu, ensure};
 
-pub use self::rendering::{Connection, Legacy, Manifest, Rendering};
+pub use self::rendering::{Connection, INIT_PASSWORD, Legacy, Manifest, Rendering};
 use crate::desired::{Desired, FORMAT};
 
 /// The key that every version has.

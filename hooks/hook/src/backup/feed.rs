@@ -31,6 +31,7 @@ use crate::input::certificates::{certificates, private_key, unusable};
 use crate::kubernetes::connection::{self, identity};
 use crate::output::clock::Clock;
 use crate::output::failure::Failure;
+use crate::output::listening::any_address;
 use crate::output::metrics::{self, gauge};
 
 // The alert rules in the model's `monitoring/redis.rs` read these metrics.
@@ -179,7 +180,7 @@ impl Site for Feeder {
 pub fn run(arguments: &Feed) -> Result<(), Failure> {
     avoid_huge_pages();
     let (feeder, release) = Feeder::new(arguments)?;
-    let listener = TcpListener::bind(metrics::any_address(FEEDER_PORT).as_slice())
+    let listener = TcpListener::bind(any_address(FEEDER_PORT).as_slice())
         .map_err(|error| Failure::Crash(format!("port {FEEDER_PORT}: {error}")))?;
     let feeder = Arc::new(feeder);
     let (running, scraped) = (feeder.clone(), feeder.clone());

@@ -1,7 +1,6 @@
 //! The Prometheus endpoint of the commands that run as Deployments.
 
 use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use axum::Router;
 use axum::http::header::CONTENT_TYPE;
@@ -9,13 +8,7 @@ use axum::routing::get;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// The addresses on which to listen, in order of preference. The first accepts both IP families, unless the node has no IPv6.
-pub fn any_address(port: u16) -> [SocketAddr; 2] {
-    [
-        (Ipv6Addr::UNSPECIFIED, port).into(),
-        (Ipv4Addr::UNSPECIFIED, port).into(),
-    ]
-}
+use super::listening::any_address;
 
 /// A gauge without labels in the text format.
 pub fn gauge(name: &str, help: &str, value: i64) -> String {

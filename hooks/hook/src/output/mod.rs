@@ -3,6 +3,7 @@
 pub mod clock;
 pub mod exit;
 pub mod failure;
+pub mod listening;
 pub mod log;
 pub mod metrics;
 pub mod response;

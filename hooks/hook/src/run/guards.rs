@@ -17,6 +17,7 @@ use midships_engine::journal::Journal;
 use midships_engine::runner;
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
+use midships_model::input::INIT_PASSWORD;
 use midships_operations_guards::checks::{foreign_services, rename};
 use midships_operations_guards::objects::{Object, REVISION, reference};
 use midships_operations_guards::steps::{Command, Kind, RESIZE_REFUSED, Target};
@@ -165,7 +166,7 @@ pub async fn own_hook_objects(client: &Client, rollout: &Rollout) -> Result<(), 
 
 /// Revokes the permissions of the Job that has created the password during an install.
 pub async fn revoke_password_job(client: &Client, rollout: &Rollout) -> Result<(), Failure> {
-    let name = rollout.object("init-password");
+    let name = rollout.object(INIT_PASSWORD);
     if rollout.rendering.disabled_jobs.contains(&name) {
         for kind in [json::<RoleBinding>, json::<Role>, json::<ServiceAccount>] {
             kind(client).delete_by_uid(&name, None).await?;

@@ -7,6 +7,9 @@ use serde_json::{Map, Value};
 
 use crate::manifest::values::ManifestValues;
 
+/// The name suffix of the Job that creates the generated Secrets during an install, and of its service account, Role and binding.
+pub const INIT_PASSWORD: &str = "init-password";
+
 /// The hook's input besides `desired.json`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]

@@ -34,7 +34,7 @@ use crate::input::namespace;
 use crate::kubernetes::connection::runtime;
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
-use crate::output::{log, metrics};
+use crate::output::{listening, log};
 
 const TICK: Duration = Duration::from_secs(1);
 /// How often a healthy member looks at its own server and its peers.
@@ -93,7 +93,7 @@ async fn serve(names: Names, ordinal: u32) -> io::Result<()> {
         .route("/api/report", get(report))
         .route("/api/orders", post(order))
         .with_state(Arc::clone(&agent));
-    let listener = TcpListener::bind(metrics::any_address(AGENT_PORT).as_slice()).await?;
+    let listener = TcpListener::bind(listening::any_address(AGENT_PORT).as_slice()).await?;
     let mut termination = signal(SignalKind::terminate())?;
     tokio::spawn(async move { axum::serve(listener, routes).await });
     tokio::select! {

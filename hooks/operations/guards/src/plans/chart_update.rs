@@ -1,5 +1,7 @@
 //! Before the apply, keeps a new chart version with unchanged values from restarting servers or changing their claim templates.
 
+use std::collections::BTreeSet;
+
 use k8s_openapi::api::apps::v1::StatefulSet;
 
 use super::revisions::SKIPPED_TEMPLATE;
@@ -64,15 +66,17 @@ pub fn allow_revert(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let is_due = rollout.rendering.keeps_pods
         && old.is_some_and(|old| !old.has_hook_since(4))
         && rollout.desired.has_hook_since(4);
-    let marks = live.members().filter(|_| is_due).filter_map(|(set, pod)| {
+    if !is_due {
+        return Vec::new();
+    }
+    let outdated: BTreeSet<_> = live.outdated().map(|(_, pod, _)| pod.uid()).collect();
+    let marks = live.members().filter_map(|(set, pod)| {
         let workload = rollout
             .workload(set)
             .filter(|workload| !rollout.is_volatile(workload))?;
         let digest = set.annotation(DIGEST);
         let has_probe = spec(pod).containers.first()?.startup_probe.is_some();
-        let is_current = live
-            .outdated()
-            .all(|(_, outdated, _)| outdated.uid() != pod.uid());
+        let is_current = !outdated.contains(pod.uid());
         (has_probe && is_current && rollout.desired.templates.get(workload.component)? != digest)
             .then(|| Target::new(Kind::Pod, pod).annotated(SKIPPED_TEMPLATE, Some(digest)))
     });

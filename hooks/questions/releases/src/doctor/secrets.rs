@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use kube::ResourceExt;
 use midships_client_kubernetes::degradation;
+use midships_model::input::INIT_PASSWORD;
 
 use super::catalog::Kind;
 use super::commands::quote;
@@ -69,7 +70,7 @@ fn awaits_first_start(seen: &Observation) -> bool {
 }
 
 fn create(seen: &Observation, name: &str) -> Remedy {
-    let job = seen.object("init-password");
+    let job = seen.object(INIT_PASSWORD);
     let is_generated = ["password", "cookie", "hook"]
         .iter()
         .any(|suffix| seen.object(suffix) == name);

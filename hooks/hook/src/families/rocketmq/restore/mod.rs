@@ -71,7 +71,6 @@ impl Restoring {
         // The waiting master would count as a server that cannot start.
         let execution = Execution {
             ends_on_stall: false,
-            is_first_install: false,
             ..*execution
         };
         execution.carry_out(

@@ -1,6 +1,6 @@
 {{/* The hook Jobs that run operations before and after an install, upgrade or rollback, with their RBAC objects. */}}
 <% from "shared/macros" import hook_job %>
-<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, prepares_install %>
+<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods %>
 <% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, removals %>
 <# Every pod that a release can have. The values alone do not name the pods that a scale-in removes. #>
 <% macro pods(prefix="") %>
@@ -11,12 +11,11 @@
 {{- $name := include "rabbitmq.fullName" . }}
 << no_pods() >>
 << add_pod("server") >>
-<< prepares_install() >>
 <# Before an install that Helm renders with a cluster, only the user's Secrets, certificate and definitions are checked. #>
 {{- $hasOwnSecrets := gt (len (include "rabbitmq.hookSecrets" . | fromJson)) (len (include "rabbitmq.generatedSecrets" . | fromJsonArray)) }}
 {{- $checksInstall := or (not .midships.initsPassword) $hasOwnSecrets .Values.tls.secretName .Values.topology.definitions.configMapName }}
 << removals() >>
-<% set before = "{{ if or $preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback" %>
+<% set before = "{{ if or $.midships.preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback" %>
 <% for phase, events in [("before", before), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# The objects of the pre-upgrade Job must be hooks too, because it runs before Helm applies the release. #>
 <% set needs = events if phase == "before" else "" %>

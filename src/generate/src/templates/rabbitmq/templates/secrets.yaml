@@ -5,7 +5,8 @@
 <% set options = "--namespace, {{ $.Release.Namespace | quote }}, --cluster, {{ $name }}" %>
 {{- $name := include "rabbitmq.fullName" . }}
 {{- $exists := .Release.IsUpgrade }}
-{{- range include "rabbitmq.generatedSecrets" . | fromJsonArray }}
+{{- $secrets := include "rabbitmq.generatedSecrets" . | fromJsonArray }}
+{{- range $secrets }}
 {{- $exists = and $exists (lookup "v1" "Secret" $.Release.Namespace .) }}
 {{- end }}
 << passing_account("make-password", events, -5, "secrets", "create") >>
@@ -14,16 +15,15 @@ apiVersion: batch/v1
 kind: Job
 << object("make-password", events, -2, policy="before-hook-creation,hook-succeeded", job=true) >>
 << hook_job("", "make-password, {{ $name }}-hook, " ~ options, "{{ $name }}-make-password") >>
-        {{- range $secret, $source := dict "password" .Values.authentication.source "cookie" .Values.cookie.source }}
-        {{- if eq $source "Generated" }}
-        - name: {{ $secret }}
+<# A hook image older than 0.4.0 creates one Secret per container. #>
+        {{- range without $secrets (print $name "-hook") }}
+        - name: {{ trimPrefix (print $name "-") . }}
           image: {{ include "rabbitmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
           imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
-          args: [make-password, {{ $name }}-{{ $secret }}, << options >>]
+          args: [make-password, {{ . }}, << options >>]
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rabbitmq.resources" $.Values.hook.resources | nindent 12 }}
 << container_security(10) >>
         {{- end }}
-        {{- end }}
-<< init_password('(include "rabbitmq.generatedSecrets" . | fromJsonArray)') >>
+<< init_password("$secrets") >>

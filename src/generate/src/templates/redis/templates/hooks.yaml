@@ -1,5 +1,5 @@
 <% from "shared/macros" import hook_job %>
-<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, prepares_install, pruning_rules %>
+<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules %>
 <% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, pinning_rules, removals %>
 <# Every pod that a release can have, with a prefix. The values alone do not name the pods that a scale-in removes. #>
 <% macro pods(prefix, shards=none) %>
@@ -48,11 +48,9 @@
 << job(phase) >>
 {{- end }}
 <% endfor %>
-<< prepares_install() >>
-{{- $hasPreflight := include "<< chart >>.mergesPreflight" . }}
 << removals() >>
 <# Before an install there is nothing to check but the user's Secret. #>
-<% set before = '{{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
+<% set before = '{{ if or $.midships.preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
 <% for phase, events in [("before", before), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# Only the Job is a hook in both phases. #>
 <% set needs = events if phase == "before" else "" %>
@@ -146,7 +144,7 @@ kind: Job
 <% if phase == "after" %>
 {{ include "<< chart >>.afterJob" (merge (dict "awaitsPassword" .midships.initsPassword) .) }}
 <% else %>
-{{- if $hasPreflight }}
+{{- if $.midships.mergesPreflight }}
 {{ include "<< chart >>.beforeJobWithPreflight" . }}
 {{- else }}
 {{ include "<< chart >>.beforeJob" . }}

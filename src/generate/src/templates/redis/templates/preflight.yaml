@@ -1,5 +1,4 @@
 <% from "shared/macros" import check_deadline, container_security, hook_pod_start, hook_pod_metadata %>
-<% from "shared/guards" import prepares_install %>
 <% from "shared/hooks" import object %>
 {{/* The hook Job that refuses what no server would start with, before anything is made or changed. It has the servers' image, which alone
      knows its settings, and no rights. It is empty if there is nothing to check. */}}
@@ -80,15 +79,6 @@ spec:
 {{- end }}
 {{- end }}
 
-{{/* Whether the check is a container of the pre-install Job, which saves a Job. That is safe while that Job only checks the user's Secret. */}}
-{{- define "<< chart >>.mergesPreflight" -}}
-{{- if and .midships.isFirstInstall (eq .Values.authentication.source "Secret") }}
-{{- $name := include "<< chart >>.fullName" . }}
-<< prepares_install() >>
-{{- if not $preparesInstall }}true{{ end }}
-{{- end }}
-{{- end }}
-
 {{/* Helm does not print the log of an init container, so this is an ordinary one. It gets no token, and a rollback skips its check. */}}
 {{- define "<< chart >>.beforeJobWithPreflight" -}}
 {{- $job := include "<< chart >>.beforeJob" . | fromYaml }}
@@ -105,7 +95,7 @@ spec:
 {{- end }}
 {{- with include "<< chart >>.preflightJob" . }}
 {{- $name := include "<< chart >>.fullName" $ }}
-<% set events = '{{ if not (include "' ~ chart ~ '.mergesPreflight" $) }}pre-install,{{ end }}pre-upgrade' %>
+<% set events = '{{ if not $.midships.mergesPreflight }}pre-install,{{ end }}pre-upgrade' %>
 <% set gone = "before-hook-creation,hook-succeeded" %>
 apiVersion: v1
 kind: ServiceAccount

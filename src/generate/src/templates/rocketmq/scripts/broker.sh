@@ -1,5 +1,5 @@
 # Starts a broker when its name is known, with the name server list of this moment.
-<% from "macros" import closedMark %>
+<% from "macros" import closedMark, versionFile %>
 . /scripts/java.sh
 . /scripts/credentials.sh
 . /scripts/asking.sh
@@ -76,6 +76,7 @@ configuration=/var/rocketmq/broker.conf
   fi
   # Told by the pod, whose probe opens it (opening.sh), and not by the configuration, which may be newer.
   if [ -n "${MIDSHIPS_STARTS_CLOSED:-}" ]; then
+    echo "$broker_version" ><< versionFile >>
     : ><< closedMark >>
     echo 'brokerPermission=4'
   fi

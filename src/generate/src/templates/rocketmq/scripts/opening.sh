@@ -1,6 +1,6 @@
 # The startup probe of a master whose sends wait for a replica: it starts closed, and is opened here when a replica is connected.
 # A replica looks for its master every five seconds, and clients wait three for an answer.
-<% from "macros" import closedMark, replicaWait %>
+<% from "macros" import closedMark, replicaWait, versionFile %>
 set -u
 . /scripts/asking.sh
 
@@ -25,7 +25,12 @@ why='no replica connected within << replicaWait >> s'
 if has_socket $((port + << replicationAbove >>)) 01; then
   why='a replica is connected'
   # Before 5.0 it is sent nothing until its first heartbeat, which comes five to six seconds after it has connected.
-  [ "$(cat << closedMark >>)" -le $((now + 7)) ] || echo $((now + 7)) ><< closedMark >>
+  # Replicas are upgraded first, so none is older than its master.
+  case "$(cat << versionFile >> 2>/dev/null)" in
+    '' | 4.*) opens=$((now + 7)) ;;
+    *) opens="$now" ;;
+  esac
+  [ "$(cat << closedMark >>)" -le "$opens" ] || echo "$opens" ><< closedMark >>
 fi
 if [ "$now" -lt "$(cat << closedMark >>)" ]; then
   echo 'the master stays read-only until a replica connects, for up to << replicaWait >> s'

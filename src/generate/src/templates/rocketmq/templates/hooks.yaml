@@ -1,5 +1,5 @@
 <% from "shared/macros" import hook_job %>
-<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, prepares_install, pruning_rules %>
+<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules %>
 <% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, pinning_rules, removals %>
 <# Every broker that a release may have, not only those of its values, which no longer name what leaves; with text around. #>
 <% macro brokers(before, after, is_elected="$.Values.controllers.enabled") %>
@@ -43,14 +43,13 @@
 {{- if and .Values.brokers.enabled .Values.controllers.enabled }}
 << add_pod("controller", has_digest=false) >>
 {{- end }}
-<< prepares_install() >>
 {{- $checksInstall := or .Values.accessControl.secretName (and .Values.brokers.enabled (or .Values.topics .Values.consumerGroups (ne .Values.nameServers.source "Own"))) }}
 {{- define "<< chart >>.afterJob" -}}
 << job("after") >>
 {{- end }}
 << removals() >>
 <# Before an install only the user's Secret and topic, group and broker names are checked. A pull Secret from a parent chart does not exist yet. #>
-<% set before = '{{ if or $preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
+<% set before = '{{ if or $.midships.preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
 <% for phase, events in [("before", before), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# Only the Job is a hook in both phases. #>
 <% set needs = events if phase == "before" else "" %>
