@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from .bed import merged, values_file
+from .bed import merged, output, values_file
 from .chart_release import ChartRelease
 from .lanes import in_lanes
 from .member_operations import REDIS, act, refuse
@@ -16,6 +16,7 @@ from .redis_release import CLUSTER, SENTINEL, RedisRelease
 from .release import Release
 from .rocketmq_controllers import ELECTED
 from .rocketmq_lost_master import MASTER, count_messages, send_to_new_topic, shell
+from .rocketmq_tls import ENFORCED_FROM_START, authorities
 from .trial import Trial, scenario, until
 
 DELETE = {"persistence": {"storage": {"onScaleIn": "Delete", "onUninstall": "Delete"}}}
@@ -102,7 +103,7 @@ def rocketmq(trial: Trial, namespace: str) -> None:
     release.install()
     send_to_new_topic(release, "orders")
     # The broker rewrites its offsets until it ends, so a script that runs before it backdates the files.
-    backdate = "touch -d @$(($(date +%s) - 432000)) /data/store/commitlog/0* /data/store/config/consumerOffset.json"
+    backdate = "touch -d @$(($(date +%s) - 432000)) /data/store/commitlog/0* /data/store/config/* /data/store/checkpoint"
     mount = {"name": "data", "mountPath": "/data"}
     image = f"{release.bed.mirror}/apache/rocketmq:{release.version}"
     with stopped(release):
@@ -113,10 +114,46 @@ def rocketmq(trial: Trial, namespace: str) -> None:
 
 
 def controllers(trial: Trial, namespace: str) -> None:
-    """The elected master is closed before the stop, and a master accepts messages after the start."""
+    """The elected master is closed before the stop. After the start, a master accepts messages in a new epoch, and its replica follows."""
     release = Release(trial, namespace, "5.4.0", values=merged(ELECTED, {"brokers": {"groups": 1}}))
     release.install()
     release.helm_test()
     with stopped(release):
         trial.check("stop_writes" in release.journal().get("actions.history", ""), "the master was not closed")
+    check_new_epoch(release)
+
+
+@scenario("rocketmq-controllers-outage")
+def controllers_outage(trial: Trial) -> None:
+    """5.4.0, JRaft and TLS: after an outage in which no controller saw its master go, the replica syncs again."""
+    values = merged(ENFORCED_FROM_START, {"controllers": {"enabled": True, "consensus": "JRaft"}, "brokers": {"groups": 1}})
+    with trial.bed.namespace("accept-controllers-outage") as namespace:
+        release = Release(trial, namespace, "5.4.0", values=values)
+        with authorities(release):
+            release.install()
+        release.helm_test()
+        for component in ("controller", "broker"):
+            scale(release, component, 0)
+        scale(release, "broker", 1)
+        scale(release, "controller", 3)
+        release.await_ready(300)
+        logs = "".join(trial.bed.api.log(namespace, pod, container="broker") for pod in release.broker_lives())
+        trial.check("requesting a new election" in logs, "the previous master did not request an election")
+        check_new_epoch(release)
+
+
+def scale(release: Release, component: str, pods: int) -> None:
+    """Scales each StatefulSet of a component behind Helm's back, and waits until its pods exist or are gone."""
+    command = ["scale", "statefulsets", "-n", release.namespace, "-l", f"midships/component={component}", f"--replicas={pods}"]
+    sets = len(output([*release.bed.kubectl, *command]).splitlines())
+    until(f"{pods * sets} {component} pods exist", lambda: len(release.pods(component)) == pods * sets, 180)
+
+
+def check_new_epoch(release: Release) -> None:
+    """The replica is in sync, and both brokers still know where the first epoch began."""
     release.helm_test()
+    for pod in release.broker_lives():
+        broker = pod.removeprefix(f"{release.full_name}-")
+        # The file has a count, a checksum, and a line EPOCH-OFFSET for each epoch.
+        epochs = shell(release, broker, "cat /data/store/epochFileCheckpoint").split()[2:]
+        release.trial.check(len(epochs) > 1 and epochs[0] == "1-0", f"{broker} has the epochs {epochs}")

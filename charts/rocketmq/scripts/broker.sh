@@ -4,6 +4,7 @@
 . /scripts/asking.sh
 . /scripts/store.sh
 . /scripts/empty-master.sh
+. /scripts/epoch.sh
 # As process 1, the shell would ignore the signal while it waits.
 trap 'exit 143' TERM
 require_data_node brokers
@@ -104,6 +105,7 @@ elif [ "$signs" = yes ]; then
   flags="$flags -Drocketmq.acl.plain.file=$(printf '%s' "$home" | sed 's,/[^/]*,/..,g')$credentials/plain_acl.yml"
 fi
 
+end_own_epoch
 mkdir -p /data/store/commitlog
 pause_retention
 record_version "$broker_version" "$configuration" &

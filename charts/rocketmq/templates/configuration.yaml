@@ -78,6 +78,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/drain.sh" | trimSuffix "\n") "    ${1}" }}
   empty-master.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/empty-master.sh" | trimSuffix "\n") "    ${1}" }}
+  epoch.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/epoch.sh" | trimSuffix "\n") "    ${1}" }}
   java.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/java.sh" | trimSuffix "\n") "    ${1}" }}
   name-server.sh: |

@@ -288,3 +288,68 @@ fn a_restore_stages_no_truncated_archive_and_replaces_no_store() {
     );
     assert_eq!(pod.read("master/store/lock"), "new\n");
 }
+
+/// Starts broker 1 while the second of two controllers answers with each of `records` in turn. Returns whether it started, and its log.
+fn start_with_controllers(records: &[String], is_synchronous: bool) -> (bool, String) {
+    let configuration = format!("controllerAddr=a:1;b:1\nallAckInSyncStateSet={is_synchronous}\n");
+    let pod = Pod::new(&[
+        ("data/store/brokerIdentity", "shop#shop-0#1"),
+        ("config/brokers/broker.conf", &configuration),
+        ("records", &(records.join("\n") + "\n")),
+    ]);
+    let commands = r#"
+        can_ask_controllers() { :; }
+        sleep() { echo "slept $1" >>log; [ "$(wc -l <log)" -lt 20 ] || exit 1; }
+        ask() {
+          case "$*" in
+            'b:1 1006 shop-0') head -n 1 records; [ "$(wc -l <records)" -eq 1 ] || { tail -n +2 records >rest; mv rest records; } ;;
+            *' 1006 '*) echo '{"code":2007}' ;;
+            *) echo "$*" >>log ;;
+          esac
+        }
+        end_own_epoch"#;
+    let output = pod.run("charts/rocketmq/scripts/epoch.sh", None, commands);
+    (output.status.success(), pod.read("log"))
+}
+
+/// A controller's record of a group with the in-sync brokers 1 and 12, of which only the latter can be alive.
+fn record(master: Option<u32>, is_alive: bool) -> String {
+    let master = master.map_or(String::new(), |id| format!(r#""masterBrokerId":{id},"#));
+    let in_sync =
+        format!(r#"[{{"alive":false,"brokerId":1}},{{"alive":{is_alive},"brokerId":12}}]"#);
+    format!(
+        r#"{{"replicasInfoTable":{{"shop-0":{{"inSyncReplicas":{in_sync},{master}"masterEpoch":1}}}}}}"#
+    )
+}
+
+#[test]
+fn a_broker_never_starts_while_the_controllers_may_list_it_as_the_master() {
+    let (own, no_leader) = (record(Some(1), false), r#"{"code":2007}"#.to_owned());
+    for is_synchronous in [false, true] {
+        for answer in [&own, &no_leader] {
+            assert!(!start_with_controllers(std::slice::from_ref(answer), is_synchronous).0);
+        }
+        let records = [no_leader.clone(), own.clone(), record(None, false)];
+        let expected = "slept 1\nb:1 1002 shop-0\nslept 1\n".to_owned();
+        assert_eq!(
+            start_with_controllers(&records, is_synchronous),
+            (true, expected)
+        );
+    }
+}
+
+#[test]
+fn a_replica_waits_only_for_a_previous_master_that_may_have_more_messages() {
+    for (answer, is_synchronous, log) in [
+        (record(Some(12), true), false, ""),
+        (record(Some(12), false), false, "slept 10\n"),
+        (record(None, false), false, "slept 10\n"),
+        (record(Some(12), false), true, ""),
+        (r#"{"replicasInfoTable":{}}"#.to_owned(), false, ""),
+    ] {
+        assert_eq!(
+            start_with_controllers(&[answer], is_synchronous),
+            (true, log.to_owned())
+        );
+    }
+}

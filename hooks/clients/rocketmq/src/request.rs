@@ -184,7 +184,7 @@ pub enum Request {
         cluster: String,
         /// The broker name of the group.
         group: String,
-        /// The id that controllers have granted the broker.
+        /// The id that controllers have granted the broker. With -1, the controller replaces or clears a master that is not alive.
         id: i64,
     },
     /// 1011, to the leading controller: forgets brokers of a group that are gone. One that is heard of it does not forget.
@@ -519,7 +519,7 @@ fn fields(request: &Request) -> Vec<(&'static str, String)> {
             ("brokerName", group.clone()),
             ("brokerId", id.to_string()),
             // Else a master that is there stays it.
-            ("designateElect", "true".to_owned()),
+            ("designateElect", (*id != -1).to_string()),
         ],
         Request::ForgetBrokers {
             cluster,

@@ -47,6 +47,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/credentials.sh",
         "scripts/drain.sh",
         "scripts/empty-master.sh",
+        "scripts/epoch.sh",
         "scripts/java.sh",
         "scripts/name-server.sh",
         "scripts/opening.sh",

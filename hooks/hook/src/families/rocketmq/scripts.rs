@@ -42,6 +42,9 @@ pub struct Send {
     /// Request code
     #[arg(value_enum, value_name = "CODE")]
     pub command: Command,
+    /// Broker group, for requests to a controller
+    #[arg(long, value_name = "NAME", required_if_eq_any = [("command", "1002"), ("command", "1006")])]
+    pub group: Option<String>,
     /// Require TLS; never fall back to plaintext
     #[arg(long, requires = "tls")]
     pub only_tls: bool,
@@ -67,6 +70,12 @@ pub enum Command {
     /// List the brokers registered with a name server
     #[value(name = "106")]
     ClusterInfo,
+    /// Have a controller replace or clear a group's master, unless it is alive
+    #[value(name = "1002")]
+    Reelect,
+    /// Get a group's master and in-sync brokers from a controller
+    #[value(name = "1006")]
+    Elections,
 }
 
 /// How long a command may take: as long as a script's own way gives it.
@@ -80,7 +89,7 @@ const HEADER: usize = 8;
 
 /// Sends a command and prints header and body of the answer, whatever its code is.
 pub fn send(arguments: &Send) -> Exit {
-    let request = request(arguments.command);
+    let request = request(arguments);
     within(
         &arguments.access,
         arguments.only_tls,
@@ -170,16 +179,26 @@ fn within(access: &Access, only_tls: bool, work: impl AsyncFnOnce(&Client) -> Ex
 }
 
 /// The request of a command.
-fn request(command: Command) -> Request {
+fn request(arguments: &Send) -> Request {
+    let group = arguments.group.clone().unwrap_or_default();
     let permit = |permission: &str| Request::UpdateBrokerConfiguration {
         properties: [(PERMISSION_SETTING.to_owned(), permission.to_owned())].into(),
     };
-    match command {
+    match arguments.command {
         Command::Close => permit(READ_ONLY),
         Command::Open => permit(OPEN),
         Command::BrokerConfiguration => Request::BrokerConfiguration,
         Command::RuntimeInformation => Request::RuntimeInformation,
         Command::ClusterInfo => Request::ClusterInfo,
+        Command::Reelect => Request::ElectMaster {
+            // Controllers look the group up by its name alone.
+            cluster: String::new(),
+            group,
+            id: -1,
+        },
+        Command::Elections => Request::Elections {
+            groups: [group].into(),
+        },
     }
 }
 

@@ -5,6 +5,7 @@
 . /scripts/asking.sh
 . /scripts/store.sh
 . /scripts/empty-master.sh
+. /scripts/epoch.sh
 # As process 1, the shell would ignore the signal while it waits.
 trap 'exit 143' TERM
 require_data_node brokers
@@ -105,6 +106,7 @@ elif [ "$signs" = yes ]; then
   flags="$flags -Drocketmq.acl.plain.file=$(printf '%s' "$home" | sed 's,/[^/]*,/..,g')$credentials/<< accounts.key >>"
 fi
 
+end_own_epoch
 mkdir -p /data/store/commitlog
 pause_retention
 record_version "$broker_version" "$configuration" &

@@ -16,7 +16,11 @@ command="$2"
 if [ "$3" = brokerPermission=6 ]; then
   command=open
 fi
-set -- "$address" "$command" --tls /config/tls
+case "$command" in
+  1002 | 1006) set -- "$address" "$command" --group "$3" ;;
+  *) set -- "$address" "$command" ;;
+esac
+set -- "$@" --tls /config/tls
 if [ "$MIDSHIPS_TLS" = enforcing ]; then
   set -- "$@" --only-tls
 fi
