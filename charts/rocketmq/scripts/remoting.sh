@@ -1,9 +1,10 @@
 # Sends one command of RocketMQ's remoting protocol to a server and prints the answer: with what speaks TLS where servers do.
 # Arguments: the server's host, with its port unless that is a broker's, the command's code, and its body. Over TLS the code 25
-# closes or opens a broker, and can do nothing else.
+# closes or opens a broker, and can do nothing else. The codes 1002 and 1006 take the name of a broker group instead of a body.
 set -eu
 
 if [ -z "${MIDSHIPS_TLS:-}" ]; then
+  [ "$2" != 1006 ] || set -- "$1" "$2" "[\"$3\"]"
   # Bash complains of what is in order, too.
   exec bash /scripts/remoting.bash "$@" 2>/dev/null
 fi

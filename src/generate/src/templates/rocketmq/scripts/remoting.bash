@@ -1,6 +1,6 @@
 # Sends one command of RocketMQ's remoting protocol to a server and prints the answer.
 # Arguments: the server's host, with its port unless that is a broker's, the command's code, and its body. Fails when there is no answer within five seconds.
-# The commands 1002 and 1006 to a controller take the name of a broker group instead of a body.
+# The command 1002 to a controller takes the name of a broker group instead of a body.
 # A frame is the length of all that follows, the length of the header (its first byte 0 says JSON), header and body.
 set -eu
 LC_ALL=C
@@ -40,14 +40,12 @@ signed() {
 
 fields=''
 . /scripts/credentials.sh
-if [ "$code" = 1006 ]; then
-  body="[\"$body\"]"
-elif [ "$code" = 1002 ]; then
+if [ "$code" = 1002 ]; then
   # Without a designated broker, a master that is alive stays the master.
   fields=",\"extFields\":{\"clusterName\":\"\",\"brokerName\":\"$body\",\"brokerId\":\"-1\",\"designateElect\":\"false\"}"
   body=''
-elif [ "$signs" = yes ] && [ "$code" != 106 ]; then
-  # Name servers do not ask, and whoever gets a signature can use it again: only brokers are given one.
+elif [ "$signs" = yes ] && [ "$code" != 106 ] && [ "$code" != 1006 ]; then
+  # Name servers and controllers do not ask, and whoever gets a signature can use it again: only brokers are given one.
   fields=",\"extFields\":{\"AccessKey\":\"$access_key\",\"Signature\":\"$(signed)\"}"
 fi
 header="{\"code\":$code,\"language\":\"OTHER\",\"version\":0,\"opaque\":1,\"flag\":0,\"serializeTypeCurrentRPC\":\"JSON\"$fields}"
