@@ -7,7 +7,7 @@
 can_ask_controllers() {
   if [ -n "${MIDSHIPS_TLS:-}" ]; then
     # Hook images before 0.4.0 lack this request.
-    /midships/midships-hook send --help | grep -q ' 1002:'
+    hook_supports 1002
   else
     command -v bash >/dev/null
   fi

@@ -45,7 +45,7 @@ if [ "$code" = 1002 ]; then
   fields=",\"extFields\":{\"clusterName\":\"\",\"brokerName\":\"$body\",\"brokerId\":\"-1\",\"designateElect\":\"false\"}"
   body=''
 elif [ "$signs" = yes ] && [ "$code" != 106 ] && [ "$code" != 1006 ]; then
-  # Name servers and controllers do not ask, and whoever gets a signature can use it again: only brokers are given one.
+  # Only brokers authenticate requests. A signature can be replayed, so name servers and controllers get none.
   fields=",\"extFields\":{\"AccessKey\":\"$access_key\",\"Signature\":\"$(signed)\"}"
 fi
 header="{\"code\":$code,\"language\":\"OTHER\",\"version\":0,\"opaque\":1,\"flag\":0,\"serializeTypeCurrentRPC\":\"JSON\"$fields}"
