@@ -8,7 +8,6 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from .bed import output
 from .chart_release import ChartRelease
 from .prometheus import Monitoring
 from .trial import until
@@ -106,8 +105,7 @@ class Alerting:
 
     def scale(self, suffix: str, replicas: int) -> None:
         """Stops or starts the pods of a StatefulSet without Helm."""
-        name = f"statefulset/{self.release.full_name}-{suffix}"
-        output([*self.release.bed.kubectl, "--namespace", self.release.namespace, "scale", name, f"--replicas={replicas}"])
+        self.release.scale_stateful_sets(f"{self.release.full_name}-{suffix}", replicas)
 
     def check_queries(self, empty_panels: tuple[str, ...] = (), absent_metrics: tuple[str, ...] = ()) -> None:
         """Every rule evaluates, every metric in a rule or a panel was scraped, and every panel has shown data, except those named."""

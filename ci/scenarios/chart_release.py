@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from typing import ClassVar
 
-from .bed import Bed, command_result, merged, program, values_file
+from .bed import Bed, command_result, merged, output, program, values_file
 from .kubernetes import lives, ready
 from .trial import Failed, Trial, until
 
@@ -155,6 +155,11 @@ class ChartRelease:
         components = component or ",".join(self.components)
         selector = f"midships/cluster={self.full_name},midships/component in ({components})"
         return self.bed.api.list("pods", self.namespace, selector)
+
+    def scale_stateful_sets(self, selection: str, replicas: int) -> int:
+        """Scales StatefulSets without Helm and returns how many there are. `selection` is a name or a kubectl flag, such as `--all`."""
+        command = ["--namespace", self.namespace, "scale", "statefulsets", selection, f"--replicas={replicas}"]
+        return len(output([*self.bed.kubectl, *command]).splitlines())
 
     def journal(self) -> dict[str, str]:
         """The journal as it is stored."""

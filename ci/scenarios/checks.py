@@ -47,10 +47,10 @@ def helm_test(trial: Trial, version: str) -> None:
         set_permission(trial, release, 6)
         passes(trial, release, 4)
         master = f"{release.full_name}-broker-1-master"
-        scale(release, master, 0)
+        release.scale_stateful_sets(master, 0)
         until(f"{master} is away", lambda: len(release.pods("broker")) == 1, 180)
         fails(trial, release, f"FAILED: master {master}")
-        scale(release, master, 1)
+        release.scale_stateful_sets(master, 1)
         until("all pods are ready", lambda: len(release.pods("broker")) == 2 and all(map(ready, release.pods())), 180)
         passes(trial, release, 3)
         for name in (f"{release.full_name}-broker-{group}-master-0" for group in (0, 1)):
@@ -86,8 +86,3 @@ def set_permission(trial: Trial, release: Release, permission: int) -> None:
     ask = ["bash", "/scripts/remoting.bash", "127.0.0.1", "25", f"brokerPermission={permission}"]
     said = output([*release.bed.kubectl, "exec", "-n", release.namespace, name, "--", *ask])
     trial.check('"code":0' in said, f"{name} does not take the permission {permission}: {said}")
-
-
-def scale(release: Release, name: str, replicas: int) -> None:
-    """Takes a StatefulSet's pods away, or brings them back."""
-    output([*release.bed.kubectl, "-n", release.namespace, "scale", "statefulset", name, f"--replicas={replicas}"])

@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from .bed import merged, output, values_file
+from .bed import merged, values_file
 from .chart_release import ChartRelease
 from .lanes import in_lanes
 from .member_operations import REDIS, act, refuse
@@ -144,8 +144,7 @@ def controllers_outage(trial: Trial) -> None:
 
 def scale(release: Release, component: str, pods: int) -> None:
     """Scales each StatefulSet of a component behind Helm's back, and waits until its pods exist or are gone."""
-    command = ["scale", "statefulsets", "-n", release.namespace, "-l", f"midships/component={component}", f"--replicas={pods}"]
-    sets = len(output([*release.bed.kubectl, *command]).splitlines())
+    sets = release.scale_stateful_sets(f"--selector=midships/component={component}", pods)
     until(f"{pods * sets} {component} pods exist", lambda: len(release.pods(component)) == pods * sets, 180)
 
 

@@ -45,12 +45,11 @@ def two_sites(trial: Trial) -> None:
 @contextmanager
 def outage(release: ChartRelease) -> Iterator[None]:
     """Stop every server in a release's namespace without a grace period, and start them again afterwards."""
-    kubectl = [*release.bed.kubectl, "--namespace", release.namespace]
-    output([*kubectl, "scale", "statefulset", "--all", "--replicas=0"])
-    output([*kubectl, "delete", "pods", "--all", "--grace-period=1"])
+    release.scale_stateful_sets("--all", 0)
+    output([*release.bed.kubectl, "--namespace", release.namespace, "delete", "pods", "--all", "--grace-period=1"])
     release.trial.note(f"{release.namespace} is down")
     yield
-    output([*kubectl, "scale", "statefulset", "--all", "--replicas=1"])
+    release.scale_stateful_sets("--all", 1)
 
 
 def site_links(trial: Trial, namespace: str) -> list[dict[str, Any]]:
