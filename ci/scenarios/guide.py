@@ -33,7 +33,7 @@ class Guide:
         self.home = Path(directory.name)
         plain = f'case "$1" in install | upgrade) set -- "$@" {shlex.join(bed.plain)} ;; esac\n'
         for name, command, first in (("helm", bed.helm(), plain), ("kubectl", bed.kubectl, "")):
-            (self.home / name).write_text(f'#!/bin/sh\n{first}exec {shlex.join(command)} "$@" --namespace {release.namespace}\n')
+            (self.home / name).write_text(f'#!/bin/sh\n{first}exec {shlex.join(command)} --namespace {release.namespace} "$@"\n')
             (self.home / name).chmod(0o755)
 
     def _block(self, language: str, phrase: str) -> str:

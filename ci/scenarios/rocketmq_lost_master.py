@@ -29,9 +29,9 @@ def shell(release: Release, pod: str, script: str) -> str:
     return output([*command, "--", "sh", "-c", script])
 
 
-def count_messages(release: Release, topic: str) -> int:
+def count_messages(release: Release, topic: str, pod: str = MASTER) -> int:
     """Reads a topic from its beginning with the Java client."""
-    printed = shell(release, MASTER, f". /scripts/java.sh; run_tool printMsg -t {topic} -d false")
+    printed = shell(release, pod, f". /scripts/java.sh; run_tool printMsg -t {topic} -d false")
     return len(set(re.findall(r"MSGID: (\w+)", printed)))
 
 

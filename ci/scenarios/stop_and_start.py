@@ -16,7 +16,7 @@ from .redis_release import CLUSTER, SENTINEL, RedisRelease
 from .release import Release
 from .rocketmq_controllers import ELECTED
 from .rocketmq_lost_master import MASTER, count_messages, send_to_new_topic, shell
-from .rocketmq_tls import ENFORCED_FROM_START, authorities
+from .rocketmq_outage import check_new_epoch
 from .trial import Trial, scenario, until
 
 DELETE = {"persistence": {"storage": {"onScaleIn": "Delete", "onUninstall": "Delete"}}}
@@ -121,38 +121,3 @@ def controllers(trial: Trial, namespace: str) -> None:
     with stopped(release):
         trial.check("stop_writes" in release.journal().get("actions.history", ""), "the master was not closed")
     check_new_epoch(release)
-
-
-@scenario("rocketmq-controllers-outage")
-def controllers_outage(trial: Trial) -> None:
-    """5.4.0, JRaft and TLS: after an outage in which no controller saw its master go, the replica syncs again."""
-    values = merged(ENFORCED_FROM_START, {"controllers": {"enabled": True, "consensus": "JRaft"}, "brokers": {"groups": 1}})
-    with trial.bed.namespace("accept-controllers-outage") as namespace:
-        release = Release(trial, namespace, "5.4.0", values=values)
-        with authorities(release):
-            release.install()
-        release.helm_test()
-        for component in ("controller", "broker"):
-            scale(release, component, 0)
-        scale(release, "broker", 1)
-        scale(release, "controller", 3)
-        release.await_ready(300)
-        logs = "".join(trial.bed.api.log(namespace, pod, container="broker") for pod in release.broker_lives())
-        trial.check("requesting a new election" in logs, "the previous master did not request an election")
-        check_new_epoch(release)
-
-
-def scale(release: Release, component: str, pods: int) -> None:
-    """Scales each StatefulSet of a component behind Helm's back, and waits until its pods exist or are gone."""
-    sets = release.scale_stateful_sets(f"--selector=midships/component={component}", pods)
-    until(f"{pods * sets} {component} pods exist", lambda: len(release.pods(component)) == pods * sets, 180)
-
-
-def check_new_epoch(release: Release) -> None:
-    """The replica is in sync, and both brokers still know where the first epoch began."""
-    release.helm_test()
-    for pod in release.broker_lives():
-        broker = pod.removeprefix(f"{release.full_name}-")
-        # The file has a count, a checksum, and a line EPOCH-OFFSET for each epoch.
-        epochs = shell(release, broker, "cat /data/store/epochFileCheckpoint").split()[2:]
-        release.trial.check(len(epochs) > 1 and epochs[0] == "1-0", f"{broker} has the epochs {epochs}")

@@ -29,6 +29,7 @@ mod redis_inspection;
 mod rendered;
 mod rocketmq;
 mod rocketmq_drift;
+mod rocketmq_elections;
 mod rocketmq_routes;
 mod rocketmq_survey;
 mod rollout;
@@ -278,6 +279,7 @@ async fn examine_rocketmq(
         if rollout::is_settled(seen, found) {
             rocketmq_drift::examine(seen, &survey, found);
         }
+        rocketmq_elections::examine(seen, &survey, found);
         rocketmq_routes::examine(seen, &survey, found);
     }
     let (groups, stuck) = found.known("consumers", consumers).unwrap_or_default();

@@ -74,6 +74,7 @@ kinds! {
     DataDamaged,         "data-damaged",         Warning,  Cause,   "A server's data is damaged",           "服务器的数据已损坏";
     PodNotStarting,      "pod-not-starting",     Warning,  Cause,   "A pod cannot start",                   "Pod 无法启动";
     VolumeLost,          "volume-lost",          Warning,  Cause,   "A server has lost its volume",         "服务器丢失了存储卷";
+    GroupUnregistered,   "group-unregistered",   Warning,  Cause,   "A broker group is not registered",     "Broker 组未在 Controller 注册";
     Maintenance,         "maintenance-mode",     Warning,  Cause,   "A node is in maintenance mode",        "节点处于维护模式";
     CredentialsRejected, "credentials-rejected", Critical, Other,   "Servers reject the Secret",            "服务器拒绝 Secret 中的凭据";
     ScriptBusy,          "script-busy",          Critical, Other,   "A script blocks a server",             "脚本阻塞了服务器";

@@ -11,7 +11,7 @@ use midships_engine::step::{Operation, Seen, Unanswered};
 use midships_model::rocketmq::PROXY_REMOTING_PORT;
 use midships_model::rocketmq::controllers::CONTROLLER_PORT;
 use midships_operations_rocketmq::declare_topics::DeclareTopics;
-use midships_operations_rocketmq::view::{View, settings_query};
+use midships_operations_rocketmq::view::{View, ask_elections, settings_query};
 use midships_operations_rocketmq::{Answer, Broker, Desired, Phase, Query};
 use midships_questions_rocketmq::Servers;
 use rustls::pki_types::CertificateDer;
@@ -56,6 +56,9 @@ impl Survey {
     fn queries(&self) -> Vec<Query> {
         let mut queries = self.declaration().observe(&self.answers);
         queries.extend(self.desired.brokers.iter().map(settings_query));
+        for broker in &self.desired.brokers {
+            queries.extend(ask_elections(&self.desired.controllers, &broker.name));
+        }
         for server in &self.desired.name_servers {
             let topics = self.desired.declared.topics.iter().take(MAX_TOPICS);
             queries.extend(topics.map(|it| {

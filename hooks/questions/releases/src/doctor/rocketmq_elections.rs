@@ -1,0 +1,135 @@
+//! Findings from the controllers' record of each RocketMQ broker group.
+
+use super::catalog::Kind;
+use super::finding::Diagnosis;
+use super::observation::Observation;
+use super::rocketmq_survey::Survey;
+
+/// Reports groups that the controllers have forgotten, and names the brokers that a group without a master waits for.
+pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+    let desired = &survey.desired;
+    for broker in &desired.brokers {
+        let (group, pod) = (&broker.name, &broker.pod);
+        match survey.view().leader(&desired.controllers, group) {
+            // A new broker that is still starting has not registered yet.
+            Ok((_, None)) if seen.is_ready(pod) => {
+                let advice = "If the controllers lost their volumes, keep the broker volumes and register the group again. \
+                    See \"The controller volumes are lost\" in the RocketMQ troubleshooting guide.";
+                found.add(
+                    Kind::GroupUnregistered,
+                    format!(
+                        "the controllers have no record of {group}, so they cannot elect its master"
+                    ),
+                    seen.read_log(advice, pod),
+                );
+            }
+            Ok((_, Some(election)))
+                if found.has(Kind::NoMaster)
+                    && broker.is_in_sync(election)
+                    && election.in_sync.iter().all(|member| !member.alive) =>
+            {
+                found.add(
+                    Kind::NoMaster,
+                    format!("the controllers wait for pod {pod}, because only a broker that was in sync can be elected"),
+                    seen.list_pods("Get that pod running with its volume."),
+                );
+            }
+            _ => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use midships_client_rocketmq::{self as rocketmq, ElectedBroker, Election, Reply};
+    use midships_engine::step::Seen;
+    use midships_operations_rocketmq::view::ask_elections;
+    use midships_operations_rocketmq::{Answer, Desired};
+    use serde_json::json;
+
+    use super::super::fixtures::{healthy, ids};
+    use super::*;
+
+    fn release(running: &[(&str, &str, usize)]) -> Observation {
+        let mut values = json!(midships_model::rocketmq::Values::default());
+        values["controllers"]["enabled"] = json!(true);
+        values["brokers"]["groups"] = json!(1);
+        values["brokers"]["replicasPerGroup"] = json!(1);
+        healthy("rocketmq", values, running)
+    }
+
+    /// Examines a release whose controllers all give one reply.
+    fn examined(
+        seen: &Observation,
+        reply: impl Fn(&Desired) -> Reply,
+        mut found: Diagnosis,
+    ) -> Diagnosis {
+        let desired = Desired::of(&seen.typed().unwrap(), None);
+        let answers = ask_elections(&desired.controllers, &desired.brokers[0].name).map(|query| {
+            let answer = rocketmq::Answer {
+                version: rocketmq::ProductVersion(0),
+                reply: reply(&desired),
+            };
+            (query, Ok(Answer::Rocketmq(answer)))
+        });
+        let mut observed = Seen::new(0, BTreeMap::new());
+        observed.answers.extend(answers);
+        let survey = Survey {
+            answers: observed,
+            desired,
+            certificates: BTreeMap::new(),
+        };
+        examine(seen, &survey, &mut found);
+        found
+    }
+
+    #[test]
+    fn a_forgotten_group_is_reported_only_with_a_leader_and_a_ready_broker() {
+        let running = [("broker-0-0", "broker", 1)];
+        for (pods, record, expected) in [
+            (
+                &running[..],
+                Some(BTreeMap::new()),
+                &["group-unregistered"][..],
+            ),
+            (&running, None, &[]),
+            (&[], Some(BTreeMap::new()), &[]),
+        ] {
+            let reply = |_: &Desired| Reply::Elections(record.clone());
+            let found = examined(&release(pods), reply, Diagnosis::default());
+            assert_eq!(ids(&found), expected);
+        }
+    }
+
+    #[test]
+    fn a_group_without_a_master_names_the_broker_that_was_in_sync() {
+        let seen = release(&[("broker-0-0", "broker", 1)]);
+        for (is_alive, expected) in [(false, 1), (true, 0)] {
+            let reply = |desired: &Desired| {
+                let member = |index: usize, alive| ElectedBroker {
+                    address: desired.brokers[index].address.clone(),
+                    alive,
+                    ..ElectedBroker::default()
+                };
+                let election = Election {
+                    in_sync: vec![member(1, is_alive)],
+                    not_in_sync: vec![member(0, true)],
+                    ..Election::default()
+                };
+                Reply::Elections(Some([(desired.brokers[0].name.clone(), election)].into()))
+            };
+            let mut found = Diagnosis::default();
+            found.add(Kind::NoMaster, "no master", seen.list_pods(""));
+            let found = examined(&seen, reply, found);
+            let added = &found.findings[0].evidence[1..];
+            assert_eq!(added.len(), expected);
+            assert!(
+                added
+                    .iter()
+                    .all(|it| it.contains("r-rocketmq-broker-0-1-0"))
+            );
+        }
+    }
+}
