@@ -6,6 +6,7 @@ from .bed import merged
 from .dead_node import findings
 from .guide import Guide
 from .release import Release
+from .rocketmq_controllers import ELECTED
 from .rocketmq_lost_master import count_messages, shell
 from .rocketmq_tls import ENFORCED_FROM_START, authorities
 from .trial import Trial, scenario, until
@@ -36,7 +37,7 @@ def controllers_outage(trial: Trial) -> None:
 @scenario("rocketmq-controllers-lost")
 def controllers_lost(trial: Trial) -> None:
     """5.4.0: `doctor` reports a lost controller volume, the guide keeps the messages, and a group without its in-sync volumes is reset."""
-    values = {"controllers": {"enabled": True, "count": 1}, "brokers": {"groups": 1, "replication": "Synchronous"}}
+    values = merged(ELECTED, {"controllers": {"count": 1}, "brokers": {"groups": 1}})
     with trial.bed.namespace("accept-controllers-lost") as namespace:
         release = Release(trial, namespace, "5.4.0", values=values)
         release.install()

@@ -142,6 +142,12 @@ fn disk(seen: &Observation, broker: &BrokerState, found: &mut Diagnosis) {
     }
 }
 
+/// Adds evidence that a broker group has no master.
+pub(super) fn no_master(seen: &Observation, evidence: &str, found: &mut Diagnosis) {
+    let remedy = seen.list_pods("Get its brokers running with their volumes.");
+    found.add(Kind::NoMaster, evidence, remedy);
+}
+
 fn broker_group(seen: &Observation, clusters: &Clusters, group: &str, found: &mut Diagnosis) {
     let pods = seen
         .pods_of("broker")
@@ -165,11 +171,7 @@ fn broker_group(seen: &Observation, clusters: &Clusters, group: &str, found: &mu
     let Some(master) = brokers.iter().find(|broker| {
         broker.id == 0 && (broker.version.is_some() || seen.is_ready(&broker.address))
     }) else {
-        found.add(
-            Kind::NoMaster,
-            format!("broker group {group} has no master"),
-            seen.list_pods("Get its brokers running with their volumes."),
-        );
+        no_master(seen, &format!("broker group {group} has no master"), found);
         return;
     };
     let pod = &master.address;

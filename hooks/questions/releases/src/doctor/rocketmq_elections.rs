@@ -3,6 +3,7 @@
 use super::catalog::Kind;
 use super::finding::Diagnosis;
 use super::observation::Observation;
+use super::rocketmq::no_master;
 use super::rocketmq_survey::Survey;
 
 /// Reports groups that the controllers have forgotten, and names the brokers that a group without a master waits for.
@@ -28,11 +29,10 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
                     && broker.is_in_sync(election)
                     && election.in_sync.iter().all(|member| !member.alive) =>
             {
-                found.add(
-                    Kind::NoMaster,
-                    format!("the controllers wait for pod {pod}, because only a broker that was in sync can be elected"),
-                    seen.list_pods("Get that pod running with its volume."),
+                let evidence = format!(
+                    "the controllers wait for pod {pod}, because only a broker that was in sync can be elected"
                 );
+                no_master(seen, &evidence, found);
             }
             _ => {}
         }
