@@ -61,9 +61,13 @@ def register_again(release: Release, guide: Guide) -> None:
     release.await_ready(240)
     trial.check({"group-unregistered", "no-master"} <= findings(release).keys(), "doctor does not explain the outage")
     trial.check("commitLogMaxOffset" in guide.run("commitLogMaxOffset"), "the guide does not show the end of the commit log")
+    register_kept_broker(release, guide)
+    trial.note("the step runs a second time by mistake")
     guide.run("rm brokerIdentity")
     release.await_ready(240)
-    until("the kept broker is the master", lambda: "no-master" not in findings(release), 120, 3)
+    until("the controllers wait for the removed ID", lambda: "wait for pod" in str(findings(release).get("no-master")), 120, 3)
+    guide.run("-bn $name")
+    register_kept_broker(release, guide)
     queues = [line.split()[2:4] for line in guide.run("topicStatus").splitlines() if line.startswith(release.namespace)]
     trial.equal(queues, [["0", str(MESSAGES)]], "the first and last offset of each queue")
     guide.run("--replicas=1")
@@ -77,13 +81,20 @@ def register_again(release: Release, guide: Guide) -> None:
     trial.equal(count_messages(release, "orders", BROKERS[1]), MESSAGES, "messages of the refilled replica")
 
 
+def register_kept_broker(release: Release, guide: Guide) -> None:
+    """Runs the step that resets the kept broker's ID, and waits until that broker is the master."""
+    guide.run("rm brokerIdentity")
+    release.await_ready(240)
+    until("the kept broker is the master", lambda: "no-master" not in findings(release), 120, 3)
+
+
 def reset_group(release: Release, guide: Guide) -> None:
     """Only the stale broker runs. `doctor` names the other one, and the guide resets the group without it."""
     scale(release, "broker", 0)
     release.scale_stateful_sets(f"{release.full_name}-broker-0-0", 1)
     awaited = f"wait for pod {release.full_name}-{BROKERS[1]}"
     until("doctor names the in-sync broker", lambda: awaited in str(findings(release).get("no-master")), 120, 3)
-    guide.run("cleanBrokerMetadata")
+    guide.run("delete pvc -l")
     until("both broker pods exist", lambda: len(release.pods("broker")) == len(BROKERS), 60)
     release.await_ready(240)
     release.helm_test()
