@@ -353,3 +353,29 @@ fn a_replica_waits_only_for_a_previous_master_that_may_have_more_messages() {
         );
     }
 }
+
+#[test]
+fn java_releases_that_fail_on_cgroup_v2_do_not_detect_the_container() {
+    for (release, major, is_affected) in [
+        ("1.8.0_292", "8", false),
+        ("1.8.0_372", "8", true),
+        ("1.8.0_382-beta", "8", true),
+        ("1.8.0_452", "8", false),
+        ("11.0.16.1", "11", true),
+        ("17.0.11", "17", false),
+        ("21", "21", false),
+    ] {
+        let java = format!("echo 'Picked up JAVA_TOOL_OPTIONS\nopenjdk version \"{release}\"' >&2");
+        let setup = "refuse_copy() { :; }; chmod +x bin/java; JAVA_HOME=. ROCKETMQ_HOME=.";
+        let pod = Pod::new(&[
+            ("bin/java", &java),
+            ("scripts/namespace.sh", setup),
+            ("lib/a.jar", ""),
+            ("conf/a.xml", ""),
+        ]);
+        let script = "charts/rocketmq/scripts/java.sh";
+        let said = printed(&pod.run(script, None, r#"echo "$version $flags""#));
+        assert!(said.starts_with(&format!("{major} ")), "{said}");
+        assert_eq!(said.contains("-XX:-UseContainerSupport"), is_affected);
+    }
+}

@@ -30,14 +30,16 @@ find_java() {
   fi
 }
 
-# 8 for 1.8.0_392, 17 for 17.0.11.
-java_version() {
-  "$1" -version 2>&1 | sed -n 's/.* version "\(1\.\)\{0,1\}\([0-9][0-9]*\).*/\2/p' | head -n 1
+# Such as 1.8.0_392 or 17.0.11.
+java_release() {
+  "$1" -version 2>&1 | sed -n 's/.* version "\([0-9][0-9._]*\).*/\1/p' | head -n 1
 }
 
 home="$(find_home)"
 java="$(find_java)"
-version="$(java_version "$java")"
+release="$(java_release "$java")"
+version="${release#1.}"
+version="${version%%.*}"
 
 # Logs and everything else that RocketMQ writes beside its data go to the home directory. Names are looked up again after
 # ten seconds, because a pod that returns has another address.
@@ -45,6 +47,11 @@ flags="-Drocketmq.home.dir=$home -Duser.home=/var/rocketmq -Djava.io.tmpdir=/tmp
 flags="$flags -Dsun.net.inetaddr.ttl=10 -XX:+ExitOnOutOfMemoryError"
 # The JVM keeps statistics in a mapped file, and stops all its threads while a busy disk does not take them.
 flags="$flags -XX:+PerfDisableSharedMem"
+# These releases fail to detect a container if the kernel has cgroup v2 and lists no memory controller in /proc/cgroups (JDK-8287073).
+# A broker then accepts messages but cannot deliver them. The heap size does not depend on that detection.
+case "$release" in
+  1.8.0_372 | 1.8.0_382 | 11.0.16*) flags="$flags -XX:-UseContainerSupport" ;;
+esac
 if [ "${version:-8}" -ge 9 ]; then
   for package in java.nio sun.nio.ch java.lang java.util; do
     flags="$flags --add-opens=java.base/$package=ALL-UNNAMED"
