@@ -26,7 +26,12 @@ def create(nodes):
     issue("dns", "/CN=testbed-dns")
     issue("provisioner", "/CN=testbed-provisioner")
     for name, address in nodes.items():
-        issue(name, f"/O=system:nodes/CN=system:node:{name}", [f"DNS:{name}", f"IP:{address}"])
+        issue_for_node(name, address)
+
+
+def issue_for_node(name: str, address: str) -> None:
+    """Issues the certificate of a kubelet."""
+    issue(name, f"/O=system:nodes/CN=system:node:{name}", [f"DNS:{name}", f"IP:{address}"])
 
 
 def private_key(name):

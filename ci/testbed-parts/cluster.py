@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import signal
+import stat
 import subprocess
 import sys
 import time
@@ -25,6 +26,8 @@ from places import (
 CONTROL_NETWORK = f"{NAME}-control"
 CLIENT_NETWORK = f"{NAME}-client"
 SWITCH_NETWORK = f"{NAME}-switch"
+SWITCH = ["nsenter", f"--net=/run/netns/{SWITCH_NETWORK}", "ip", "link"]
+LOOP_MAJOR, LOOP_CONTROL, LOOP_DEVICES = 7, (10, 237), 128
 CONTROL = STATE / "control"
 ETCD = "http://127.0.0.1:2379"
 DAEMONS = ["etcd", "api-server", "controller-manager", "scheduler", "registry", "dns", "proxy", "provisioner", "balancer"]
@@ -125,6 +128,7 @@ def boot(bed_nodes, policies):
         NO_POLICIES.touch()
     certificates.create({node.name: node.node_ip for node in bed_nodes})
     create_mount_points()
+    create_loop_devices()
     create_network(bed_nodes)
     if IS_SECOND:
         peering.connect()
@@ -177,44 +181,61 @@ def create_mount_points():
     (STATE / "created-directories.json").write_text(json.dumps(created))
 
 
+def create_loop_devices() -> None:
+    """Creates a device file for each possible volume, unless the kernel does. A container has only the files from when it started."""
+    if run(["findmnt", "--noheadings", "--output=FSTYPE", "--target=/dev"]).split()[-1] == "devtmpfs":
+        return
+    files = {f"/dev/loop{number}": (stat.S_IFBLK, LOOP_MAJOR, number) for number in range(LOOP_DEVICES)}
+    for path, (kind, major, minor) in {"/dev/loop-control": (stat.S_IFCHR, *LOOP_CONTROL), **files}.items():
+        if not os.path.exists(path):
+            os.mknod(path, kind | 0o660, os.makedev(major, minor))
+
+
 def create_network(bed_nodes):
     """One switch, one network namespace for the control plane and for each node; pod ranges are routed between them.
 
     There is no way out: the default route leads to an address that nobody has, so no packet of a test leaves the machine.
     """
+    create_switch()
+    attach(CONTROL_NETWORK, "vcontrol", CONTROL_ADDRESS, API_ADDRESS, None, bed_nodes)
+    for node in bed_nodes:
+        attach(node.network, node.link, node.address, node.node_ip, node.pod_range, bed_nodes)
+    create_client(bed_nodes)
+
+
+def create_switch() -> None:
+    """Creates the bridge that joins all networks."""
     run(["ip", "netns", "add", SWITCH_NETWORK])
-    switch = ["nsenter", f"--net=/run/netns/{SWITCH_NETWORK}", "ip", "link"]
-    run([*switch, "add", "switch", "type", "bridge"])
-    run([*switch, "set", "switch", "up"])
-    members = [(CONTROL_NETWORK, "vcontrol", CONTROL_ADDRESS, API_ADDRESS, None)]
-    members += [(node.network, node.link, node.address, node.node_ip, node.pod_range) for node in bed_nodes]
-    tables = "ip6tables" if IPV6 else "iptables"
-    for network, link, address, node_ip, own_range in members:
-        run(["ip", "netns", "add", network])
-        run(["ip", "link", "add", link, "netns", SWITCH_NETWORK, "type", "veth", "peer", "name", "eth0", "netns", network])
-        run([*switch, "set", link, "master", "switch", "up"])
-        lines = [
-            "ip link set lo up", f"ip addr add {address}/24 dev eth0", "ip link set eth0 up",
-            "sysctl -qw net.ipv4.ip_forward=1 net.ipv4.conf.all.rp_filter=0", f"ip route add default via {SUBNET}.0.254",
-        ]
-        if IPV6:
-            lines.append("sysctl -qw net.ipv6.conf.all.forwarding=1 net.ipv6.conf.all.disable_ipv6=0 net.ipv6.conf.default.accept_dad=0")
-            lines += [f"ip addr add {node_ip}/64 dev eth0 nodad", "ip -6 route add default via fd00:200::254"]
-        lines += [f"ip route add {node.pod_range} via {node.node_ip}" for node in bed_nodes if node.network != network]
-        if own_range:
-            lines.append(f"{tables} -t nat -A POSTROUTING -s {own_range} ! -d {POD_RANGE} -j MASQUERADE")
-            # `ci/testbed net` is not a pod, so it gets kube-router's mark for admitted packets. Load balancer traffic has the
-            # same source address, but was forwarded once and stays subject to NetworkPolicies.
-            lines.append(f"iptables -t mangle -A PREROUTING -s {CONTROL_ADDRESS} -m ttl --ttl-eq 64 -j MARK --or-mark 0x10000")
-        run(["nsenter", f"--net=/run/netns/{network}", "sh", "-ec", "\n".join(lines)])
-    create_client(switch, bed_nodes)
+    run([*SWITCH, "add", "switch", "type", "bridge"])
+    run([*SWITCH, "set", "switch", "up"])
 
 
-def create_client(switch, bed_nodes):
+def attach(network: str, link: str, address: str, node_ip: str, own_range: str | None, bed_nodes: list[Node]) -> None:
+    """Creates a network namespace on the switch, with routes to the pods of the other nodes."""
+    run(["ip", "netns", "add", network])
+    run(["ip", "link", "add", link, "netns", SWITCH_NETWORK, "type", "veth", "peer", "name", "eth0", "netns", network])
+    run([*SWITCH, "set", link, "master", "switch", "up"])
+    lines = [
+        "ip link set lo up", f"ip addr add {address}/24 dev eth0", "ip link set eth0 up",
+        "sysctl -qw net.ipv4.ip_forward=1 net.ipv4.conf.all.rp_filter=0", f"ip route add default via {SUBNET}.0.254",
+    ]
+    if IPV6:
+        lines.append("sysctl -qw net.ipv6.conf.all.forwarding=1 net.ipv6.conf.all.disable_ipv6=0 net.ipv6.conf.default.accept_dad=0")
+        lines += [f"ip addr add {node_ip}/64 dev eth0 nodad", "ip -6 route add default via fd00:200::254"]
+    lines += [f"ip route add {node.pod_range} via {node.node_ip}" for node in bed_nodes if node.network != network]
+    if own_range:
+        lines.append(f"{'ip6tables' if IPV6 else 'iptables'} -t nat -A POSTROUTING -s {own_range} ! -d {POD_RANGE} -j MASQUERADE")
+        # `ci/testbed net` is not a pod, so it gets kube-router's mark for admitted packets. Load balancer traffic has the
+        # same source address, but was forwarded once and stays subject to NetworkPolicies.
+        lines.append(f"iptables -t mangle -A PREROUTING -s {CONTROL_ADDRESS} -m ttl --ttl-eq 64 -j MARK --or-mark 0x10000")
+    run(["nsenter", f"--net=/run/netns/{network}", "sh", "-ec", "\n".join(lines)])
+
+
+def create_client(bed_nodes):
     """The network of a client outside the cluster: it has routes to the nodes, and to the addresses of balanced Services."""
     run(["ip", "netns", "add", CLIENT_NETWORK])
     run(["ip", "link", "add", "vclient", "netns", SWITCH_NETWORK, "type", "veth", "peer", "name", "eth0", "netns", CLIENT_NETWORK])
-    run([*switch, "set", "vclient", "master", "switch", "up"])
+    run([*SWITCH, "set", "vclient", "master", "switch", "up"])
     lines = ["ip link set lo up", f"ip addr add {CLIENT_ADDRESS}/32 dev eth0", "ip link set eth0 up"]
     lines += [f"ip route add {node.address} dev eth0" for node in bed_nodes]
     lines.append(f"ip route add {BALANCED_RANGE} via {CONTROL_ADDRESS} dev eth0 onlink")

@@ -85,6 +85,9 @@ class Node:
         )
         if starter.poll() is not None:
             raise BedError(f"{self.name} did not start: {Path(f'{self.state}/starter.log').read_text().strip()}")
+        if processes.UNIFIED:
+            # node-init cannot do this: its parent, `unshare`, is in the same cgroup but outside its PID namespace.
+            processes.enable_controllers(processes.ROOT / NAME / self.name)
         pid = int((self.state / "ready").read_text())
         (self.state / "init.pid").write_text(json.dumps({"pid": pid, "started": processes.started(pid)}))
         self.spawn("containerd", ["containerd"])
@@ -98,7 +101,7 @@ class Node:
 
     def spawn(self, name, command):
         """Starts one of the node's daemons."""
-        group = f"{self.name}/init" if processes.UNIFIED else self.name
+        group = f"{self.name}/{processes.LEAF}" if processes.UNIFIED else self.name
         processes.spawn(self.state / name, group, self.inside(command))
 
     def stop(self):

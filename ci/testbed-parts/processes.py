@@ -4,6 +4,8 @@ Every process of the bed lives below the control group `testbed`, so the kernel 
 file also holds the start time of its process, so that a pid that the kernel gave to somebody else is never taken for ours.
 """
 
+import contextlib
+import errno
 import json
 import os
 import signal
@@ -15,6 +17,7 @@ from places import NAME, BedError
 
 ROOT = Path("/sys/fs/cgroup")
 UNIFIED = (ROOT / "cgroup.controllers").exists()  # cgroups of version 2
+LEAF = "init"  # with cgroup v2, the child that holds the processes of a cgroup with controllers
 CONTROLLERS = ["cpu", "cpuacct", "cpuset", "memory", "devices", "freezer", "blkio", "pids"]
 # The processor time of the whole bed beside the machine's other processes, each of which counts as 1024 (100 in version 2).
 # With the same for the bed as for one of them, a busy test starved every server in it for seconds.
@@ -35,8 +38,7 @@ def create_group(name):
         group.mkdir(parents=True, exist_ok=True)
         if UNIFIED:
             for parent in (hierarchy, hierarchy / NAME):
-                for controller in ("cpu", "cpuset", "io", "memory", "pids"):
-                    (parent / "cgroup.subtree_control").write_text(f"+{controller}")
+                enable_controllers(parent)
             # The file is there once the controller has been handed down.
             (hierarchy / NAME / WEIGHT_FILE).write_text(str(WEIGHT))
         elif hierarchy.name == "cpu":
@@ -46,6 +48,31 @@ def create_group(name):
                 for file in ("cpuset.cpus", "cpuset.mems"):
                     (directory / file).write_text((hierarchy / file).read_text())
                 (directory / "cgroup.clone_children").write_text("1")
+
+
+def enable_controllers(group: Path) -> None:
+    """Enables every controller for the children of a v2 cgroup.
+
+    The kernel refuses that while the cgroup has processes, so they move to its child `init`. Only the machine's root cgroup is exempt.
+    It has no `cgroup.type`, whereas the root that a container sees has one.
+    """
+    controllers = " ".join(f"+{name}" for name in (group / "cgroup.controllers").read_text().split())
+
+    def enabled() -> bool:
+        pids = (group / "cgroup.procs").read_text().split() if (group / "cgroup.type").exists() else []
+        for pid in set(pids) - {"0"}:  # 0 stands for a process of another PID namespace
+            (group / LEAF).mkdir(exist_ok=True)
+            with contextlib.suppress(ProcessLookupError):
+                (group / LEAF / "cgroup.procs").write_text(pid)
+        try:
+            (group / "cgroup.subtree_control").write_text(controllers)
+        except OSError as error:
+            if error.errno != errno.EBUSY:  # a process has forked in the meantime
+                raise
+            return False
+        return True
+
+    wait_for(f"all processes to leave {group}; in a container, use a private cgroup namespace", enabled, 10)
 
 
 def in_group(name, command):

@@ -3,11 +3,15 @@
 Runs in the control plane's network. Watches only wake it; what it does follows from the objects as they are, so it may be
 ended and started at any point. The file systems are XFS because growing one that is mounted needs no CAP_SYS_RESOURCE, which
 ext4 asks for and which root in a virtual machine or container may lack.
+
+The class `host-directory` is what kind, minikube and k3s provide: a hostPath directory that belongs to root. It ignores `fsGroup`, has
+no size of its own, and cannot be expanded.
 """
 
 import http.client
 import json
 import os
+import shutil
 import ssl
 import threading
 import time
@@ -18,6 +22,7 @@ from places import CONTROL_ADDRESS, PKI, BedError, run
 
 PROVISIONER = "testbed.midships/local"
 CLASS = "local"
+DIRECTORY_CLASS = "host-directory"
 MEBIBYTE = 1024 * 1024
 SMALLEST = 16 * MEBIBYTE
 LOG = 16 * MEBIBYTE  # XFS keeps its journal inside; the file is larger by that, so that a claim gets what it asked for
@@ -118,8 +123,15 @@ def provision(claim):
     node = nodes.find(metadata["annotations"]["volume.kubernetes.io/selected-node"])
     name = f"pvc-{metadata['uid']}"
     size, quantity = capacity(spec["resources"]["requests"]["storage"])
-    create_file_system(node, name, size)
-    mount(node, name)
+    if spec.get("storageClassName") == DIRECTORY_CLASS:
+        directory = nodes.volume_mount(node, name)
+        directory.mkdir(exist_ok=True)
+        directory.chmod(0o777)
+        source = {"storageClassName": DIRECTORY_CLASS, "hostPath": {"path": str(directory), "type": "DirectoryOrCreate"}}
+    else:
+        create_file_system(node, name, size)
+        mount(node, name)
+        source = {"storageClassName": CLASS, "local": {"path": str(nodes.volume_mount(node, name))}}
     identity = {"kind": "PersistentVolumeClaim", "apiVersion": "v1", "uid": metadata["uid"]}
     place = {"key": "kubernetes.io/hostname", "operator": "In", "values": [node.name]}
     ask("POST", VOLUMES, {
@@ -130,10 +142,9 @@ def provision(claim):
             "capacity": {"storage": quantity},
             "accessModes": spec["accessModes"],
             "persistentVolumeReclaimPolicy": "Delete",
-            "storageClassName": CLASS,
             "volumeMode": "Filesystem",
             "claimRef": {**identity, "namespace": metadata["namespace"], "name": metadata["name"]},
-            "local": {"path": str(nodes.volume_mount(node, name))},
+            **source,
             "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [place]}]}},
         },
     })
@@ -199,7 +210,7 @@ def delete(volume):
     nodes.volume_file(node, name).unlink(missing_ok=True)
     mount_point = nodes.volume_mount(node, name)
     if mount_point.exists():
-        mount_point.rmdir()
+        shutil.rmtree(mount_point)
     ask("DELETE", f"{VOLUMES}/{name}")
     print(f"deleted {name}")
 
