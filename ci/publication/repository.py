@@ -4,6 +4,7 @@ import re
 import tomllib
 from collections.abc import Mapping
 from dataclasses import dataclass
+from pathlib import Path
 
 from scenarios.bed import ROOT, command_result
 from scenarios.trial import Failed
@@ -65,11 +66,18 @@ def require_release(repository: Repository, environment: Mapping[str, str], chan
         signing_key(repository, environment, half)
 
 
+def require_on_main(checkout: Path = ROOT) -> None:
+    """Refuses a commit that has not been merged. A history that Git cannot read counts as not merged."""
+    if command_result(["git", "merge-base", "--is-ancestor", "HEAD", "refs/remotes/origin/main"], cwd=checkout).returncode != 0:
+        raise Failed("the tagged commit is not on origin/main; merge it first, then tag the commit on main")
+
+
 def signing_key(repository: Repository, environment: Mapping[str, str], half: str) -> str:
     """The PRIVATE or PUBLIC key. Nothing is published without signatures."""
     if key := environment.get(f"COSIGN_{half}_KEY", "").strip():
         return key + "\n"
-    raise Failed(f"COSIGN_{half}_KEY is not set; create the secrets with `cosign generate-key-pair github://{repository.name}`")
+    command = f"gh secret set COSIGN_{half}_KEY --env release --repo {repository.name}"
+    raise Failed(f"COSIGN_{half}_KEY is not set; create a key with `cosign generate-key-pair`, and store it with `{command}`")
 
 
 def release_notes(repository: Repository) -> str:

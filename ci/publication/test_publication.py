@@ -4,10 +4,13 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import yaml
+
+from scenarios.bed import ROOT, output
 from scenarios.trial import Failed
 
 from .assets import PLATFORMS, artifact_hub, krew_manifest
-from .repository import REMOTE, Repository, require_release
+from .repository import REMOTE, Repository, require_on_main, require_release
 
 REPOSITORY = Repository.find({"GITHUB_REPOSITORY": "Example/Ships", "GITHUB_SERVER_URL": "https://git.example.org"})
 
@@ -28,10 +31,30 @@ class Publication(unittest.TestCase):
             ({"GITHUB_REF_NAME": "v0.0.1"}, heading, "push the tag"),
             ({}, f"{heading} (unreleased)", "CHANGELOG.md"),
             ({}, f"{heading}1", "CHANGELOG.md"),
-            ({"COSIGN_PRIVATE_KEY": ""}, heading, "generate-key-pair github://Example/Ships"),
+            ({"COSIGN_PRIVATE_KEY": ""}, heading, "--env release --repo Example/Ships"),
         ):
             with self.assertRaisesRegex(Failed, expected):
                 require_release(REPOSITORY, good | change, changelog)
+
+    def test_only_a_commit_on_main_is_released(self) -> None:
+        with tempfile.TemporaryDirectory() as directory:
+            git, checkout = ["git", "-C", directory, "-c", "user.name=test", "-c", "user.email=test@example.org"], Path(directory)
+            commit = [*git, "commit", "--allow-empty", "--message=change"]
+            output([*git, "init"])
+            output(commit)
+            self.assertRaisesRegex(Failed, "not on origin/main", require_on_main, checkout)
+            output([*git, "update-ref", "refs/remotes/origin/main", "HEAD"])
+            require_on_main(checkout)
+            output(commit)
+            self.assertRaisesRegex(Failed, "not on origin/main", require_on_main, checkout)
+
+    def test_actions_are_pinned_and_secrets_need_the_environment(self) -> None:
+        for workflow in ROOT.glob(".github/workflows/*.yml"):
+            for name, job in yaml.safe_load(workflow.read_text())["jobs"].items():
+                for step in job.get("steps", []):
+                    self.assertRegex(step.get("uses", f"@{'0' * 40}"), "@[0-9a-f]{40}$", f"{workflow.name}: {name}")
+                if "secrets." in str(job):
+                    self.assertEqual(job.get("environment"), "release", f"{workflow.name}: {name}")
 
     def test_each_platform_downloads_its_own_archive(self) -> None:
         with tempfile.TemporaryDirectory() as directory:
