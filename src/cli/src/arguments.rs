@@ -53,7 +53,7 @@ pub enum Command {
 #[command(after_help = "Needs helm and kubectl on PATH.
 
 Examples:
-  midships install cache redis    (on kind, minikube, k3d or k3s)
+  midships install cache redis    (on a local cluster, such as kind or minikube)
   midships install orders redis-cluster --registry oci://registry.example.org/midships
 
 Exit codes: 0 installed or nothing to change, 1 refused or failed, 2 usage error")]
@@ -113,7 +113,7 @@ pub struct Install {
     /// Registry host that nodes pull images from, if it differs from --registry
     #[arg(long, value_name = "HOST[:PORT]", requires = "registry", help_heading = IMAGE)]
     pub pull_registry: Option<String>,
-    /// Shell command that imports the image archive on its standard input into the node $NODE [default: detected for kind, minikube, k3d and k3s]
+    /// Shell command that imports the image archive on its standard input into the node $NODE [default: detected for local clusters]
     #[arg(long, value_name = "COMMAND", conflicts_with = "registry", help_heading = IMAGE)]
     pub load_command: Option<String>,
     /// Linux midships-hook binary or image archive; repeat for each architecture [default: the one installed with midships]

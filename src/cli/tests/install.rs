@@ -12,16 +12,20 @@ use tempfile::TempDir;
 const HELM: &str = r#"case "$*" in
   version*) cat version ;;
   env*) echo shop ;;
+  history*absent*) echo 'Error: Kubernetes cluster unreachable: context "absent" does not exist' >&2; exit 1 ;;
   history*) cat history 2>/dev/null || { echo 'Error: release: not found' >&2; exit 1; } ;;
   'get values'*) cat values ;;
-  *--dry-run*) echo '{}' ;;
+  *--dry-run*) cat planned 2>/dev/null || echo '{}' ;;
   *) echo "helm $*" >>changes ;;
 esac"#;
 const KUBECTL: &str = r#"case "$*" in
   *current-context) echo kind-lab ;;
   *' nodes '*) cat nodes ;;
+  *storageclasses) cat classes ;;
 esac"#;
 const KIND: &str = r#"echo "kind $1 $2 $3" >>changes; cp "$4" loaded.tar"#;
+const MINIKUBE: &str = r#"[ "$2" != ls ] || cat listed"#;
+const DOCKER: &str = r#"[ "$1" = context ] || echo "docker $*" >>changes"#;
 
 /// An unpacked release archive with an image for each architecture, and a kind cluster of arm64 nodes.
 struct Laptop(TempDir);
@@ -36,7 +40,13 @@ impl Laptop {
                 fs::copy(env!("CARGO_BIN_EXE_midships"), home.join("bin/midships")).map(drop)
             })
             .unwrap();
-        for (name, script) in [("helm", HELM), ("kubectl", KUBECTL), ("kind", KIND)] {
+        for (name, script) in [
+            ("helm", HELM),
+            ("kubectl", KUBECTL),
+            ("kind", KIND),
+            ("minikube", MINIKUBE),
+            ("docker", DOCKER),
+        ] {
             laptop.write(name, format!("#!/bin/sh\n{script}\n"));
             fs::set_permissions(home.join(name), fs::Permissions::from_mode(0o700)).unwrap();
         }
@@ -101,6 +111,8 @@ fn install_refuses_before_any_change_and_loads_the_image_for_the_nodes() {
     refuses_bad_input(&laptop);
     refuses_releases_that_no_flag_may_change(&laptop);
     loads_the_image_once(&laptop);
+    checks_what_minikube_does_not_report(&laptop);
+    loads_into_docker_desktop(&laptop);
 }
 
 fn refuses_bad_input(laptop: &Laptop) {
@@ -116,6 +128,7 @@ fn refuses_bad_input(laptop: &Laptop) {
         "install ui midships-console",
         "no Linux build of midships-console",
     );
+    laptop.refuses("install cache redis --context absent", "export KUBECONFIG=");
     laptop.write("version", "v3.13.3+g1");
     laptop.refuses("install cache redis", "Helm 3.14 or later");
     laptop.write("version", "v4.0.0");
@@ -178,7 +191,10 @@ fn loads_the_image_once(laptop: &Laptop) {
         .next()
         .unwrap();
     let loaded = laptop.read("loaded.tar");
-    assert!(loaded.contains(image) && loaded.contains(r#""architecture":"arm64""#));
+    assert!(
+        loaded.contains(&format!(r#"image.ref.name":"{image}""#))
+            && loaded.contains(r#""architecture":"arm64""#)
+    );
     let (repository, tag) = image.split_once(':').unwrap();
     let values = laptop.read(&format!("{charts}/rabbitmq/values.yaml"));
     assert!(
@@ -190,4 +206,46 @@ fn loads_the_image_once(laptop: &Laptop) {
     laptop.write("changes", "");
     laptop.run("install cache redis --set version=8.8", 0);
     assert_eq!(laptop.read("changes"), helm);
+}
+
+fn checks_what_minikube_does_not_report(laptop: &Laptop) {
+    let node = json!({"metadata": {"labels": {"minikube.k8s.io/name": "lab"}}, "status": {"nodeInfo": {"architecture": "amd64"}}});
+    laptop.write("nodes", json!({"items": [node, node]}).to_string());
+    let metadata = json!({"name": "standard", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}});
+    let class = json!({"metadata": metadata, "provisioner": "k8s.io/minikube-hostpath"});
+    laptop.write("classes", json!({"items": [class]}).to_string());
+    laptop.write("changes", "");
+    let (unusable, not_loaded) = ("storage-provisioner-rancher", "does not list localhost/");
+    for (class, selector, phrase) in [
+        (json!(null), json!({"kubernetes.io/os": "linux"}), unusable),
+        (json!("standard"), json!(null), unusable),
+        (json!("local-path"), json!(null), not_loaded),
+        (
+            json!(null),
+            json!({"kubernetes.io/hostname": "lab"}),
+            not_loaded,
+        ),
+    ] {
+        let spec = json!({"template": {"spec": {"nodeSelector": selector}}, "volumeClaimTemplates": [{"spec": {"storageClassName": class}}]});
+        let manifest = format!("---\nkind: Service\n---\n{}", json!({"spec": spec}));
+        laptop.write("planned", json!({"manifest": manifest}).to_string());
+        laptop.refuses("install cache redis", phrase);
+    }
+    let said = laptop.run("install cache redis --dry-run", 0);
+    let image = said.split(' ').find(|word| word.starts_with("localhost/"));
+    laptop.write("listed", image.unwrap());
+    laptop.run("install cache redis", 0);
+}
+
+fn loads_into_docker_desktop(laptop: &Laptop) {
+    let node = json!({
+        "metadata": {"name": "desktop-control-plane"},
+        "spec": {"providerID": "kind://docker/desktop/desktop-control-plane"},
+        "status": {"nodeInfo": {"architecture": "arm64"}},
+    });
+    laptop.write("nodes", json!({"items": [node]}).to_string());
+    laptop.write("changes", "");
+    laptop.run("install cache redis --context docker-desktop", 0);
+    let import = "docker --context=desktop-linux exec --interactive desktop-control-plane ctr --namespace k8s.io images import -\n";
+    assert!(laptop.read("changes").starts_with(import));
 }

@@ -314,7 +314,8 @@ impl Image {
         let mut descriptor = self.descriptor();
         descriptor["annotations"] = json!({
             "io.containerd.image.name": reference,
-            "org.opencontainers.image.ref.name": self.artifact.tag(),
+            // Podman 3 takes the whole name from this one.
+            "org.opencontainers.image.ref.name": reference,
         });
         let index = json!({
             "schemaVersion": 2,

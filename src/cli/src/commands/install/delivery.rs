@@ -12,9 +12,11 @@ use midships_publish::{
 };
 use snafu::ResultExt;
 
-use super::nodes::{Loader, Nodes};
+use super::loader::{LOADED_PREFIX, Loader};
+use super::nodes::Nodes;
 use super::tools::{Tools, attempt, problem};
 use crate::arguments::Install;
+use crate::commands::output::shell_word;
 use crate::commands::{
     ChartsSnafu, Error, GenerateSnafu, ImageSnafu, PushSnafu, own_images, package, publish, write,
 };
@@ -127,9 +129,13 @@ impl Delivery {
             ))
         })?;
         let loader = options.load_command.clone().map(Loader::Shell);
-        let loader = loader.or_else(|| nodes.loader()).ok_or_else(|| {
+        let context = tools.context.as_deref().unwrap_or_default();
+        let loader = loader.or_else(|| nodes.loader(context)).ok_or_else(|| {
+            let command = nodes.suggested_command(context);
+            let command = command.map(|it| format!(" {}", shell_word(it)));
             problem(format!(
-                "the nodes need the hook image, and this is not a kind, minikube, k3d or local k3s cluster; {USE_REGISTRY}, or --load-command"
+                "the nodes need the hook image, and midships cannot load it into this cluster by itself; {USE_REGISTRY}, or --load-command{}",
+                command.unwrap_or_default()
             ))
         })?;
         let wanted = nodes.architectures();
@@ -153,7 +159,7 @@ impl Delivery {
                     .trim_start_matches("sha256:");
                 let default = OwnImage {
                     field: own_images::field(program),
-                    repository: format!("localhost/midships/{}", program.repository()),
+                    repository: format!("{LOADED_PREFIX}{}", program.repository()),
                     tag: format!("{}-{digest:.12}", image.artifact().tag()),
                 };
                 images.push((format!("{}:{}", default.repository, default.tag), image));
@@ -224,7 +230,7 @@ impl Delivery {
                                 .archive(name, Timestamp::DEFAULT)
                                 .context(ImageSnafu)?,
                         )?;
-                        loader.load(&archive, &lacking, printer)?;
+                        loader.load(name, &archive, &lacking, printer)?;
                     }
                 }
                 self.generated

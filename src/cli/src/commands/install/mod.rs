@@ -3,9 +3,11 @@
 //! Helm stays the only writer of the release. Every refusal comes before the first push, load or Helm revision.
 
 mod delivery;
+mod loader;
 mod nodes;
 mod progress;
 mod release;
+mod storage;
 mod tools;
 
 use std::path::Path;
@@ -49,7 +51,11 @@ pub fn run(options: &Install, printer: &mut Printer<'_>) -> Result<Verdict, Erro
         existing: &existing,
         delivery: &delivery,
     };
-    let is_needed = plan.is_needed(&plan.preview(scratch.path())?, printer)?;
+    let planned = plan.preview(scratch.path())?;
+    if matches!(existing, Existing::None { .. }) {
+        storage::check(&tools, &planned)?;
+    }
+    let is_needed = plan.is_needed(&planned, printer)?;
     let mut helm = plan.helm(&delivery.chart(options));
     helm.args(&delivery.flags);
     if options.dry_run {

@@ -1,29 +1,16 @@
-//! The nodes of the cluster: their CPU architecture, and how to load an image into them without a registry.
+//! The nodes of the cluster: their CPU architecture, their images, and the kind of local cluster that they belong to.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
-use std::io;
-use std::path::Path;
-use std::process::Command;
+use std::fs;
 
 use serde_json::Value;
-use snafu::ResultExt;
 
-use super::tools::{Tools, not_started, problem, shown, text};
-use crate::commands::{Error, ReadSnafu};
-use crate::printer::Printer;
+use super::loader::Loader;
+use super::tools::{Tools, problem, text};
+use crate::commands::Error;
 
 /// The Linux nodes, as the API server describes them.
 pub struct Nodes(Vec<Value>);
-
-/// How an image archive gets into the nodes.
-#[derive(Debug, Eq, PartialEq)]
-pub enum Loader {
-    /// A program and its arguments, which the archive's path completes.
-    Tool(Vec<String>),
-    /// The user's shell command, run once for each node.
-    Shell(String),
-}
 
 impl Nodes {
     pub fn read(tools: &Tools) -> Result<Self, Error> {
@@ -34,30 +21,48 @@ impl Nodes {
         Ok(Self(nodes))
     }
 
+    pub fn count(&self) -> usize {
+        self.0.len()
+    }
+
     pub fn architectures(&self) -> BTreeSet<&str> {
         let architecture = |node| text(node, "/status/nodeInfo/architecture");
         self.0.iter().map(architecture).collect()
     }
 
     /// Recognizes a local cluster.
-    pub fn loader(&self) -> Option<Loader> {
+    pub fn loader(&self, context: &str) -> Option<Loader> {
         let machine = fs::read_to_string("/etc/machine-id").unwrap_or_default();
         let is_root = std::env::var("USER").is_ok_and(|user| user == "root");
-        let words = self.tool(machine.trim(), is_root)?;
-        Some(Loader::Tool(words.split(' ').map(str::to_owned).collect()))
+        self.desktop_loader(context)
+            .or_else(|| self.tool(machine.trim(), is_root))
     }
 
-    fn tool(&self, machine: &str, is_root: bool) -> Option<String> {
+    /// Desktop programs run the cluster in a virtual machine, and name the kubeconfig context after themselves.
+    fn desktop_loader(&self, context: &str) -> Option<Loader> {
+        let docker = match context {
+            "docker-desktop" => "desktop-linux",
+            "rancher-desktop" | "orbstack" | "colima" => context,
+            _ if context.starts_with("colima-") => context,
+            _ => return None,
+        };
+        let node = self.0.first()?;
+        if text(node, "/spec/providerID").starts_with("kind://docker/desktop/") {
+            return Some(Loader::DockerNodes(docker.to_owned()));
+        }
+        let runtime = text(node, "/status/nodeInfo/containerRuntimeVersion");
+        (runtime.starts_with("docker://") && self.0.len() == 1)
+            .then(|| Loader::Docker(docker.to_owned()))
+    }
+
+    fn tool(&self, machine: &str, is_root: bool) -> Option<Loader> {
         let node = self.0.first()?;
         // kind://RUNTIME/CLUSTER/NODE
         if let Some(id) = text(node, "/spec/providerID").strip_prefix("kind://") {
-            return Some(format!(
-                "kind load image-archive --name={}",
-                id.split('/').nth(1)?
-            ));
+            return Some(Loader::Kind(id.split('/').nth(1)?.to_owned()));
         }
         if let Some(profile) = node["metadata"]["labels"]["minikube.k8s.io/name"].as_str() {
-            return Some(format!("minikube image load --profile={profile}"));
+            return Some(Loader::Minikube(profile.to_owned()));
         }
         if !text(node, "/status/nodeInfo/kubeletVersion").contains("+k3s") {
             return None;
@@ -68,12 +73,24 @@ impl Nodes {
             Some(name.rsplit_once("-server-")?.0)
         });
         if let Some(cluster) = k3d {
-            return Some(format!("k3d image import --cluster={cluster}"));
+            return Some(Loader::K3d(cluster.to_owned()));
         }
         let is_here = !machine.is_empty() && text(node, "/status/nodeInfo/machineID") == machine;
-        let sudo = if is_root { "" } else { "sudo " };
-        (is_here && self.0.len() == 1)
-            .then(|| format!("{sudo}k3s ctr --namespace k8s.io images import"))
+        (is_here && self.0.len() == 1).then_some(Loader::K3s { is_root })
+    }
+
+    /// A `--load-command` for a single containerd node that is recognized, but whose tool may need other options or `sudo`.
+    pub fn suggested_command(&self, context: &str) -> Option<String> {
+        const IMPORT: &str = "ctr --namespace k8s.io images import -";
+        let [node] = &self.0[..] else { return None };
+        if node["metadata"]["labels"]["microk8s.io/cluster"] == "true" {
+            return Some("microk8s ctr images import -".to_owned());
+        }
+        match context.split_once('-').unwrap_or((context, "default")) {
+            ("rancher", "desktop") => Some("nerdctl --namespace k8s.io load".to_owned()),
+            ("colima", profile) => Some(format!("colima ssh --profile {profile} -- sudo {IMPORT}")),
+            _ => None,
+        }
     }
 
     /// The names of the nodes that do not report an image. A kubelet reports only its largest images, so they may have it.
@@ -88,44 +105,6 @@ impl Nodes {
         let lacking = self.0.iter().filter(|node| !has_it(node));
         lacking.map(|node| text(node, "/metadata/name")).collect()
     }
-}
-
-impl Loader {
-    /// Loads an archive into these nodes, or into all.
-    pub fn load(
-        &self,
-        archive: &Path,
-        nodes: &[&str],
-        printer: &mut Printer<'_>,
-    ) -> Result<(), Error> {
-        match self {
-            Self::Tool(words) => {
-                let mut command = Command::new(&words[0]);
-                command.args(&words[1..]).arg(archive);
-                printer.note(format_args!("  {}", shown(&command)));
-                run(&mut command)
-            }
-            Self::Shell(script) => nodes.iter().try_for_each(|node| {
-                printer.note(format_args!("  node {node}"));
-                let input = File::open(archive).context(ReadSnafu { path: archive })?;
-                run(Command::new("sh")
-                    .args(["-c", script])
-                    .env("NODE", node)
-                    .stdin(input))
-            }),
-        }
-    }
-}
-
-fn run(command: &mut Command) -> Result<(), Error> {
-    let why = match command.stdout(io::stderr()).status() {
-        Ok(status) if status.success() => return Ok(()),
-        Ok(status) => format!("`{}` failed ({status})", shown(command)),
-        Err(error) => not_started(command, &error).to_string(),
-    };
-    Err(problem(format!(
-        "unable to load the image: {why}. The release was not changed. You can also use --registry or --load-command"
-    )))
 }
 
 #[cfg(test)]
@@ -144,26 +123,55 @@ mod tests {
         for (nodes, expected) in [
             (
                 vec![json!({"spec": {"providerID": "kind://docker/my-lab/my-lab-worker"}})],
-                "kind load image-archive --name=my-lab",
+                Loader::Kind("my-lab".to_owned()),
             ),
             (
                 vec![json!({"metadata": {"labels": {"minikube.k8s.io/name": "lab"}}})],
-                "minikube image load --profile=lab",
+                Loader::Minikube("lab".to_owned()),
             ),
             (
                 vec![k3s("k3d-my-lab-agent-0"), k3s("k3d-my-lab-server-0")],
-                "k3d image import --cluster=my-lab",
+                Loader::K3d("my-lab".to_owned()),
             ),
-            (
-                vec![k3s("laptop")],
-                "sudo k3s ctr --namespace k8s.io images import",
-            ),
+            (vec![k3s("laptop")], Loader::K3s { is_root: false }),
         ] {
-            assert_eq!(tool(&nodes, "here").as_deref(), Some(expected));
+            assert_eq!(tool(&nodes, "here"), Some(expected));
         }
         assert_eq!(tool(&[k3s("remote")], "elsewhere"), None);
         assert_eq!(tool(&[k3s("laptop"), k3s("second")], "here"), None);
         let cloud = json!({"spec": {"providerID": "aws:///eu-west-1a/i-1"}});
         assert_eq!(tool(&[cloud], "here"), None);
+    }
+
+    #[test]
+    fn every_desktop_cluster_gets_a_loader_or_a_command_to_paste() {
+        let running = |runtime: &str, count| {
+            Nodes(vec![
+                json!({"status": {"nodeInfo": {"containerRuntimeVersion": runtime}}});
+                count
+            ])
+        };
+        for (context, docker) in [
+            ("docker-desktop", "desktop-linux"),
+            ("rancher-desktop", "rancher-desktop"),
+            ("orbstack", "orbstack"),
+            ("colima", "colima"),
+            ("colima-work", "colima-work"),
+        ] {
+            let expected = Some(Loader::Docker(docker.to_owned()));
+            assert_eq!(running("docker://28.1.1", 1).loader(context), expected);
+            assert_eq!(running("docker://28.1.1", 2).loader(context), None);
+            assert_eq!(running("containerd://2.1.1", 1).loader(context), None);
+        }
+        assert_eq!(running("docker://28.1.1", 1).loader("production"), None);
+        let suggested = |context| running("containerd://2.1.1", 1).suggested_command(context);
+        assert!(suggested("rancher-desktop").unwrap().starts_with("nerdctl"));
+        assert!(suggested("colima-work").unwrap().contains("--profile work"));
+        assert!(suggested("colima").unwrap().contains("--profile default"));
+        assert_eq!(suggested("production"), None);
+        let microk8s = Nodes(vec![
+            json!({"metadata": {"labels": {"microk8s.io/cluster": "true"}}}),
+        ]);
+        assert!(microk8s.suggested_command("lab").is_some());
     }
 }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
+use super::loader::LOADED_PREFIX;
 use super::tools::{Tools, not_started, text};
 use crate::commands::Error;
 use crate::printer::Printer;
@@ -72,6 +73,10 @@ fn describe(pods: &[Value]) -> String {
             details.extend(match text(container, "/state/waiting/reason") {
                 "" | "ContainerCreating" | "PodInitializing" => None,
                 // A container alternates between these two.
+                "ErrImagePull" | "ImagePullBackOff" if image.starts_with(LOADED_PREFIX) => Some(format!(
+                    "node {} lacks the loaded image {image} (check its free disk space, press Ctrl+C, and run this command again)",
+                    text(pod, "/spec/nodeName")
+                )),
                 "ErrImagePull" | "ImagePullBackOff" => Some(format!("cannot pull {image}")),
                 "CrashLoopBackOff" => Some(format!(
                     "CrashLoopBackOff: {image} (`kubectl midships doctor` gives the cause)"
@@ -109,5 +114,8 @@ mod tests {
             describe(&pods),
             "1 of 4 pods ready; cannot pull redis:8; not scheduled: Insufficient memory; waiting for Job a-after"
         );
+        let loaded = json!({"image": "localhost/midships/hook:1", "state": {"waiting": {"reason": "ErrImagePull"}}});
+        let pod = json!({"spec": {"nodeName": "m02"}, "status": {"containerStatuses": [loaded]}});
+        assert!(describe(&[pod]).contains("node m02 lacks the loaded image"));
     }
 }

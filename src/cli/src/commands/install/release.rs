@@ -42,7 +42,12 @@ impl Existing {
         let history = match attempt(&mut tools.helm(&["history", name, "--output=json"]))? {
             Ok(history) => items(parsed(&history)?),
             Err(why) if why.ends_with("release: not found") => Vec::new(),
-            Err(why) => return Err(problem(format!("unable to read release {name}: {why}"))),
+            Err(why) => {
+                let hint = tools.kubeconfig_hint(&why);
+                return Err(problem(format!(
+                    "unable to read release {name}: {why}{hint}"
+                )));
+            }
         };
         // Revisions before an uninstall belong to an earlier release of the same name.
         let current = history

@@ -2,7 +2,7 @@
 
 use std::env;
 use std::io::{self, ErrorKind};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
@@ -13,6 +13,7 @@ use crate::commands::output::shell_word;
 
 /// The first Helm with `--reset-then-reuse-values`.
 const OLDEST_HELM: [u64; 3] = [3, 14, 0];
+const K3S_KUBECONFIG: &str = "/etc/rancher/k3s/k3s.yaml";
 
 /// The cluster and namespace of an install.
 pub struct Tools {
@@ -57,6 +58,24 @@ impl Tools {
             tools.namespace = output(&mut tools.helm(&["env", "HELM_NAMESPACE"]))?;
         }
         Ok(tools)
+    }
+
+    /// The remedy for a Helm that lacks kubectl's context, if that is its error. The kubectl of k3s or `MicroK8s` has a file of its own.
+    pub fn kubeconfig_hint(&self, helm_error: &str) -> String {
+        let is_unknown = helm_error.contains("context") && helm_error.contains("does not exist");
+        let is_default = self.kubeconfig.is_none() && env::var_os("KUBECONFIG").is_none();
+        if !is_unknown || !is_default {
+            return String::new();
+        }
+        let source = if Path::new(K3S_KUBECONFIG).exists() {
+            format!("sudo cat {K3S_KUBECONFIG}")
+        } else {
+            "kubectl config view --raw".to_owned()
+        };
+        format!(
+            "\nIf kubectl knows this context, it reads a kubeconfig that Helm does not. Copy it, and run this command again:\n  \
+             (umask 077 && {source} > ~/midships.kubeconfig) && export KUBECONFIG=~/midships.kubeconfig"
+        )
     }
 
     /// A Helm command.

@@ -1,0 +1,56 @@
+//! Refuses a first install whose servers could not use their volumes.
+
+use midships_generate::read_yaml;
+use serde_json::Value;
+
+use super::nodes::Nodes;
+use super::tools::{Tools, problem, text};
+use crate::commands::Error;
+
+/// It prepares a directory only on the first node, and gives the volume no node affinity.
+const MINIKUBE_PROVISIONER: &str = "k8s.io/minikube-hostpath";
+const IS_DEFAULT: &str = "storageclass.kubernetes.io/is-default-class";
+
+/// Checks the release that Helm has planned. An account that may not list nodes or StorageClasses can still install.
+pub fn check(tools: &Tools, planned: &Value) -> Result<(), Error> {
+    let classes = tools.list(&["storageclasses"]).unwrap_or_default();
+    let classes: Vec<&Value> = classes
+        .iter()
+        .filter(|class| class["provisioner"] == MINIKUBE_PROVISIONER)
+        .collect();
+    if classes.is_empty() || !Nodes::read(tools).is_ok_and(|nodes| nodes.count() > 1) {
+        return Ok(());
+    }
+    let (objects, _) = read_yaml(text(planned, "/manifest")).unwrap_or_default();
+    for workload in objects.iter().filter(|object| may_move(object)) {
+        let claims = workload["spec"]["volumeClaimTemplates"].as_array();
+        let mut claims = claims.into_iter().flatten();
+        let used = claims.find_map(|claim| classes.iter().find(|class| serves(class, claim)));
+        if let Some(class) = used {
+            return Err(problem(format!(
+                "StatefulSet {} would use the StorageClass {}, whose volumes work only on minikube's first node. Run `minikube addons \
+                 enable storage-provisioner-rancher` and set each storage.className to local-path, or keep the pods on the first node \
+                 with pod.nodeSelector",
+                text(workload, "/metadata/name"),
+                text(class, "/metadata/name"),
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Whether the values leave the choice of a node to the scheduler.
+fn may_move(workload: &Value) -> bool {
+    let pod = &workload["spec"]["template"]["spec"];
+    let selector = pod["nodeSelector"].as_object();
+    let mut keys = selector.into_iter().flat_map(|labels| labels.keys());
+    pod["affinity"]["nodeAffinity"].is_null()
+        && keys.all(|key| ["kubernetes.io/os", "kubernetes.io/arch"].contains(&key.as_str()))
+}
+
+fn serves(class: &Value, claim: &Value) -> bool {
+    match &claim["spec"]["storageClassName"] {
+        Value::Null => class["metadata"]["annotations"][IS_DEFAULT] == "true",
+        name => *name == class["metadata"]["name"],
+    }
+}
