@@ -102,7 +102,8 @@ def both(trial: Trial, version: str, namespaces: int = 1, **brokers: object) -> 
 
 def beside(source: Release, namespace: str, brokers: dict) -> Release:
     """Installs a release that uses the name servers of another one."""
-    shared = {"source": "Release", "release": {"name": source.name, "namespace": source.namespace, "count": 1}}
+    owner = {"name": source.name, "namespace": source.namespace, "count": source.values["nameServers"]["count"]}
+    shared = {"source": "Release", "release": owner}
     target = Release(source.trial, namespace, source.version, name="new", values={"brokers": brokers, "nameServers": shared})
     target.install()
     return target
