@@ -16,6 +16,7 @@ use midships_engine::journal::Journal;
 use midships_engine::step::Step;
 use midships_engine::world::Stored;
 use midships_model::desired::Desired;
+use midships_model::redis::cluster_standby::{Record, Stream};
 use midships_model::{
     midships_console, nfs_storage, rabbitmq, redis, redis_cluster, redis_restore, redis_sentinel,
     rocketmq, rocketmq_topic_transfer,
@@ -24,6 +25,7 @@ use midships_operations_guards::rendering::Rendering;
 use midships_operations_guards::steps::GuardStep;
 use midships_operations_members::MemberStep;
 use midships_operations_rabbitmq::steps::RabbitmqStep;
+use midships_operations_redis::cluster_standby::SiteStep;
 use midships_operations_redis::steps::RedisStep;
 use midships_operations_rocketmq::restore_masters::steps::RestoreStep;
 use midships_operations_rocketmq::steps::RocketmqStep;
@@ -36,7 +38,7 @@ use serde_json::Value;
 
 fn fixtures(directory: &str) -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
-    let entries = ["", "2b5d7e4", "27d6c48", "0820afa"]
+    let entries = ["", "2b5d7e4", "27d6c48", "0820afa", "9d2b816"]
         .iter()
         .flat_map(|release| fs::read_dir(root.join(release).join(directory)))
         .flatten();
@@ -100,6 +102,48 @@ fn assert_journals_open<S: Step>(directory: &str) {
 #[test]
 fn released_redis_journals_open() {
     assert_journals_open::<RedisStep>("journals/redis");
+}
+
+#[test]
+fn released_site_journals_open() {
+    assert_journals_open::<SiteStep>("journals/redis");
+    assert_journals_open::<SiteStep>("journals/sites");
+}
+
+#[test]
+fn released_standby_states_open() {
+    for path in fixtures("standby/states") {
+        let stored: BTreeMap<String, String> = read(&path);
+        let record = Record::read(&stored);
+        let opened = serde_json::json!({
+            "status": record.status,
+            "stop": record.stop,
+            "handover": record.handover,
+            "promotion": record.promotion,
+            "accepted": record.accepted,
+            "origin": record.origin,
+            "promoted": record.promoted,
+        });
+        // That key repeats the status's trouble as text, for `doctor`.
+        for (key, text) in stored.into_iter().filter(|(key, _)| key != "degraded") {
+            let name = format!("{}: {key}", path.display());
+            assert_preserved(&serde_json::from_str(&text).unwrap(), &opened[&key], &name);
+        }
+    }
+}
+
+/// The replication ID in a standby's RDB file names the source, the chain and the shard.
+#[test]
+fn released_standby_volumes_identify_their_chain() {
+    let release = Path::new("tests/released/9d2b816");
+    let file = fs::read(release.join("standby/volume/dump.rdb")).unwrap();
+    let file = String::from_utf8_lossy(&file);
+    let id = &file.split_once("repl-id(").unwrap().1[..40];
+    let stream = Stream::parse(id).unwrap();
+    assert_eq!((stream.shard, stream.shards), (1, 3));
+    let chain = release.join("backups/redis.continuous").join(&stream.chain);
+    assert!(chain.is_dir(), "{}", stream.chain);
+    assert_eq!(stream.id(), id);
 }
 
 #[test]
