@@ -3,6 +3,7 @@
 use midships_model::rabbitmq::migration::Migration;
 
 use super::queues::{Key, Queue};
+use super::shovels::prefetch;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Decision {
@@ -11,6 +12,8 @@ pub(super) enum Decision {
     Batch(u64),
     /// The target's length limit leaves no room for another batch.
     Full,
+    /// The messages cannot move in parts, and together they exceed the length limit of an empty target.
+    Oversized,
     /// The queue does not exist on the target.
     Missing,
     /// Moving is unsafe at the moment.
@@ -25,7 +28,10 @@ impl Decision {
         Some(match self {
             Self::Move | Self::Batch(_) => return None,
             Self::Full => {
-                "they exceed the queue's length limit here; start its consumers or raise the limit"
+                "they exceed the queue's length limit here; raise the limit, or let consumers make room"
+            }
+            Self::Oversized => {
+                "they must move at once, and exceed the queue's length limit here even when it is empty; raise the limit"
             }
             Self::Missing => {
                 "the queue cannot be created here; it may need tuning.permitDeprecatedFeatures=true"
@@ -93,26 +99,57 @@ pub(super) fn decide(
 
 /// `drop-head` discards the excess. `reject-publish` makes a shovel requeue it until the source's delivery limit discards it.
 fn fit(source: &Queue, waiting: u64, target: &Queue, held: u64) -> Decision {
-    let by_count = target
-        .limit("max-length")
-        .map(|limit| limit.saturating_sub(held));
+    let incoming = [source.bytes(), source.limit("max-length-bytes")]
+        .into_iter()
+        .flatten()
+        .min();
+    let (most, most_bytes) = (target.limit("max-length"), target.limit("max-length-bytes"));
+    if most_bytes.is_some() && incoming.is_none() {
+        return Decision::Wait(
+            "the queue has a length limit in bytes here, and the source reports no message sizes",
+        );
+    }
+    let by_count = most.map(|limit| limit.saturating_sub(held));
     // Sizes vary, so only the whole backlog is known to fit.
-    let by_size = target.limit("max-length-bytes").map(|limit| {
-        let incoming = [source.bytes(), source.limit("max-length-bytes")]
-            .into_iter()
-            .flatten()
-            .min();
+    let by_size = most_bytes.map(|limit| {
         let fits = incoming
             .zip(target.bytes())
             .is_some_and(|(new, old)| new.saturating_add(old) <= limit);
         if fits { waiting } else { 0 }
     });
+    let is_oversized = most_bytes.is_some_and(|limit| incoming > Some(limit))
+        || (source.has_low_delivery_limit() && most.is_some_and(|limit| waiting > limit));
     match by_count.into_iter().chain(by_size).min() {
         None => Decision::Move,
         Some(room) if room >= waiting => Decision::Batch(waiting),
+        Some(_) if is_oversized => Decision::Oversized,
         Some(room) if room == 0 || source.has_low_delivery_limit() => Decision::Full,
         Some(room) => Decision::Batch(room),
     }
+}
+
+/// How many messages of the average size fit a target with a byte limit, or nothing if a wrong estimate could lose messages.
+///
+/// The caller must stop after a batch that the target has partly rejected, because each rejection counts toward the source's
+/// delivery limit.
+pub(super) fn estimate(source: &Queue, target: &Queue) -> Option<u64> {
+    let (limit, size) = (target.limit("max-length-bytes")?, source.message_size?);
+    if !target.rejects_overflow() || size > limit {
+        return None;
+    }
+    let free = target.bytes().map_or(0, |held| limit.saturating_sub(held));
+    // Half of the room is left for messages that are larger than the average.
+    let by_size = free.checked_div(size)?.div_ceil(2);
+    let by_count = target
+        .limit("max-length")
+        .zip(target.messages)
+        .map(|(limit, held)| limit.saturating_sub(held));
+    // A batch that is prefetched at once offers each message to the target only once. Classic queues have no delivery limit.
+    let at_once = (source.kind != "classic").then(|| prefetch(source, true));
+    [Some(by_size), by_count, at_once]
+        .into_iter()
+        .flatten()
+        .min()
 }
 
 #[cfg(test)]
@@ -148,6 +185,7 @@ mod tests {
             (45, json!({"max-length": 50}), Decision::Batch(5)),
             (51, json!({"max-length": 50}), Decision::Full),
             (5, json!({"max-length-bytes": 250}), Decision::Batch(20)),
+            (0, json!({"max-length-bytes": 199}), Decision::Oversized),
             (
                 6,
                 json!({"max-length-bytes": 250, "max-length": 50}),
@@ -160,10 +198,10 @@ mod tests {
             );
         }
         let fragile = queue(20, json!({"delivery-limit": 1}));
-        assert_eq!(
-            decided(&fragile, &queue(0, json!({"max-length": 5}))),
-            Decision::Full
-        );
+        for (held, limit, expected) in [(0, 5, Decision::Oversized), (9, 25, Decision::Full)] {
+            let target = queue(held, json!({"max-length": limit}));
+            assert_eq!(decided(&fragile, &target), expected);
+        }
     }
 
     #[test]

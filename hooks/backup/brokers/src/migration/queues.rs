@@ -47,6 +47,8 @@ pub(super) struct Queue {
     /// The average size of a message body, from statistics.
     pub message_size: Option<u64>,
     pub has_consumers: bool,
+    /// How many messages consumers have acknowledged, if the server keeps message statistics for the queue.
+    pub acknowledged: Option<u64>,
 }
 
 /// See [`Queue::temporary`].
@@ -85,6 +87,14 @@ impl Queue {
         self.limit("delivery-limit").is_some_and(|limit| limit < 10)
     }
 
+    /// Whether it returns a message that does not fit to the publisher, and does nothing else with it.
+    pub fn rejects_overflow(&self) -> bool {
+        // The queue types differ in whether the argument or the policy applies.
+        let settings = [&self.arguments["x-overflow"], &self.policy["overflow"]];
+        let mut given = settings.into_iter().filter_map(Value::as_str).peekable();
+        given.peek().is_some() && given.all(|overflow| overflow == "reject-publish")
+    }
+
     pub fn bytes(&self) -> Option<u64> {
         match self.messages? {
             0 => Some(0),
@@ -113,7 +123,7 @@ pub(super) async fn resolve_policies(cluster: &Cluster, queues: &mut Queues) -> 
 /// Combines two lists: the one with current counts silently omits the queues that respond slowly.
 pub(super) async fn read(cluster: &Cluster, settings: &Migration) -> Result<Queues> {
     let mut queues = Queues::new();
-    let columns = "vhost,name,type,exclusive,auto_delete,arguments,effective_policy_definition,messages,message_bytes,consumers";
+    let columns = "vhost,name,type,exclusive,auto_delete,arguments,effective_policy_definition,messages,message_bytes,consumers,message_stats";
     let mut add = |mut fields: Value| {
         let messages = fields["messages"].as_u64();
         let bytes = fields["message_bytes"].as_u64().filter(|bytes| *bytes > 0);
@@ -129,6 +139,10 @@ pub(super) async fn read(cluster: &Cluster, settings: &Migration) -> Result<Queu
                 .zip(messages)
                 .map(|(bytes, count)| bytes.div_ceil(count.max(1))),
             has_consumers: fields["consumers"].as_u64() > Some(0),
+            acknowledged: fields["message_stats"]
+                .as_object()
+                .filter(|counters| !counters.is_empty())
+                .map(|counters| counters.get("ack").and_then(Value::as_u64).unwrap_or(0)),
         };
         if settings.includes(text(&fields, "vhost")) {
             queues.insert(Key::of(&fields), queue);

@@ -3,6 +3,8 @@
 //! The plan fixes the number of messages, so consumers that reject them again cannot make the move loop. Each shovel deletes itself
 //! after one batch, also without the Job. The journal counts only the batches that the Job saw end, so an interrupted one is repeated.
 
+mod tally;
+
 use std::time::Duration;
 
 use midships_backup::Result;
@@ -16,8 +18,9 @@ use midships_model::rabbitmq::migration::Migration;
 use midships_model::rabbitmq::version::Version;
 use serde::{Deserialize, Serialize};
 
+use self::tally::{Tally, Verdict};
 use super::cluster::Cluster;
-use super::decision::{Decision, decide};
+use super::decision::{Decision, decide, estimate};
 use super::queues::{self, Key, Queue};
 use super::{preflight, shovels};
 use crate::block_on;
@@ -58,6 +61,8 @@ pub struct Redrive {
 struct Checkpoint {
     id: String,
     moved: u64,
+    /// How many of those the source did not show to have left it.
+    unconfirmed: u64,
 }
 
 /// Why messages cannot move.
@@ -158,6 +163,31 @@ impl Redrive {
         block_on(Box::pin(run.to_end()))
     }
 
+    fn summary(&self, checkpoint: &Checkpoint) -> String {
+        let Self {
+            queue, to, count, ..
+        } = self;
+        match checkpoint.unconfirmed {
+            0 => format!("{count} messages have moved from queue {queue:?} to {to:?}"),
+            unconfirmed => format!(
+                "at least {} of {count} messages have moved from queue {queue:?} to {to:?}; the other {unconfirmed} are still in the \
+                 queue, or new dead letters have replaced them",
+                count.saturating_sub(unconfirmed)
+            ),
+        }
+    }
+
+    fn stopped_early(&self, checkpoint: &Checkpoint) -> Problem {
+        let why = format!(
+            "only {} of {} messages are known to have moved to {:?}; its shovel was deleted, or the target rejected messages",
+            checkpoint.moved.saturating_sub(checkpoint.unconfirmed),
+            self.count,
+            self.to
+        );
+        let remedy = "the others are still in their queue; to move them, raise any length limit of the target and run the command again";
+        Problem::new(self.key(&self.queue).to_string(), why, remedy)
+    }
+
     fn key(&self, name: &str) -> Key {
         Key {
             vhost: self.vhost.clone(),
@@ -230,6 +260,11 @@ impl Redrive {
             &source,
             Some(&target),
         );
+        let decision = match (decision, estimate(&source, &target)) {
+            (Decision::Full | Decision::Oversized, Some(0)) => Decision::Full,
+            (Decision::Full | Decision::Oversized, Some(room)) => Decision::Batch(room),
+            _ => decision,
+        };
         let why = decision
             .obstacle()
             .unwrap_or_default()
@@ -241,6 +276,11 @@ impl Redrive {
                 &why,
                 "otherwise, choose other queues or let an application consume the messages",
             ))),
+            Decision::Oversized if !target.rejects_overflow() => Err(problem(
+                &why,
+                "or set the target's overflow to reject-publish, so that they can move in parts; then run the command again",
+            )
+            .into()),
             _ => Err(problem(&why, "then run the command again").into()),
         }
     }
@@ -290,9 +330,10 @@ impl Run<'_> {
         let saved = control
             .checkpoint::<Checkpoint>()
             .filter(|saved| saved.id == *id);
+        let is_resumed = saved.is_some();
         let mut checkpoint = saved.unwrap_or_else(|| Checkpoint {
             id: id.clone(),
-            moved: 0,
+            ..Checkpoint::default()
         });
         control.save(&checkpoint)?;
         control.permit()?;
@@ -301,7 +342,13 @@ impl Run<'_> {
                 client.admit_internal_user(address, vhost).await
             })
             .await?;
-        remove(cluster).await?;
+        if remove(cluster).await? > 0 || is_resumed {
+            // The tally must not start from counts that lack the work of an earlier shovel.
+            for _ in 0..SETTLE {
+                control.pause(self.poll)?;
+            }
+        }
+        let mut tally = None;
         let emptied =
             format!("queue {queue:?} is empty; up to {count} messages have moved to {to:?}");
         let (from, target) = (self.plan.key(queue), self.plan.key(to));
@@ -332,12 +379,49 @@ impl Run<'_> {
             if !self.await_end(&shovel).await? {
                 return Ok(emptied);
             }
+            let counted = tally.get_or_insert_with(|| Tally::starting_at(&source));
+            counted.add(batch);
+            match self.await_verdict(counted).await? {
+                None => return Ok(emptied),
+                Some(Verdict::Complete) => {}
+                Some(Verdict::Unconfirmed(missing)) => {
+                    // Repeating the batch could loop, so the summary reports the doubt.
+                    checkpoint.unconfirmed += missing.min(batch);
+                    tally = None;
+                }
+                Some(Verdict::Short(missing)) => {
+                    checkpoint.moved += batch.saturating_sub(missing);
+                    control.save(&checkpoint)?;
+                    return Err(self.plan.stopped_early(&checkpoint));
+                }
+            }
             checkpoint.moved += batch;
             control.save(&checkpoint)?;
         }
-        Ok(format!(
-            "{count} messages have moved from queue {queue:?} to {to:?}"
-        ))
+        Ok(self.plan.summary(&checkpoint))
+    }
+
+    /// What the source shows once its counts include the last batch, or nothing if it had too few messages and is empty.
+    async fn await_verdict(&self, tally: &Tally) -> Result<Option<Verdict>> {
+        let mut polls = 0;
+        loop {
+            match self.plan.queues(&self.cluster).await {
+                Ok((source, _)) => match tally.verdict(&source) {
+                    Verdict::Complete => return Ok(Some(Verdict::Complete)),
+                    // Statistics are first emitted and then collected, so they lag more than the counts.
+                    verdict if polls >= 2 * SETTLE => {
+                        return Ok((source.messages != Some(0)).then_some(verdict));
+                    }
+                    _ => {}
+                },
+                Err(Obstacle::Temporary(_)) if polls < PATIENCE => {}
+                Err(Obstacle::Temporary(problem) | Obstacle::Lasting(problem)) => {
+                    return Err(problem);
+                }
+            }
+            polls += 1;
+            self.control.pause(self.poll)?;
+        }
     }
 
     /// The source and how many messages may move, or nothing if the source is empty.
@@ -363,7 +447,7 @@ impl Run<'_> {
         }
     }
 
-    /// Whether the shovel has finished its batch. Otherwise the source is empty, and the shovel would wait for new dead letters.
+    /// Whether the shovel is gone. Otherwise the source is empty, and the shovel would wait for new dead letters.
     async fn await_end(&self, shovel: &Id) -> Result<bool> {
         let (mut lowest, mut polls) = (u64::MAX, 0);
         loop {

@@ -24,6 +24,9 @@ const ATTEMPTS: u32 = 3;
 const HEALTHY: Duration = Duration::from_mins(2);
 /// The message bodies that one shovel holds in memory.
 const PREFETCH_BYTES: u64 = 4 << 20;
+/// A channel holds back acknowledgements to a quorum queue while 32 are pending, and loses them when a shovel ends its batch. The
+/// queue then keeps messages that have already moved.
+const QUORUM_BATCH_PREFETCH: u64 = 30;
 
 #[allow(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(super) struct Shovel {
@@ -92,6 +95,21 @@ pub(super) fn local_uri(vhost: &str) -> String {
     format!("amqp:///{}", encode(vhost))
 }
 
+/// The most messages that a shovel takes from a queue before the first one is confirmed.
+pub(super) fn prefetch(source: &Queue, is_batch: bool) -> u64 {
+    let most = if source.has_low_delivery_limit() {
+        1
+    } else if is_batch && source.kind == "quorum" {
+        QUORUM_BATCH_PREFETCH
+    } else {
+        200
+    };
+    source
+        .message_size
+        .map_or(20, |size| PREFETCH_BYTES / size.max(1))
+        .clamp(1, most)
+}
+
 /// A shovel from the queue `key` at `uri` to a local exchange. With `batch`, it deletes itself after that many messages.
 pub(super) fn definition(
     (uri, key, source): (&str, &Key, &Queue),
@@ -99,18 +117,10 @@ pub(super) fn definition(
     batch: Option<u64>,
     version: Version,
 ) -> Value {
-    let most = if source.has_low_delivery_limit() {
-        1
-    } else {
-        batch.unwrap_or(u64::MAX).min(200)
-    };
-    let prefetch = source
-        .message_size
-        .map_or(20, |size| PREFETCH_BYTES / size.max(1));
     let mut value = json!({
         "src-uri": uri,
         "src-queue": key.name,
-        "src-prefetch-count": prefetch.min(most).max(1),
+        "src-prefetch-count": prefetch(source, batch.is_some()).min(batch.unwrap_or(u64::MAX)).max(1),
         "src-delete-after": batch.map_or(json!("never"), Value::from),
         "dest-uri": local_uri(&key.vhost),
         "dest-exchange": exchange,

@@ -13,6 +13,13 @@ use serde_json::{Value, json};
 
 use super::*;
 
+#[derive(Clone, Copy, Default, PartialEq)]
+enum Statistics {
+    #[default]
+    WithRates,
+    WithoutRates,
+}
+
 /// The queues `dead` and `work`. Each request lets the shovels move some messages.
 #[derive(Default)]
 struct Broker {
@@ -25,6 +32,16 @@ struct Broker {
     /// What consumers do with a message: reject it, or accept it. Without consumers, it stays.
     rejects: Option<bool>,
     is_blocked: bool,
+    /// How many messages shovels have acknowledged to `dead`.
+    acknowledged: u64,
+    /// The queues as the management API still reports them, and for how many requests it lags.
+    reports: VecDeque<Value>,
+    lag: usize,
+    statistics: Statistics,
+    /// The number of arrivals at which an operator deletes the shovel.
+    deletion: Option<usize>,
+    /// The sizes of the messages that do not have 1,000 bytes.
+    sizes: BTreeMap<u64, u64>,
     /// Whether each exchange is bound.
     exchanges: BTreeMap<String, bool>,
     /// Each shovel's exchange, and how many messages it still moves.
@@ -33,6 +50,12 @@ struct Broker {
     /// The request at which the Job is killed, and whether that request takes effect.
     kill: Option<(usize, bool)>,
     is_killed: bool,
+}
+
+fn bytes<'a>(sizes: &BTreeMap<u64, u64>, messages: impl Iterator<Item = &'a u64>) -> u64 {
+    messages
+        .map(|message| sizes.get(message).unwrap_or(&1_000))
+        .sum()
 }
 
 impl Broker {
@@ -44,13 +67,45 @@ impl Broker {
         }
     }
 
+    fn queues(&self) -> Value {
+        let queues = [
+            ("dead", &self.dead, self.acknowledged),
+            ("work", &self.work, 0),
+        ];
+        let queues = queues.into_iter().zip(&self.policies);
+        queues
+            .map(|((name, messages, acknowledged), policy)| {
+                let rates = (self.statistics == Statistics::WithRates).then(|| json!({"ack": acknowledged}));
+                json!({"vhost": "v", "name": name, "type": "quorum", "state": "running", "arguments": {}, "messages": messages.len(),
+                    "message_bytes": bytes(&self.sizes, messages.iter()), "message_stats": rates, "effective_policy_definition": policy})
+            })
+            .collect()
+    }
+
     fn advance(&mut self) {
         for (exchange, left) in self.shovels.values_mut().filter(|_| !self.is_blocked) {
             for _ in 0..(*left).min(1_500) {
+                if self
+                    .deletion
+                    .take_if(|count| *count == self.arrived.len())
+                    .is_some()
+                {
+                    *left = 0;
+                    break;
+                }
                 let Some(message) = self.dead.pop_front() else {
                     break;
                 };
                 *left -= 1;
+                if let Some(limit) = self.policies[1]["max-length-bytes"].as_u64()
+                    && bytes(&self.sizes, self.work.iter().chain([&message])) > limit
+                {
+                    assert_eq!(self.policies[1]["overflow"], "reject-publish");
+                    // The shovel requeues it, and still counts it toward its batch.
+                    self.dead.push_front(message);
+                    continue;
+                }
+                self.acknowledged += 1;
                 // The server confirms a message that it cannot route.
                 if self.exchanges.get(exchange) == Some(&true) {
                     self.work.push_back(message);
@@ -72,15 +127,11 @@ impl Broker {
         let named = |name: &String| json!({"vhost": "v", "name": name, "component": "shovel"});
         match (method, path) {
             ("GET", ["queues"]) => {
-                let queues = [("dead", &self.dead), ("work", &self.work)]
-                    .into_iter()
-                    .zip(&self.policies);
-                return queues
-                    .map(|((name, messages), policy)| {
-                        json!({"vhost": "v", "name": name, "type": "quorum", "state": "running", "arguments": {},
-                            "messages": messages.len(), "effective_policy_definition": policy})
-                    })
-                    .collect();
+                self.reports.push_back(self.queues());
+                if self.reports.len() > self.lag + 1 {
+                    self.reports.pop_front();
+                }
+                return self.reports[0].clone();
             }
             ("GET", ["nodes"]) => return json!([]),
             ("GET", ["parameters"]) => return self.shovels.keys().map(named).collect(),
@@ -97,6 +148,10 @@ impl Broker {
                 assert_eq!(
                     [&value["src-queue"], &value["ack-mode"]],
                     ["dead", "on-confirm"]
+                );
+                assert!(
+                    value["src-prefetch-count"].as_u64().unwrap() < 32,
+                    "a quorum queue could lose the last acknowledgements"
                 );
                 let shovel = (
                     value["dest-exchange"].as_str().unwrap().to_owned(),
@@ -188,7 +243,7 @@ impl Bed {
         plan
     }
 
-    /// Runs one pod of the Job, and returns its outcome. A killed pod does nothing more.
+    /// Runs one pod of the Job, and returns its outcome and summary. A killed pod does nothing more.
     fn run(&self, plan: &Redrive) -> String {
         self.broker().is_killed = false;
         let task = Task {
@@ -196,6 +251,7 @@ impl Bed {
             yields: false,
             log: |_| {},
         };
+        let summary = Mutex::new(String::new());
         let outcome = task.run_detached(&|control| {
             control.save(&*self.journal.lock().unwrap())?;
             let run = Run {
@@ -213,9 +269,9 @@ impl Bed {
                 work.as_mut().poll(context)
             }));
             *self.journal.lock().unwrap() = control.checkpoint().unwrap();
-            result
+            result.inspect(|text| summary.lock().unwrap().clone_from(text))
         });
-        format!("{}: {outcome}", outcome.name())
+        format!("{}: {outcome}: {}", outcome.name(), summary.lock().unwrap())
     }
 
     fn assert_clean(&self) {
@@ -285,6 +341,114 @@ fn a_limited_target_gets_only_what_fits() {
         assert!(ended.contains(outcome), "{ended}");
         assert_eq!((plan.room, bed.broker().arrived.len()), (Some(10), arrived));
         bed.assert_clean();
+    }
+}
+
+#[test]
+fn a_deleted_shovel_stops_the_move_with_the_true_count() {
+    const COUNT: u64 = BATCH + 700;
+    let bed = Bed::new();
+    for rejects in [None, Some(false), Some(true)] {
+        for (deletion, lag) in [(0, 0), (1_200, 0), (1_200, 6), (5_300, 0), (5_300, 6)] {
+            let broker = Broker {
+                rejects,
+                lag,
+                deletion: Some(deletion),
+                ..Broker::with(COUNT)
+            };
+            let ended = bed.run(&bed.plan(broker).unwrap());
+            let count = format!("only {deletion} of {COUNT} messages");
+            assert!(
+                !ended.starts_with("Done") && ended.contains(&count),
+                "{ended}"
+            );
+            assert_eq!(bed.broker().arrived.len(), deletion);
+            bed.assert_clean();
+        }
+    }
+}
+
+#[test]
+fn a_summary_claims_only_what_the_source_shows() {
+    let bed = Bed::new();
+    for (statistics, rejects, deletion, summary) in [
+        (
+            Statistics::WithRates,
+            Some(true),
+            None,
+            ": 25 messages have",
+        ),
+        (
+            Statistics::WithoutRates,
+            Some(false),
+            None,
+            ": 25 messages have",
+        ),
+        (
+            Statistics::WithoutRates,
+            Some(true),
+            None,
+            "at least 0 of 25",
+        ),
+        (Statistics::WithoutRates, None, Some(7), "at least 7 of 25"),
+    ] {
+        let broker = Broker {
+            statistics,
+            rejects,
+            deletion,
+            lag: 6,
+            ..Broker::with(25)
+        };
+        let ended = bed.run(&bed.plan(broker).unwrap());
+        assert!(
+            ended.starts_with("Done") && ended.contains(summary),
+            "{ended}"
+        );
+        assert_eq!(bed.broker().arrived.len(), deletion.unwrap_or(25));
+    }
+}
+
+#[test]
+fn a_target_with_a_byte_limit_gets_parts_only_if_it_rejects_the_excess() {
+    let bed = Bed::new();
+    let broker = |overflow: &str, rejects| Broker {
+        policies: [
+            json!({}),
+            json!({"max-length-bytes": 20_000, "overflow": overflow}),
+        ],
+        rejects,
+        ..Broker::with(90)
+    };
+    let oversized = Broker {
+        sizes: [(3, 21_000)].into(),
+        ..broker("reject-publish", Some(false))
+    };
+    for (broker, outcome, arrived) in [
+        (
+            broker("reject-publish", Some(false)),
+            ": 90 messages have",
+            90,
+        ),
+        (
+            broker("reject-publish", None),
+            "let consumers make room",
+            20,
+        ),
+        (oversized, "only 3 of 90", 3),
+    ] {
+        let ended = bed.run(&bed.plan(broker).unwrap());
+        assert!(ended.contains(outcome), "{ended}");
+        bed.assert_clean();
+        let broker = bed.broker();
+        assert_eq!(
+            (broker.arrived.len(), broker.dead.len()),
+            (arrived, 90 - arrived)
+        );
+    }
+    for overflow in ["drop-head", "reject-publish-dlx"] {
+        let refusal = bed.plan(broker(overflow, Some(false))).unwrap_err();
+        assert!(refusal.why.contains("even when it is empty"), "{overflow}");
+        assert!(refusal.remedy.contains("reject-publish"), "{overflow}");
     }
 }
 
