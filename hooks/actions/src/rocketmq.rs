@@ -1,5 +1,6 @@
 //! Writes to RocketMQ's messages and offsets.
 
+pub mod destination;
 pub mod resend;
 pub mod reset;
 mod survey;

@@ -211,7 +211,7 @@ pub(crate) async fn resend(
         .await
         .err()
         .map(|refusal| refusal.detail);
-    let job = midships_actions::start_task(&api, &place, &json!(plan)).await?;
+    let job = midships_actions::start_task(&api, &place, &plan.request()).await?;
     Ok(Json(StartedResend {
         job,
         count: preview.count,

@@ -11,9 +11,8 @@ use futures::future::LocalBoxFuture;
 use midships_answers::{Column, Problem, printable, table};
 use midships_client_kubernetes::Refusal;
 use midships_client_rocketmq::request::TOOLS_GROUP;
-use midships_client_rocketmq::system::RETRY_PREFIX;
 use midships_client_rocketmq::{
-    MessageReply, MessageRequest, Request, StoredMessage, SubscriptionGroup,
+    MessageReply, MessageRequest, Request, StoredMessage, SubscriptionGroup, TopicConfiguration,
 };
 use midships_engine::step::Problem as Failure;
 use midships_engine::task::Control;
@@ -21,8 +20,9 @@ use midships_questions_rocketmq::Scope;
 use midships_questions_rocketmq::dead_letters::{READABLE, original_topic, parked, topic_of};
 use midships_questions_rocketmq::masters::{Brokers, Master, masters};
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Value, json};
 
+use super::destination::{self, ConsumerType, POP_REMEDY, pop_topic, push_topic};
 use super::survey::{all_masters, unanswered};
 use crate::write::Preview;
 
@@ -46,6 +46,8 @@ const SPENT: [&str; 13] = [
     "INNER_MULTI_DISPATCH",
 ];
 const SPENT_PREFIXES: [&str; 2] = ["TIMER_", "__CRC32#"];
+/// The key under which a request has a plan with a consumer type. A 0.4.0 Job would ignore the type, so it must fail to read the plan.
+const WITH_CONSUMER_TYPE: &str = "withConsumerType";
 
 /// The input of the Job.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -56,6 +58,9 @@ pub struct Resend {
     planned: String,
     /// Whether it includes the dead letters that were resent before.
     is_repeat: bool,
+    /// Without it, a message goes to the pop retry topic for its topic if the broker has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    consumer_type: Option<ConsumerType>,
     queues: Vec<Span>,
 }
 
@@ -66,6 +71,9 @@ struct Span {
     queue: u32,
     start: u64,
     end: u64,
+    /// Where they can go, for the preview.
+    #[serde(default, rename = "retryTopics")]
+    retry_topics: Vec<String>,
 }
 
 /// What the journal keeps between the attempts of a Job. The progress is on the brokers.
@@ -138,10 +146,22 @@ impl Resend {
         group: &'a str,
         is_repeat: bool,
     ) -> LocalBoxFuture<'a, Result<Self, Refusal>> {
+        Self::plan_for(brokers, scope, group, is_repeat, None)
+    }
+
+    /// Like [`Self::plan`], for consumers of a stated type. Without one, connected consumers and existing retry topics decide.
+    pub fn plan_for<'a>(
+        brokers: &'a dyn Brokers,
+        scope: &'a Scope,
+        group: &'a str,
+        is_repeat: bool,
+        consumer_type: Option<ConsumerType>,
+    ) -> LocalBoxFuture<'a, Result<Self, Refusal>> {
         Box::pin(async move {
+            let masters = all_masters(brokers, scope, group).await?;
             let mut queues = Vec::new();
-            for master in all_masters(brokers, scope, group).await? {
-                for found in parked(&master, group).await.map_err(unanswered)? {
+            for master in &masters {
+                for found in parked(master, group).await.map_err(unanswered)? {
                     let offsets = if is_repeat {
                         found.stored
                     } else {
@@ -150,7 +170,7 @@ impl Resend {
                     if offsets.is_empty() {
                         continue;
                     }
-                    if is_ordered(&master, group).await.map_err(unanswered)? {
+                    if is_ordered(master, group).await.map_err(unanswered)? {
                         return Err(Refusal::conflict(format!(
                             "group {} consumes in order, so brokers would return a resent message to its dead letters; read them with \
                              `rocketmq dead-letters --body`, and let the application handle them",
@@ -162,16 +182,83 @@ impl Resend {
                         queue: found.queue,
                         start: offsets.start,
                         end: offsets.end,
+                        retry_topics: Vec::new(),
                     });
                 }
             }
-            Ok(Self {
+            let mut plan = Self {
                 group: group.to_owned(),
                 planned: jiff::Timestamp::now().to_string(),
                 is_repeat,
+                consumer_type,
                 queues,
-            })
+            };
+            plan.choose_retry_topics(&masters).await?;
+            Ok(plan)
         })
+    }
+
+    async fn choose_retry_topics(&mut self, masters: &[Master<'_>]) -> Result<(), Refusal> {
+        let group = &self.group;
+        let mut found = Vec::new();
+        for master in masters {
+            if self.queues.iter().any(|span| span.broker == master.name) {
+                let topics = destination::pop_topics(master, group).await;
+                found.push((master, topics.map_err(unanswered)?));
+            }
+        }
+        // A pop retry topic remains after its group has returned to push consumers.
+        if self.consumer_type.is_none()
+            && found.iter().any(|(_, topics)| !topics.is_empty())
+            && destination::has_push_consumer(masters, group)
+                .await
+                .map_err(unanswered)?
+        {
+            self.consumer_type = Some(ConsumerType::Push);
+        }
+        for (master, existing) in found {
+            let mut topics = match self.consumer_type {
+                Some(ConsumerType::Push) => Vec::new(),
+                Some(ConsumerType::Pop) => vec![pop_topic(group, "TOPIC")],
+                None => existing,
+            };
+            if !topics.is_empty()
+                && let Some(obstacle) = destination::pop_obstacle(master)
+                    .await
+                    .map_err(unanswered)?
+            {
+                return Err(Refusal::conflict(format!("{obstacle}; {POP_REMEDY}")));
+            }
+            if self.consumer_type != Some(ConsumerType::Pop) {
+                topics.push(push_topic(group));
+            }
+            for span in self
+                .queues
+                .iter_mut()
+                .filter(|span| span.broker == master.name)
+            {
+                span.retry_topics = topics.iter().map(printable).collect();
+            }
+        }
+        Ok(())
+    }
+
+    /// The argument of its Job.
+    #[must_use]
+    pub fn request(&self) -> Value {
+        match self.consumer_type {
+            Some(_) => json!({WITH_CONSUMER_TYPE: self}),
+            None => json!(self),
+        }
+    }
+
+    /// Reads the result of [`Self::request`].
+    ///
+    /// # Errors
+    /// When the text is not such a request.
+    pub fn from_request(text: &str) -> serde_json::Result<Self> {
+        let request: Value = serde_json::from_str(text)?;
+        Self::deserialize(request.get(WITH_CONSUMER_TYPE).unwrap_or(&request))
     }
 
     /// Leaves out what arrived after an earlier preview. `end_of` gives the end of a broker's queue in that preview.
@@ -195,9 +282,24 @@ impl Resend {
         let rows: Vec<_> = self
             .queues
             .iter()
-            .map(|span| [span.broker.clone(), (span.end - span.start).to_string()])
+            .map(|span| {
+                [
+                    span.broker.clone(),
+                    (span.end - span.start).to_string(),
+                    span.retry_topics.join(", "),
+                ]
+            })
             .collect();
-        let text = table([Column::Text("BROKER"), Column::Number("MESSAGES")], &rows);
+        let columns = [
+            Column::Text("BROKER"),
+            Column::Number("MESSAGES"),
+            Column::Text("RETRY TOPICS"),
+        ];
+        let text = format!(
+            "{}\n{}",
+            table(columns, &rows),
+            destination::explanation(&self.group, self.consumer_type)
+        );
         Preview::new("ResendDeadLetters", count, summary)
             .with(text, json!({"group": self.group, "queues": self.queues}))
     }
@@ -224,6 +326,7 @@ impl Resend {
             checkpoint: job.checkpoint(),
             sent: 0,
             expired: BTreeMap::new(),
+            prepared: BTreeSet::new(),
         };
         if run.checkpoint.planned != self.planned {
             run.checkpoint.planned.clone_from(&self.planned);
@@ -289,6 +392,8 @@ struct Run<'a> {
     sent: u64,
     /// How many have expired since the plan, by the index of their span.
     expired: BTreeMap<usize, u64>,
+    /// The pop retry topics that are ready for messages, with their brokers.
+    prepared: BTreeSet<(String, String)>,
 }
 
 impl Run<'_> {
@@ -447,31 +552,33 @@ impl Run<'_> {
             &self.resend.group,
             original_topic(letter, &self.resend.group),
         );
-        let newer = format!("{RETRY_PREFIX}{group}+{original}");
-        if master.topics.contains_key(&newer) {
-            return Ok(newer);
+        if self.resend.consumer_type == Some(ConsumerType::Push) {
+            return Ok(push_topic(group));
         }
-        // Brokers take the older name for the retry topic of a group `GROUP_TOPIC`, and accept a message only if that group exists.
+        // Brokers accept a message for a pop retry topic only if the group `GROUP_TOPIC` exists.
         let name = format!("{group}_{original}");
-        let (older, placeholder) = (
-            format!("{RETRY_PREFIX}{name}"),
+        let (topic, placeholder) = (
+            pop_topic(group, original),
             (master.name.clone(), name.clone()),
         );
         let is_foreign =
             groups.contains_key(&name) && !self.checkpoint.placeholders.contains(&placeholder);
-        if is_foreign && letter.property("RETRY_TOPIC") == older {
+        let is_popped = self.resend.consumer_type == Some(ConsumerType::Pop)
+            || destination::has_newer_pop_topic(master, group, original);
+        if is_foreign && (is_popped || letter.property("RETRY_TOPIC") == topic) {
             let why =
                 format!("group {name} shares its retry topic, and would receive the messages too");
             return Err(Failure::new(
                 format!("group {group}"),
                 why,
-                "delete that group if it is unused, and resend again",
+                "delete that group if it is unused, and resend again; if this group has push consumers, pass --consumer-type push",
             )
             .into());
         }
-        if is_foreign || !master.topics.contains_key(&older) {
-            return Ok(format!("{RETRY_PREFIX}{group}"));
+        if !is_popped && (is_foreign || !master.topics.contains_key(&topic)) {
+            return Ok(push_topic(group));
         }
+        self.prepare(master, &topic).await?;
         if let Entry::Vacant(absent) = groups.entry(name.clone()) {
             self.checkpoint.placeholders.insert(placeholder);
             self.job.save(&self.checkpoint)?;
@@ -487,7 +594,37 @@ impl Run<'_> {
                 .await?;
             absent.insert(created);
         }
-        Ok(older)
+        Ok(topic)
+    }
+
+    /// Ensures that pop consumers will read a retry topic from its first message, as a broker does before its own first retry.
+    async fn prepare(&mut self, master: &Master<'_>, topic: &str) -> Result<(), Stop> {
+        let key = (master.name.clone(), topic.to_owned());
+        if self.prepared.contains(&key) {
+            return Ok(());
+        }
+        if let Some(Problem { object, why, .. }) = destination::pop_obstacle(master).await? {
+            return Err(Failure::new(object, why, POP_REMEDY).into());
+        }
+        self.job.permit()?;
+        if !master.topics.contains_key(topic) {
+            let create = Request::PutTopic {
+                configuration: TopicConfiguration::plain(topic, 1),
+                without_attributes: BTreeSet::new(),
+            };
+            master.call(create).await?;
+        }
+        if master.offset(&self.resend.group, topic, 0).is_none() {
+            let commit = Request::PutConsumerOffset {
+                group: self.resend.group.clone(),
+                topic: topic.to_owned(),
+                queue: 0,
+                offset: 0,
+            };
+            master.call(commit).await?;
+        }
+        self.prepared.insert(key);
+        Ok(())
     }
 }
 

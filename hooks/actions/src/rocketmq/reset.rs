@@ -1,6 +1,7 @@
 //! Resets the offsets of a consumer group.
 //!
 //! The group must be stopped: a client would overwrite the offsets with its own, and the brokers' reset only notifies clients.
+//! That reset is added where the key-value pop service runs, because the service ignores committed offsets.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -10,14 +11,14 @@ use futures::future::{LocalBoxFuture, try_join_all};
 use futures::{StreamExt, TryStreamExt, stream};
 use midships_answers::{Column, Problem, or_nothing, printable, table};
 use midships_client_kubernetes::Refusal;
-use midships_client_rocketmq::Request;
 use midships_client_rocketmq::system::{DEAD_LETTER_PREFIX, RETRY_PREFIX};
+use midships_client_rocketmq::{MessageRequest, Request};
 use midships_questions_rocketmq::Scope;
 use midships_questions_rocketmq::masters::{Brokers, Master};
 use serde::Serialize;
 use serde_json::json;
 
-use super::survey::{all_masters, unanswered};
+use super::survey::{POP_SERVICE, all_masters, unanswered};
 use crate::write::Preview;
 
 /// How many queues are worked on at a time.
@@ -110,6 +111,7 @@ impl Reset {
         Box::pin(async move {
             let masters = stopped_masters(brokers, scope, group).await?;
             let topics = topics(&masters, scope, group, target)?;
+            let with_pop_service = &with_pop_service(&masters, group).await?;
             let pairs = masters
                 .iter()
                 .flat_map(|master| topics.iter().map(move |topic| (master, *topic)));
@@ -159,7 +161,9 @@ impl Reset {
                     offset,
                 };
                 let effective = from.unwrap_or(0).min(held.end).max(held.start);
-                Ok((from != Some(offset)).then_some(Move {
+                // The pop service's own position is unknown, so an equal committed offset proves nothing.
+                let may_differ = from != Some(offset) || with_pop_service.contains(&master.name);
+                Ok(may_differ.then_some(Move {
                     to,
                     from,
                     effective,
@@ -240,6 +244,7 @@ impl Reset {
                     "the group's offsets have changed since the preview; stop its consumers, and run this again",
                 ));
             }
+            let with_pop_service = &with_pop_service(&masters, &self.group).await?;
             let puts = masters.iter().flat_map(|master| {
                 self.moves
                     .iter()
@@ -247,12 +252,7 @@ impl Reset {
                     .map(move |it| (master, &it.to))
             });
             let written = stream::iter(puts).map(|(master, to)| {
-                master.call(Request::PutConsumerOffset {
-                    group: self.group.clone(),
-                    topic: to.topic.clone(),
-                    queue: to.queue,
-                    offset: to.offset,
-                })
+                self.write(master, to, with_pop_service.contains(&master.name))
             });
             let partly = |why: &dyn fmt::Display| {
                 Refusal::unusable(format!(
@@ -279,6 +279,32 @@ impl Reset {
         })
     }
 
+    async fn write(
+        &self,
+        master: &Master<'_>,
+        to: &Position,
+        has_pop_service: bool,
+    ) -> Result<(), Problem> {
+        let (queue, offset) = (to.queue, to.offset);
+        let commit = Request::PutConsumerOffset {
+            group: self.group.clone(),
+            topic: to.topic.clone(),
+            queue,
+            offset,
+        };
+        master.call(commit).await?;
+        if has_pop_service {
+            let reset = MessageRequest::ResetOffset {
+                group: self.group.clone(),
+                topic: to.topic.clone(),
+                queue,
+                offset,
+            };
+            master.call_for_messages(reset).await?;
+        }
+        Ok(())
+    }
+
     /// The first queue whose stored offset is not the expected one.
     fn differs(&self, masters: &[Master<'_>], expected: fn(&Move) -> Option<u64>) -> Option<&Move> {
         self.moves.iter().find(|it| {
@@ -288,6 +314,37 @@ impl Reset {
             })
         })
     }
+}
+
+/// The brokers whose key-value pop service may hold a position of the group in memory.
+async fn with_pop_service(
+    masters: &[Master<'_>],
+    group: &str,
+) -> Result<BTreeSet<String>, Refusal> {
+    let mut names = BTreeSet::new();
+    for master in masters {
+        let settings = master.configuration().await.map_err(unanswered)?;
+        let is_on = |name: &str| settings.get(name).is_some_and(|value| value == "true");
+        // A broker serves no pop consumer of a group that it lacks.
+        if !is_on(POP_SERVICE)
+            || !master
+                .groups()
+                .await
+                .map_err(unanswered)?
+                .contains_key(group)
+        {
+            continue;
+        }
+        if !is_on("useServerSideResetOffset") {
+            return Err(Refusal::conflict(format!(
+                "brokers.configuration: {} has {POP_SERVICE} without useServerSideResetOffset, so pop and gRPC consumers would ignore \
+                 the new offsets; set useServerSideResetOffset to true, upgrade, and run this again",
+                master.name
+            )));
+        }
+        names.insert(master.name.clone());
+    }
+    Ok(names)
 }
 
 async fn stopped_masters<'a>(

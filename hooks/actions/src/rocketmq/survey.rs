@@ -6,6 +6,9 @@ use midships_questions_rocketmq::Scope;
 use midships_questions_rocketmq::dead_letters::unknown_group;
 use midships_questions_rocketmq::masters::{Brokers, Master, masters};
 
+/// The broker setting for the key-value pop service of RocketMQ 5.
+pub(super) const POP_SERVICE: &str = "popConsumerKVServiceEnable";
+
 /// All masters, if each responds and one knows the group. A write to only some would be hard to notice.
 pub(super) async fn all_masters<'a>(
     brokers: &'a dyn Brokers,

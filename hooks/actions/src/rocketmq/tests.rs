@@ -1,4 +1,4 @@
-//! Resends and resets against a model of one broker, over generated messages and failures.
+//! Resends and resets against a model of a broker, over generated messages and failures.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -15,14 +15,16 @@ use midships_engine::step::Problem;
 use midships_questions_rocketmq::Scope;
 use midships_questions_rocketmq::dead_letters::DeadLetters;
 use midships_questions_rocketmq::masters::Brokers;
-use midships_questions_rocketmq::search::{Messages, Search};
+use midships_questions_rocketmq::search::{Consumption, Found, Messages, Search};
 
+use super::destination::ConsumerType;
 use super::resend::{Checkpoint, Job, Resend};
 use super::reset::{Reset, Target};
 
 const DEAD: &str = "%DLQ%billing";
 const RETRY: &str = "%RETRY%billing";
 const POP_RETRY: &str = "%RETRY%billing_orders";
+const NEWER_POP_RETRY: &str = "%RETRY%billing+orders";
 
 #[derive(Default)]
 struct Broker {
@@ -31,6 +33,11 @@ struct Broker {
     groups: RefCell<BTreeMap<String, SubscriptionGroup>>,
     offsets: RefCell<ConsumerOffsets>,
     client: Cell<Option<bool>>,
+    settings: BTreeMap<String, String>,
+    /// How far the key-value pop service has delivered `orders`.
+    popped: Cell<Option<u64>>,
+    /// A second broker group.
+    other: Option<Box<Self>>,
     /// How many other broker groups are down.
     down: usize,
     requests: Cell<usize>,
@@ -86,7 +93,44 @@ impl Broker {
         let mut topics = self.topics.borrow_mut();
         let queue = topics.entry(topic.to_owned()).or_default();
         (message.topic, message.offset) = (topic.to_owned(), queue.len() as u64);
+        message.offset_id = format!("7F00000100002A9F{:08X}{:08X}", topic.len(), queue.len());
         queue.push(message);
+    }
+
+    fn with_settings(mut self, settings: &[(&str, bool)]) -> Self {
+        let setting = |(name, value): &(&str, bool)| ((*name).to_owned(), value.to_string());
+        self.settings = settings.iter().map(setting).collect();
+        self
+    }
+
+    fn with_topic(self, name: &str) -> Self {
+        self.topics.borrow_mut().entry(name.to_owned()).or_default();
+        self
+    }
+
+    fn at(&self, address: &str) -> Option<&Self> {
+        self.other.as_deref().filter(|_| address.starts_with("b:"))
+    }
+
+    fn cluster(&self) -> ClusterInfo {
+        let names = ["a"].into_iter().chain(self.other.as_ref().map(|_| "b"));
+        let group = |name: &str| BrokerGroup {
+            cluster: "c".to_owned(),
+            addresses: [(0, format!("{name}:10911"))].into(),
+        };
+        ClusterInfo {
+            brokers: names.map(|name| (name.to_owned(), group(name))).collect(),
+            ..ClusterInfo::default()
+        }
+    }
+
+    fn find(&self, id: Option<&str>, key: Option<&str>) -> Vec<Found> {
+        let mut search = Search::default();
+        (search.id, search.key) = (id.map(str::to_owned), key.map(str::to_owned));
+        search.limit = 50;
+        let found = done(Messages::ask(self, &scope(), &search));
+        assert_eq!(found.problems, []);
+        found.messages
     }
 
     fn commit(&self, group: &str, topic: &str, offset: u64) {
@@ -137,20 +181,15 @@ impl Brokers for Broker {
 
     fn request<'a>(
         &'a self,
-        _: &'a str,
+        address: &'a str,
         request: &'a Request,
     ) -> LocalBoxFuture<'a, Result<Answer, CallError>> {
+        if let Some(other) = self.at(address) {
+            return other.request(address, request);
+        }
         let reply = match request {
-            Request::ClusterInfo => {
-                let only = BrokerGroup {
-                    cluster: "c".to_owned(),
-                    addresses: [(0, "a:10911".to_owned())].into(),
-                };
-                Reply::ClusterInfo(ClusterInfo {
-                    brokers: [("a".to_owned(), only)].into(),
-                    ..ClusterInfo::default()
-                })
-            }
+            Request::ClusterInfo => Reply::ClusterInfo(self.cluster()),
+            Request::BrokerConfiguration => Reply::Configuration(self.settings.clone()),
             Request::TopicConfigurations => {
                 let topic = |name: &String| TopicConfiguration {
                     name: name.clone(),
@@ -189,6 +228,7 @@ impl Brokers for Broker {
             Request::ConsumerConnections { .. } => {
                 Reply::ConsumerConnections(self.client.get().map(|_| ConsumerConnections {
                     clients: vec![ClientConnection::default()],
+                    subscriptions: [(RETRY.to_owned(), true.into())].into_iter().collect(),
                     ..ConsumerConnections::default()
                 }))
             }
@@ -199,6 +239,13 @@ impl Brokers for Broker {
                 ..
             } => {
                 self.commit(group, topic, *offset);
+                Reply::Accepted
+            }
+            Request::PutTopic { configuration, .. } => {
+                self.topics
+                    .borrow_mut()
+                    .entry(configuration.name.clone())
+                    .or_default();
                 Reply::Accepted
             }
             Request::PutSubscriptionGroup { group } => {
@@ -221,10 +268,37 @@ impl Brokers for Broker {
 
     fn request_messages<'a>(
         &'a self,
-        _: &'a str,
+        address: &'a str,
         request: &'a MessageRequest,
     ) -> LocalBoxFuture<'a, Result<MessageReply, CallError>> {
+        if let Some(other) = self.at(address) {
+            return other.request_messages(address, request);
+        }
         let reply = match request {
+            MessageRequest::Query { topic, key, .. } => {
+                let mut messages = self.read(topic);
+                messages.retain(|it| {
+                    it.property("UNIQ_KEY") == key
+                        || it.property("KEYS").split(' ').any(|own| own == key)
+                });
+                MessageReply::Messages(messages)
+            }
+            MessageRequest::View { log_offset } => {
+                let mut messages = self.read("orders");
+                messages.retain(|it| it.offset_id.ends_with(&format!("{log_offset:016X}")));
+                MessageReply::Messages(messages)
+            }
+            MessageRequest::ResetOffset {
+                group,
+                topic,
+                offset,
+                ..
+            } => {
+                assert_eq!(self.settings["useServerSideResetOffset"], "true");
+                self.commit(group, topic, *offset);
+                self.popped.set(None);
+                MessageReply::Stored
+            }
             MessageRequest::Pull {
                 topic,
                 offset,
@@ -244,6 +318,7 @@ impl Brokers for Broker {
                 MessageReply::Offset(nearest.map_or(0, |it| it.offset))
             }
             MessageRequest::Send(message) => {
+                assert!(!message.topic.contains('+'), "brokers reject this name");
                 assert!(
                     self.groups
                         .borrow()
@@ -287,7 +362,11 @@ impl Job for Broker {
 #[test]
 fn a_resend_that_fails_at_any_request_loses_nothing_and_repeats_at_most_a_batch() {
     const COUNT: usize = 70;
-    for (from, to) in [("orders", RETRY), (POP_RETRY, POP_RETRY)] {
+    for (from, to) in [
+        ("orders", RETRY),
+        (POP_RETRY, POP_RETRY),
+        (NEWER_POP_RETRY, POP_RETRY),
+    ] {
         for (kills, is_repeat) in [(false, false), (true, false), (true, true)] {
             for lost in 1.. {
                 let broker = Broker::with_dead_letters(COUNT, from);
@@ -485,4 +564,150 @@ fn a_broker_group_that_is_not_registered_is_reported_and_refuses_writes() {
     assert_eq!((listed.waiting, listed.problems.len()), (2, 1));
     let refusal = done(Resend::plan(&broker, &scope(), "billing", false)).unwrap_err();
     assert!(refusal.detail.contains("only 1 of 2 broker groups"));
+}
+
+fn message(id: &str, keys: &str) -> StoredMessage {
+    let mut message = StoredMessage::default();
+    message.properties = [("UNIQ_KEY", id), ("KEYS", keys)]
+        .map(|(name, value)| (name.to_owned(), value.to_owned()))
+        .into();
+    message
+}
+
+#[test]
+fn a_dead_letter_is_found_on_any_broker() {
+    let broker = Broker {
+        other: Some(Box::default()),
+        ..Broker::default()
+    };
+    let other = broker.other.as_deref().unwrap();
+    broker.store("orders", message("A1", ""));
+    broker.commit("billing", "orders", 1);
+    let state = || broker.find(Some("A1"), None)[0].groups["billing"];
+    assert_eq!(state(), Consumption::Consumed);
+    for holder in [other, &broker, other] {
+        holder.store(DEAD, message("A1", ""));
+        assert_eq!(state(), Consumption::DeadLetter);
+        holder.commit("TOOLS_CONSUMER", DEAD, holder.read(DEAD).len() as u64);
+        assert_eq!(state(), Consumption::Resent);
+    }
+    // A resend takes this dead letter again, because the offset belongs to messages that the broker has lost.
+    other.commit("TOOLS_CONSUMER", DEAD, 9);
+    assert_eq!(state(), Consumption::DeadLetter);
+}
+
+#[test]
+fn ids_and_keys_are_found_as_clients_log_them() {
+    let broker = Broker::default();
+    for (id, keys) in [("A1", "lot one"), ("A2", "lot two"), ("B,3", "")] {
+        broker.store("orders", message(id, keys));
+    }
+    let stored = broker.read("orders");
+    let offset_ids = format!("{},{}", stored[0].offset_id, stored[1].offset_id);
+    for (id, key, expected) in [
+        (Some("A1,A2"), None, vec!["A1", "A2"]),
+        (Some("a2, a1,a2,"), None, vec!["A1", "A2"]),
+        (Some(offset_ids.as_str()), None, vec!["A1", "A2"]),
+        (Some("B,3"), None, vec!["B,3"]),
+        (Some(","), None, vec![]),
+        (None, Some("lot"), vec!["A1", "A2"]),
+        (None, Some("lot two"), vec!["A2"]),
+        (None, Some(" "), vec![]),
+    ] {
+        let found = broker.find(id, key);
+        let ids: Vec<_> = found.iter().map(|it| it.message.id.as_str()).collect();
+        assert_eq!(ids, expected, "{id:?} {key:?}");
+    }
+}
+
+#[test]
+fn a_resend_goes_to_the_retry_topic_of_its_preview() {
+    use ConsumerType::{Pop, Push};
+    for (existing, has_push_consumer, stated, expected) in [
+        (RETRY, false, None, RETRY),
+        (RETRY, true, Some(Pop), POP_RETRY),
+        (POP_RETRY, false, None, POP_RETRY),
+        (POP_RETRY, true, None, RETRY),
+        (POP_RETRY, false, Some(Push), RETRY),
+        (NEWER_POP_RETRY, false, None, POP_RETRY),
+        (NEWER_POP_RETRY, true, None, RETRY),
+    ] {
+        let case = format!("{existing} {has_push_consumer} {stated:?}");
+        let broker = Broker::with_dead_letters(3, "orders").with_topic(existing);
+        broker.client.set(has_push_consumer.then_some(false));
+        let plan = done(Resend::plan_for(
+            &broker,
+            &scope(),
+            "billing",
+            false,
+            stated,
+        ))
+        .unwrap();
+        let preview = plan.preview();
+        let shown = preview.details["queues"][0]["retryTopics"][0]
+            .as_str()
+            .unwrap();
+        assert_eq!(shown.replace("TOPIC", "orders"), expected, "{case}");
+        assert!(preview.text.contains(shown), "{case}");
+
+        let request = plan.request().to_string();
+        // This is how a 0.4.0 Job reads it.
+        let is_readable = serde_json::from_str::<Resend>(&request).is_ok();
+        assert_eq!(
+            is_readable,
+            stated.is_none() && !has_push_consumer,
+            "{case}"
+        );
+        broker.client.set(None);
+        broker
+            .run(&Resend::from_request(&request).unwrap())
+            .unwrap();
+        assert_eq!(broker.read(expected).len(), 3, "{case}");
+        let start = broker.offsets.borrow().offset("billing", POP_RETRY, 0);
+        assert_eq!(start, (expected == POP_RETRY).then_some(0), "{case}");
+    }
+}
+
+#[test]
+fn nothing_is_resent_to_a_retry_topic_that_the_broker_does_not_read() {
+    for setting in ["enableRetryTopicV2", "popConsumerKVServiceEnable"] {
+        let broker = Broker::with_dead_letters(3, "orders").with_topic(NEWER_POP_RETRY);
+        let earlier = broker.resend(false);
+        let broker = broker.with_settings(&[
+            (setting, true),
+            ("retrieveMessageFromPopRetryTopicV1", false),
+        ]);
+        let refusal = done(Resend::plan(&broker, &scope(), "billing", false)).unwrap_err();
+        assert!(refusal.detail.contains("PopRetryTopicV1=false"));
+        assert!(broker.run(&earlier).is_err() && broker.read(POP_RETRY).is_empty());
+        let push = Some(ConsumerType::Push);
+        let plan = done(Resend::plan_for(&broker, &scope(), "billing", false, push));
+        assert_eq!(plan.unwrap().preview().count, 3);
+    }
+}
+
+#[test]
+fn a_reset_reaches_the_key_value_pop_service_or_is_refused() {
+    let broker = |resets| {
+        let settings = [
+            ("popConsumerKVServiceEnable", true),
+            ("useServerSideResetOffset", resets),
+        ];
+        let broker = Broker::with_dead_letters(0, "orders").with_settings(&settings);
+        (0..3).for_each(|_| broker.store("orders", StoredMessage::default()));
+        broker.popped.set(Some(3));
+        broker
+    };
+    // The committed offset trails the service's position, so it can already be at the target.
+    for committed in [0, 2] {
+        let broker = broker(true);
+        broker.commit("billing", "orders", committed);
+        done(broker.reset(&Target::Start).apply(&broker, &scope())).unwrap();
+        let offset = broker.offsets.borrow().offset("billing", "orders", 0);
+        assert_eq!((broker.popped.get(), offset), (None, Some(0)));
+    }
+    let broker = broker(false);
+    broker.commit("billing", "orders", 2);
+    let refusal = done(Reset::plan(&broker, &scope(), "billing", &Target::Start)).unwrap_err();
+    assert!(refusal.detail.contains("set useServerSideResetOffset"));
 }

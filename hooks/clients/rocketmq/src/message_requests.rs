@@ -1,4 +1,4 @@
-//! The requests that find, read and resend stored messages. They go to brokers, and are the same from 4.5.0 to 5.5.0.
+//! The requests that find, read and resend stored messages. They go to brokers, and all but one are the same from 4.5.0 to 5.5.0.
 
 use std::fmt::{self, Write};
 
@@ -66,6 +66,19 @@ pub enum MessageRequest {
         /// The client ID.
         client: String,
     },
+    /// 222: moves a group in one queue, and makes the broker forget how far it has delivered to the group's pop consumers.
+    ///
+    /// Send it only to a broker with `useServerSideResetOffset`. Others ignore the queue and the offset, and reset the whole topic.
+    ResetOffset {
+        /// The consumer group, which must exist on the broker.
+        group: String,
+        /// The topic.
+        topic: String,
+        /// The queue ID.
+        queue: u32,
+        /// The offset of the message that is consumed next.
+        offset: u64,
+    },
 }
 
 /// The response to a [`MessageRequest`].
@@ -76,7 +89,7 @@ pub enum MessageReply {
     Messages(Vec<StoredMessage>),
     /// For `Search`.
     Offset(u64),
-    /// For `Send`.
+    /// For `Send` and `ResetOffset`.
     Stored,
     /// For `IsOrdered`.
     IsOrdered(bool),
@@ -92,19 +105,29 @@ impl fmt::Display for MessageRequest {
             Self::View { .. } => formatter.write_str("reading the commit log"),
             Self::Send(message) => write!(formatter, "sending to topic `{}`", message.topic),
             Self::IsOrdered { group, .. } => write!(formatter, "a consumer of group `{group}`"),
+            Self::ResetOffset { group, .. } => write!(formatter, "resetting group `{group}`"),
         }
     }
 }
 
+fn request(code: i32, opaque: i32, fields: &[(&str, &dyn ToString)]) -> Frame {
+    let mut frame = Frame::request(code, opaque);
+    let field = |(name, value): &(&str, &dyn ToString)| ((*name).to_owned(), value.to_string());
+    frame.fields.extend(fields.iter().map(field));
+    frame
+}
+
+fn properties(message: &StoredMessage) -> String {
+    let mut text = String::new();
+    for (name, value) in &message.properties {
+        let _ = write!(text, "{name}{NAME_END}{value}{PROPERTY_END}");
+    }
+    text
+}
+
 impl MessageRequest {
     pub(crate) fn encode(&self, opaque: i32) -> Frame {
-        let frame = |code, fields: &[(&str, &dyn ToString)]| {
-            let mut frame = Frame::request(code, opaque);
-            let field =
-                |(name, value): &(&str, &dyn ToString)| ((*name).to_owned(), value.to_string());
-            frame.fields.extend(fields.iter().map(field));
-            frame
-        };
+        let frame = |code, fields: &[(&str, &dyn ToString)]| request(code, opaque, fields);
         match self {
             Self::Pull {
                 topic,
@@ -150,10 +173,6 @@ impl MessageRequest {
                 &[("topic", topic), ("queueId", queue), ("timestamp", time)],
             ),
             Self::Send(message) => {
-                let mut properties = String::new();
-                for (name, value) in &message.properties {
-                    let _ = write!(properties, "{name}{NAME_END}{value}{PROPERTY_END}");
-                }
                 // The names are those of `SendMessageRequestHeaderV2`. `j` is the number of failures, and `l` their limit.
                 let header = frame(
                     310,
@@ -166,7 +185,7 @@ impl MessageRequest {
                         ("f", &(message.system_flag & BODY_FLAGS)),
                         ("g", &message.born),
                         ("h", &message.flag),
-                        ("i", &properties),
+                        ("i", &properties(message)),
                         ("j", &0),
                         ("k", &false),
                         ("l", &1),
@@ -187,6 +206,23 @@ impl MessageRequest {
                     ("jstackEnable", &false),
                 ],
             ),
+            Self::ResetOffset {
+                group,
+                topic,
+                queue,
+                offset,
+            } => frame(
+                222,
+                &[
+                    ("group", group),
+                    ("topic", topic),
+                    ("queueId", queue),
+                    ("offset", offset),
+                    // Both are required, and unused if there is an offset.
+                    ("timestamp", &-1),
+                    ("isForce", &true),
+                ],
+            ),
         }
     }
 
@@ -204,7 +240,7 @@ impl MessageRequest {
                     .and_then(|text| text.parse::<i64>().ok());
                 offset.map(|offset| MessageReply::Offset(offset.try_into().unwrap_or(0)))
             }
-            (0, Self::Send(_)) => Some(MessageReply::Stored),
+            (0, Self::Send(_) | Self::ResetOffset { .. }) => Some(MessageReply::Stored),
             (0, Self::IsOrdered { .. }) => Some(MessageReply::IsOrdered(
                 frame
                     .body

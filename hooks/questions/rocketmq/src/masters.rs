@@ -229,6 +229,14 @@ impl Master<'_> {
         }
     }
 
+    /// Its settings, by name.
+    pub async fn configuration(&self) -> Result<BTreeMap<String, String>, Problem> {
+        match self.call(Request::BrokerConfiguration).await? {
+            Reply::Configuration(settings) => Ok(settings),
+            _ => Err(another_kind(&self.name)),
+        }
+    }
+
     /// The IDs of a group's connected clients.
     pub async fn clients(&self, group: &str) -> Result<Vec<String>, Problem> {
         match self

@@ -1,11 +1,10 @@
 //! Finds messages by ID, key or time, and which groups have consumed them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::{LocalBoxFuture, join_all};
 use futures::{StreamExt, TryStreamExt, stream};
 use midships_answers::{Column, NOTHING, Problem, Told, printable, table, with_problems};
-use midships_client_rocketmq::request::TOOLS_GROUP;
 use midships_client_rocketmq::system::{
     DEAD_LETTER_PREFIX, RETRY_PREFIX, is_system_group, is_system_topic,
 };
@@ -24,9 +23,9 @@ const AT_ONCE: usize = 8;
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Search {
-    /// A message ID, or an offset message ID.
+    /// A message ID or an offset message ID, or several with commas between them, as clients log them for a batch.
     pub id: Option<String>,
-    /// One of the message's keys.
+    /// One of the message's keys, or several of them with spaces between them.
     pub key: Option<String>,
     /// The earliest store time, in Unix milliseconds.
     pub since: Option<i64>,
@@ -116,7 +115,7 @@ impl Messages {
             result.is_cut_off |= all.len() as u64 > search.limit;
             all.truncate(search.limit.try_into().unwrap_or(usize::MAX));
             let found = stream::iter(all).map(async |(master, message)| {
-                let groups = consumption(master, &message).await;
+                let groups = consumption(&masters, master, &message).await;
                 (message, groups)
             });
             for (message, groups) in found.buffered(AT_ONCE).collect::<Vec<_>>().await {
@@ -155,7 +154,7 @@ impl Search {
         let (since, until) = (self.since.unwrap_or(0), self.until.unwrap_or(i64::MAX));
         let show = |message: &StoredMessage| Message::of(&master.name, message, self.with_content);
         let (mut found, mut is_cut_off) = (Vec::new(), false);
-        let Some(key) = self.id.as_ref().or(self.key.as_ref()) else {
+        if self.id.is_none() && self.key.is_none() {
             let topic = topic.unwrap_or_default();
             for (queue, mut offsets) in master.queues(topic).await? {
                 if self.until.is_some() {
@@ -174,25 +173,49 @@ impl Search {
                     .await?;
             }
             return Ok((found, is_cut_off));
+        }
+        let mut seen = BTreeSet::new();
+        for term in self.terms() {
+            let (mut messages, has_more) = self.lookup(master, topic, term).await?;
+            is_cut_off |= has_more;
+            // A key that a message has twice is indexed twice.
+            messages.retain(|it| seen.insert(it.offset_id.clone()));
+            found.extend(messages.iter().map(show));
+        }
+        Ok((found, is_cut_off))
+    }
+
+    /// The IDs or the key to look up.
+    fn terms(&self) -> BTreeSet<&str> {
+        let Some(id) = self.id.as_deref() else {
+            return self.key.as_deref().into_iter().collect();
         };
-        if let Some(log_offset) = self
-            .id
-            .as_deref()
-            .and_then(|id| log_offset(id, &master.address))
-        {
+        // An application can also set one ID that contains a comma.
+        let parts = id.split(',').map(str::trim).filter(|part| !part.is_empty());
+        parts.chain([id]).collect()
+    }
+
+    /// The messages with one ID or key on one broker, and whether it may have more.
+    async fn lookup(
+        &self,
+        master: &Master<'_>,
+        topic: Option<&str>,
+        key: &str,
+    ) -> Result<(Vec<StoredMessage>, bool), Problem> {
+        let (since, until) = (self.since.unwrap_or(0), self.until.unwrap_or(i64::MAX));
+        if let Some(log_offset) = log_offset(key, &master.address).filter(|_| self.id.is_some()) {
             // Another broker on the same port has something else at that offset, or nothing.
-            let viewed = master
+            let mut viewed = master
                 .messages(MessageRequest::View { log_offset })
                 .await
                 .unwrap_or_default();
-            found.extend(
-                viewed
-                    .iter()
-                    .filter(|it| it.offset_id.eq_ignore_ascii_case(key))
-                    .map(show),
-            );
-            return Ok((found, false));
+            viewed.retain(|it| it.offset_id.eq_ignore_ascii_case(key));
+            return Ok((viewed, false));
         }
+        let words: Vec<_> = key.split(' ').filter(|word| !word.is_empty()).collect();
+        // The index has a whole ID, but each of a message's keys by itself.
+        let indexed = words.first().filter(|_| self.id.is_none()).unwrap_or(&key);
+        let (mut found, mut is_cut_off) = (Vec::new(), false);
         let is_searched = |name: &&String| {
             topic.map_or_else(
                 || {
@@ -204,18 +227,17 @@ impl Search {
             )
         };
         let queries = stream::iter(master.topics.keys().filter(is_searched)).map(async |topic| {
-            Ok::<_, Problem>((topic, master.lookup(topic, key, &(since..until)).await?))
+            Ok::<_, Problem>((topic, master.lookup(topic, indexed, &(since..until)).await?))
         });
         let mut queries = queries.buffered(AT_ONCE);
         while let Some((topic, (mut messages, has_more))) = queries.try_next().await? {
             is_cut_off |= has_more;
-            // A key that a message has twice is indexed twice.
-            messages.dedup_by(|one, other| one.offset_id == other.offset_id);
             messages.retain(|it| it.topic == *topic && (since..until).contains(&it.stored));
             messages.retain(|it| {
-                it.property(ID) == key || it.property("KEYS").split(' ').any(|own| own == key)
+                let has = |word: &&str| it.property("KEYS").split(' ').any(|own| own == *word);
+                it.property(ID) == key || (!words.is_empty() && words.iter().all(has))
             });
-            found.extend(messages.iter().map(show));
+            found.append(&mut messages);
         }
         Ok((found, is_cut_off))
     }
@@ -231,6 +253,7 @@ fn log_offset(id: &str, address: &str) -> Option<u64> {
 }
 
 async fn consumption(
+    masters: &[Master<'_>],
     master: &Master<'_>,
     message: &Message,
 ) -> Result<BTreeMap<String, Consumption>, Problem> {
@@ -239,28 +262,41 @@ async fn consumption(
         if is_system_group(group) || !topics.contains_key(&message.topic) {
             continue;
         }
-        let mut state = match master.offset(group, &message.topic, message.queue) {
+        let by_offset = match master.offset(group, &message.topic, message.queue) {
             Some(offset) if offset > message.offset => Consumption::Consumed,
             _ => Consumption::Waiting,
         };
-        let topic = dead_letters::topic_of(group);
-        if master.topics.contains_key(&topic) {
-            let (letters, _) = master.lookup(&topic, &message.id, &(0..i64::MAX)).await?;
-            let newest = letters
-                .into_iter()
-                .filter(|it| it.topic == topic && it.property(ID) == message.id)
-                .max_by_key(|it| it.offset);
-            state = match newest {
-                Some(it) if master.offset(TOOLS_GROUP, &topic, it.queue) > Some(it.offset) => {
-                    Consumption::Resent
-                }
-                Some(_) => Consumption::DeadLetter,
-                None => state,
-            };
-        }
-        groups.insert(printable(group), state);
+        let state = as_dead_letter(masters, group, &message.id).await?;
+        groups.insert(printable(group), state.unwrap_or(by_offset));
     }
     Ok(groups)
+}
+
+/// The state of a message among a group's dead letters. A client can store one on any broker, and a second failure on another.
+async fn as_dead_letter(
+    masters: &[Master<'_>],
+    group: &str,
+    id: &str,
+) -> Result<Option<Consumption>, Problem> {
+    let (topic, mut state) = (dead_letters::topic_of(group), None);
+    for master in masters.iter().filter(|it| it.topics.contains_key(&topic)) {
+        let (mut letters, _) = master.lookup(&topic, id, &(0..i64::MAX)).await?;
+        letters.retain(|it| it.topic == topic && it.property(ID) == id);
+        if letters.is_empty() {
+            continue;
+        }
+        let queues = dead_letters::parked(master, group).await?;
+        let is_resent = |letter: &StoredMessage| {
+            queues
+                .iter()
+                .any(|it| it.queue == letter.queue && letter.offset < it.waiting.start)
+        };
+        if !letters.iter().all(is_resent) {
+            return Ok(Some(Consumption::DeadLetter));
+        }
+        state = Some(Consumption::Resent);
+    }
+    Ok(state)
 }
 
 impl Told for Messages {

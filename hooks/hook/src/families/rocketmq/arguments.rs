@@ -2,6 +2,7 @@
 
 use clap::{ArgGroup, Args, Subcommand};
 use jiff::Timestamp;
+use midships_actions::rocketmq::destination::ConsumerType;
 use midships_actions::rocketmq::reset::{Position, Target};
 
 use crate::backup::times;
@@ -105,7 +106,7 @@ pub struct Find {
     /// Topic to search [default with --id or --key: all application topics]
     #[arg(long, value_name = "NAME", required_unless_present_any = ["id", "key"])]
     pub topic: Option<String>,
-    /// Message ID or offset message ID
+    /// Message ID or offset message ID, or the comma-separated IDs of a batch
     #[arg(long, conflicts_with = "key")]
     pub id: Option<String>,
     /// One of the message's keys
@@ -142,6 +143,9 @@ pub struct Resend {
     /// Also resend the dead letters that were resent before
     #[arg(long)]
     pub again: bool,
+    /// Send to the retry topics of `push` consumers, or of `pop` and gRPC consumers [default: detected; the preview shows it]
+    #[arg(long, value_name = "TYPE")]
+    pub consumer_type: Option<ConsumerType>,
     #[command(flatten)]
     pub approval: Approval,
 }

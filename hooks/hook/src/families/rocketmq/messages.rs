@@ -14,7 +14,6 @@ use midships_questions_rocketmq::Scope;
 use midships_questions_rocketmq::dead_letters::DeadLetters;
 use midships_questions_rocketmq::masters::Brokers;
 use midships_questions_rocketmq::search::{Messages, Search};
-use serde_json::json;
 
 use super::arguments::{self, Common};
 use super::backup;
@@ -86,11 +85,18 @@ pub async fn resend(
     resend: &arguments::Resend,
     release: Release<'_>,
 ) -> Exit {
-    let plan = Resend::plan(brokers, scope, &resend.group, resend.again).await;
+    let plan = Resend::plan_for(
+        brokers,
+        scope,
+        &resend.group,
+        resend.again,
+        resend.consumer_type,
+    )
+    .await;
     let start = async {
         let (person, place) =
             release.ok_or_else(|| Refusal::conflict("a resend runs as a Job; name the release"))?;
-        let request = json!(plan.clone()?);
+        let request = plan.clone()?.request();
         Ok(Effect::Job(
             midships_actions::start_task(person, place, &request).await?,
         ))
@@ -171,7 +177,7 @@ fn same_servers(common: &Common, release: Release<'_>) -> String {
 
 /// Runs a resend under the release's lease.
 pub fn resend_in_job(source: &Source, request: &str) -> Result<(), Failure> {
-    let resend: Resend = serde_json::from_str(request).map_err(mismatch)?;
+    let resend = Resend::from_request(request).map_err(mismatch)?;
     let settings = Settings::read(&source.desired)?;
     let file = settings.file.typed::<Values>()?;
     let names = Names {
