@@ -1,6 +1,7 @@
 //! Every write command of the server restores to what the server holds, also after the TTLs that it saw have passed.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io::Write;
 use std::time::Duration;
 
 use midships_backup::continuous::now;
@@ -261,10 +262,23 @@ fn assert_same(expected: &BTreeMap<String, String>, restored: &Server) {
     assert!(lines.is_empty(), "{}", lines.join("\n"));
 }
 
+/// Lists what this server cannot test. It bypasses the harness, which hides the output of `eprintln!` when a test passes.
+fn report_skipped(what: &str, lines: &[&str]) {
+    if !lines.is_empty() {
+        let report = format!(
+            "\nskipped {what}, because this server lacks the commands; set MIDSHIPS_REDIS_SERVER to a newer one:\n  {}\n",
+            lines.join("\n  ")
+        );
+        std::io::stderr().write_all(report.as_bytes()).unwrap();
+    }
+}
+
 /// The cases that the server can run, and those of them that run alone. Fails if a write command has neither a case nor a reason.
 fn cases(client: &Client) -> (Vec<&'static str>, Vec<&'static str>) {
     let (mut ordinary, mut alone, mut uncovered) = (Vec::new(), Vec::new(), client.writes.clone());
-    for line in CASES.lines().filter(|line| !line.starts_with('#')) {
+    let is_case = |line: &&str| !line.is_empty() && !line.starts_with('#');
+    let (lines, mut skipped): (Vec<_>, _) = (CASES.lines().filter(is_case).collect(), Vec::new());
+    for &line in &lines {
         let (needed, case) = line
             .strip_prefix('[')
             .and_then(|it| it.split_once("] "))
@@ -274,6 +288,7 @@ fn cases(client: &Client) -> (Vec<&'static str>, Vec<&'static str>) {
             .covered(commands)
             .filter(|_| client.writes.contains(needed))
         else {
+            skipped.push(line);
             continue;
         };
         uncovered.remove(name);
@@ -283,6 +298,12 @@ fn cases(client: &Client) -> (Vec<&'static str>, Vec<&'static str>) {
             None => ordinary.push(commands),
         }
     }
+    let amount = format!(
+        "{} of {} lines of write-commands.txt",
+        skipped.len(),
+        lines.len()
+    );
+    report_skipped(&amount, &skipped);
     assert!(client.writes.len() > 100, "{:?}", client.writes);
     assert!(
         uncovered.is_empty(),
@@ -360,6 +381,9 @@ fn a_producer_is_deduplicated_as_it_was_then() {
     let client = &mut Client::of(&server);
     // Servers before Redis 8.6 run the same writes without a producer.
     let has_producers = client.writes.contains("XCFGSET");
+    if !has_producers {
+        report_skipped("the deduplication of producers", &["XCFGSET", "XADD IDMP"]);
+    }
     let send = |client: &mut Client, key: &str, id: &str| {
         let producer = if has_producers {
             format!("IDMP producer {id} ")
@@ -392,6 +416,9 @@ fn a_producer_is_deduplicated_as_it_was_then() {
 fn flushed_slots_stay_empty() {
     let node = &cluster(1)[0];
     let has_command = Client::of(node).writes.contains("CLUSTER FLUSHSLOT");
+    if !has_command {
+        report_skipped("the flush of a slot", &["CLUSTER FLUSHSLOT"]);
+    }
     node.run("SET {a}base 1\nSET other{}a 1\nSET x{a}{b} 1");
     let recorder = Recorder::start(&[node], |_| ());
     recorder.settle();
