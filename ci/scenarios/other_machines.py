@@ -70,7 +70,7 @@ def host_directories(trial: Trial) -> None:
         restart(rabbitmq, "server")
         until("the message is still there", lambda: rabbitmq.api("queues/%2F/orders").get("messages") == 1, 60, every=1)
 
-        rocketmq = Release(trial, namespace, "5.4.0", values={"nameServers": storage, "brokers": {"groups": 1, **storage}})
+        rocketmq = Release(trial, namespace, "5.4.0", "rocketmq", {"nameServers": storage, "brokers": {"groups": 1, **storage}})
         rocketmq.install()
         check_broker_keeps_topic(rocketmq)
         rocketmq.helm_test()

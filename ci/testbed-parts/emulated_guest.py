@@ -5,6 +5,7 @@ namespaces, a root cgroup that already has processes, and a /dev with only eight
 """
 
 import os
+import resource
 import shutil
 import sys
 from pathlib import Path
@@ -18,6 +19,7 @@ from places import NAME, NO_POLICIES, PKI, STATE, SUBNET, run
 
 NFS_ADDRESS = f"{SUBNET}.0.100"
 CONTAINER_LOOP_DEVICES = 8
+OPEN_FILES = (1024, 524288)  # the limits that systemd gives a login session
 ENTER_CONTAINER = f"""set -e
 mount -t proc proc /proc
 umount --lazy /sys/fs/cgroup
@@ -40,7 +42,8 @@ def export() -> None:
     run(["mount", "-t", "tmpfs", "tmpfs", root])
     (root / "0").mkdir()
     (root / "0").chmod(0o777)
-    Path("/var/lib/nfs/etab").touch()
+    for table in ("/etc/exports", "/var/lib/nfs/etab"):
+        Path(table).touch()
     for command in (
         ["mount", "-t", "nfsd", "nfsd", "/proc/fs/nfsd"],
         ["exportfs", "-o", "rw,fsid=0,root_squash,no_subtree_check", f"{SUBNET}.0.0/24:{root}"],
@@ -72,6 +75,7 @@ def start_node(others: list[nodes.Node]) -> None:
 def main(mode: str, *others: str) -> None:
     """Prepares the machine, unless this is the second stage, inside the container."""
     if mode != "inside":
+        resource.setrlimit(resource.RLIMIT_NOFILE, OPEN_FILES)
         run(["modprobe", "--all", "virtio_net", "loop", "xfs", "nfsd", "nfsv4", "veth", "bridge"])
         cluster.create_switch()
         run(["ip", "link", "set", "eth0", "netns", cluster.SWITCH_NETWORK])
@@ -80,9 +84,10 @@ def main(mode: str, *others: str) -> None:
     if mode == "container":
         processes.enable_controllers(processes.ROOT)
         (processes.ROOT / "container").mkdir()
-        (processes.ROOT / "container/cgroup.procs").write_text("0")
         again = [sys.executable, "-B", "-u", __file__, "inside", *others]
-        os.execvp("unshare", ["unshare", "--mount", "--pid", "--cgroup", "--fork", "sh", "-c", ENTER_CONTAINER, "container", *again])
+        # Like a container runtime, this process stays outside the container's cgroup.
+        join = ["sh", "-c", f'echo 0 > {processes.ROOT}/container/cgroup.procs && exec unshare --cgroup "$@"', "join"]
+        os.execvp("unshare", ["unshare", "--mount", "--pid", "--fork", *join, "sh", "-c", ENTER_CONTAINER, "container", *again])
     start_node([nodes.Node(name) for name in others])
 
 
