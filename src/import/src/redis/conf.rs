@@ -14,7 +14,7 @@ use crate::prelude::*;
 use crate::table::apply_named;
 use crate::units::size;
 
-const MANAGED: &str = "the chart manages this directive";
+pub(super) const MANAGED: &str = "the chart manages this directive";
 
 const OVERRIDDEN: &str = "overridden by a later directive";
 /// The directives whose lines add up. For the others, the last line counts.
@@ -195,10 +195,16 @@ impl Conf {
         }
     }
 
+    /// The arguments of the last directive with this name so far.
+    pub fn last_words(&self, name: &str) -> Option<Vec<String>> {
+        let last = self.0.iter().rfind(|one| one.0 == name);
+        last.map(|one| words(&one.1))
+    }
+
     /// Whether the last `requirepass` so far has this value.
     pub fn requires(&self, password: &str) -> bool {
-        let last = self.0.iter().rfind(|one| one.0 == "requirepass");
-        last.is_some_and(|one| words(&one.1) == [password])
+        self.last_words("requirepass")
+            .is_some_and(|words| words == [password])
     }
 
     /// Maps the directives. Resources and storage must be mapped first.

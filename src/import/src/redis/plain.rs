@@ -7,7 +7,7 @@ use super::conf::{self, Conf};
 use super::files::{self, CONFIGURATION};
 use super::{accounts, security, sentinel};
 use crate::prelude::*;
-use crate::version::Product;
+use crate::version::{Product, Series};
 
 pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     let files = context
@@ -26,7 +26,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     };
     clustered.mark(crate::report::Status::Mapped, "", "selects the chart");
     let mut draft = Draft::new(chart, None)?;
-    version(&mut draft, context, &servers, &conf);
+    let series = version(&mut draft, context, &servers, &conf);
     draft.assume(
         "authentication.source",
         "None",
@@ -34,7 +34,15 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     );
     replication(&mut draft, &mut conf);
     tls(&mut draft, &mut conf);
+    let protected_mode = conf.take_last("protected-mode");
+    // Sentinels alone say nothing about the servers' file, except that they reach those servers.
+    let isolation = isolation(&conf, &protected_mode, series).filter(|_| !servers.is_empty());
     conf.apply(&mut draft);
+    if isolation.is_some() && draft.get("authentication.source") == "None" {
+        draft.protection = draft.protection.or(isolation);
+        protected_mode.changed("the servers admit other hosts, and require a password instead");
+    }
+    protected_mode.not_needed(conf::MANAGED);
     for file in &sentinels {
         draft.assume("sentinels.downAfterMilliseconds", 30_000, "");
         draft.assume("sentinels.failoverTimeoutMilliseconds", 180_000, "");
@@ -54,8 +62,25 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     Ok(draft)
 }
 
-/// Sets the version. Unless the user states it, it is the first from Redis 8.2 or Valkey 9.0 that has the most of the directives.
-fn version(draft: &mut Draft, context: &Context<'_>, servers: &[Key], conf: &Conf) {
+/// Why a server without a password would admit only the clients on its own host. The chart's servers admit other pods.
+fn isolation(conf: &Conf, protected_mode: &Key, series: Series) -> Option<&'static str> {
+    let addresses = conf.last_words("bind");
+    let is_loopback =
+        |address: &String| is_one_of(address.trim_start_matches('-'), "127.* ::1 localhost");
+    if addresses
+        .as_ref()
+        .is_some_and(|all| all.iter().all(is_loopback))
+    {
+        return Some("the source listens only on its loopback interface");
+    }
+    // Protected mode is on by default. Before version 7, any `bind` turned it off.
+    let is_off =
+        protected_mode.boolean() == Some(false) || (series < (7, 0) && addresses.is_some());
+    (!is_off).then_some("the source relies on protected mode to refuse other hosts")
+}
+
+/// Sets the version, and returns that of the source. Unless the user states it, it is the first from Redis 8.2 or Valkey 9.0 that has the most of the directives.
+fn version(draft: &mut Draft, context: &Context<'_>, servers: &[Key], conf: &Conf) -> Series {
     let stated = context
         .options
         .source_version
@@ -104,6 +129,7 @@ fn version(draft: &mut Draft, context: &Context<'_>, servers: &[Key], conf: &Con
     if product == Product::Redis || series < (8, 0) {
         draft.assume("tuning.lazyFreeing", false, "");
     }
+    series
 }
 
 /// Decides what the file of a replica says about its master.

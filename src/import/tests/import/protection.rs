@@ -9,7 +9,7 @@ use crate::{Outcome, import_files, imported, samples, try_import, yaml};
 
 /// Each Redis source without a password. `CONF` stands for its configuration text.
 const OPEN: &[(Source, &str)] = &[
-    (Source::RedisConf, "CONF"),
+    (Source::RedisConf, "protected-mode no\nCONF"),
     (
         Source::BitnamiRedis,
         "{auth: {enabled: false}, architecture: standalone, commonConfiguration: CONF}",
@@ -62,16 +62,51 @@ const DIRECTIVES: &[(&str, &str)] = &[
     ("requirepass s3cr3t\naclfile /etc/users.acl", "Generated"),
 ];
 
-fn source_of(outcome: &Outcome) -> &str {
-    outcome.values["authentication"]["source"]
-        .as_str()
-        .unwrap_or("Generated")
+/// A value of the result, or else the chart's default. Fails if the chart has no such field.
+fn effective(outcome: &Outcome, pointer: &str) -> Value {
+    outcome.values.pointer(pointer).cloned().unwrap_or_else(|| {
+        let (root, chart) = (env!("CARGO_MANIFEST_DIR"), outcome.report.chart);
+        let defaults = std::fs::read_to_string(format!("{root}/../../charts/{chart}/values.yaml"));
+        yaml(&defaults.unwrap()).pointer(pointer).unwrap().clone()
+    })
+}
+
+fn source_of(outcome: &Outcome) -> Value {
+    effective(outcome, "/authentication/source")
+}
+
+fn is_protected(outcome: &Outcome) -> bool {
+    if outcome.report.chart == "rocketmq" {
+        effective(outcome, "/accessControl/enforced") == true
+    } else {
+        source_of(outcome) != "None"
+    }
+}
+
+/// A result without a password comes from an input that sets none, and the report warns of an open Redis server.
+#[track_caller]
+fn assert_rightly_open(text: &str, outcome: &Outcome) {
+    for line in text.to_lowercase().lines() {
+        let words: Vec<_> = line
+            .split([' ', '\t', '=', ':', '"', '\''])
+            .filter(|word| !word.is_empty())
+            .collect();
+        let protects = matches!(
+            words[..],
+            ["requirepass" | "aclfile", _, ..] | ["aclenable" | "authenticationenabled", "true"]
+        );
+        assert!(!protects, "{line}\n{}", outcome.report);
+    }
+    outcome.advises(
+        "every pod has full access",
+        outcome.report.chart != "rocketmq",
+    );
 }
 
 /// A result with a password names the credentials that clients need.
 #[track_caller]
 fn assert_protected(outcome: &Outcome) {
-    assert_ne!(source_of(outcome), "None", "{}", outcome.report);
+    assert!(is_protected(outcome), "it is open: {}", outcome.report);
     if outcome.report.chart.starts_with("redis") {
         outcome
             .advises(
@@ -96,12 +131,14 @@ fn directives_protect_a_server_in_every_source() {
             let lines: Vec<_> = lines.map(|line| respell(&mut random, line)).collect();
             let conf = lines.join(pick(&mut random, &["\n", "\r\n", "\r", "\n# comment\r\n"]));
             let text = match source {
-                Source::RedisConf => conf,
+                Source::RedisConf => template.replace("CONF", &conf),
                 _ => template.replace("CONF", &json!(conf).to_string()),
             };
             let outcome = try_import(&[&text], |options| options.from = Some(source)).unwrap();
             assert_eq!(source_of(&outcome), expected, "{text}\n{}", outcome.report);
-            if expected != "None" {
+            if expected == "None" {
+                outcome.advises("every pod has full access", true);
+            } else {
                 assert_protected(&outcome);
             }
         }
@@ -109,14 +146,17 @@ fn directives_protect_a_server_in_every_source() {
 }
 
 fn leaves(value: &Value, pointer: &str) -> Vec<String> {
-    match value.as_object() {
-        Some(fields) => fields
+    match value {
+        Value::Object(fields) => fields
             .iter()
             .flat_map(|(name, field)| {
                 leaves(field, &format!("{pointer}/{}", name.replace('/', "~1")))
             })
             .collect(),
-        None => vec![pointer.to_owned()],
+        Value::Array(items) => (items.iter().enumerate())
+            .flat_map(|(index, item)| leaves(item, &format!("{pointer}/{index}")))
+            .collect(),
+        _ => vec![pointer.to_owned()],
     }
 }
 
@@ -125,13 +165,19 @@ fn an_unreadable_value_does_not_remove_the_password() {
     let mut random = random();
     for (source, text) in samples::all() {
         let outcome = imported(&text);
-        if source == Source::RedisConf || source_of(&outcome) == "None" || text.contains("\n---") {
+        // Only a sample from elsewhere can be open.
+        if !is_protected(&outcome) && samples::own().iter().all(|own| own.1 != text) {
+            assert_rightly_open(&text, &outcome);
             continue;
         }
         assert_protected(&outcome);
+        // The rest edits one YAML document.
+        if source == Source::RedisConf || text.contains("\n---") {
+            continue;
+        }
         let mut pointers = leaves(&yaml(&text), "");
         pointers.retain(|pointer| {
-            ["auth", "ecret", "assword"]
+            ["auth", "ecret", "assword", "configMap/name"]
                 .iter()
                 .any(|word| pointer.contains(word))
         });
@@ -155,10 +201,10 @@ fn an_unreadable_value_does_not_remove_the_password() {
 #[test]
 fn other_protection_and_missing_input_give_a_password() {
     for text in [
-        "port 6379\ninclude /etc/redis/secret.conf",
-        "requirepass \"s3cr3t",
-        "replicaof 192.0.2.1 6379\nmasterauth s3cr3t",
-        "tls-port 6380\nport 0",
+        "protected-mode no\ninclude /etc/redis/secret.conf",
+        "protected-mode no\nrequirepass \"s3cr3t",
+        "protected-mode no\nreplicaof 192.0.2.1 6379\nmasterauth s3cr3t",
+        "protected-mode no\ntls-port 6380\nport 0",
         "sentinel monitor a 192.0.2.1 6379 2\nSENTINEL AUTH-PASS a s3cr3t",
         "sentinel monitor a 192.0.2.1 6379 2\nrequirepass s3cr3t",
         "sentinel monitor a 192.0.2.1 6379 2\nuser default on >s3cr3t ~* +@all",
@@ -178,6 +224,47 @@ fn other_protection_and_missing_input_give_a_password() {
         assert_protected(&imported(text));
     }
     imported("redis-ha: {enabled: true, auth: false}").has("authentication.source: None");
+}
+
+#[test]
+fn a_file_that_admits_only_its_own_host_gets_a_password() {
+    for (text, version, expected) in [
+        ("port 6379", None, "Generated"),
+        ("protected-mode yes", None, "Generated"),
+        ("protected-mode no\nprotected-mode YES", None, "Generated"),
+        ("protected-mode ${MODE}", None, "Generated"),
+        ("user default on nopass ~* &* +@all", None, "Generated"),
+        ("bind 0.0.0.0", None, "Generated"),
+        ("bind 0.0.0.0", Some("7.0"), "Generated"),
+        ("port 6379", Some("6.2"), "Generated"),
+        ("bind 127.0.0.1", Some("6.2"), "Generated"),
+        ("protected-mode no\nbind 127.0.0.1 -::1", None, "Generated"),
+        ("bind 0.0.0.0", Some("6.2"), "None"),
+        ("protected-mode no\nbind 127.0.0.1 192.0.2.1", None, "None"),
+        ("protected-mode yes\nprotected-mode \"no\"", None, "None"),
+        ("protected-mode yes\nrequirepass s3cr3t", None, "Secret"),
+    ] {
+        let outcome = try_import(&[text], |options| {
+            options.from = Some(Source::RedisConf);
+            options.source_version = version.map(str::to_owned);
+        })
+        .unwrap();
+        assert_eq!(source_of(&outcome), expected, "{text} {version:?}");
+        if expected != "None" {
+            assert_protected(&outcome);
+        }
+    }
+    imported("port 6379\nprotected-mode yes")
+        .reports("conf[protected-mode]", Changed)
+        .advises("relies on protected mode", true);
+}
+
+#[test]
+#[should_panic(expected = "it is open")]
+fn a_rocketmq_result_without_acl_fails_the_assertion() {
+    assert_protected(&imported(
+        "{kind: NameService, metadata: {name: a}, spec: {size: 2}}",
+    ));
 }
 
 #[test]
@@ -239,7 +326,9 @@ fn rocketmq_keeps_its_acl_on_every_version() {
               {{kind: Broker, metadata: {{name: a}}, spec: {{brokerImage: 'a:{version}', replicaPerGroup: {replicas}, volumes: [{{configMap: {{name: a}}}}]}}}},
               {{kind: ConfigMap, metadata: {{name: a}}, data: {{broker-common.conf: '{property}'}}}}]}}"
         );
-        imported(&text)
+        let outcome = imported(&text);
+        assert_protected(&outcome);
+        outcome
             .has("accessControl: {secretName: a-administrator, enforced: true}")
             .has(&format!("brokers.replicasPerGroup: {replicas}"))
             .advises("plain_acl.yml", true);
@@ -387,7 +476,10 @@ fn a_quoted_false_turns_the_password_on() {
 fn one_file_does_not_stand_for_two_includes() {
     for name in ["a/c.conf", "c.conf"] {
         let files = [
-            ("redis.conf", "include a/c.conf\ninclude b/c.conf"),
+            (
+                "redis.conf",
+                "protected-mode no\ninclude a/c.conf\ninclude b/c.conf",
+            ),
             (name, "timeout 1"),
         ];
         let files = files.map(|(name, text)| (name.to_owned(), text.as_bytes().to_vec()));

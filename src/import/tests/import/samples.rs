@@ -2,7 +2,7 @@
 
 use midships_import::{Source, recognize};
 
-/// Each has a password, if its source can have one.
+/// Each requires a credential.
 const SAMPLES: &[(Source, &str)] = &[
     (
         Source::BitnamiRedis,
@@ -45,7 +45,12 @@ const SAMPLES: &[(Source, &str)] = &[
         Source::TopologyOperator,
         "{kind: User, metadata: {name: a}, spec: {rabbitmqClusterReference: {name: bus}}, status: {username: shop}}",
     ),
-    (Source::RocketmqOperator, "{kind: NameService, metadata: {name: a}, spec: {size: 2}}"),
+    (
+        Source::RocketmqOperator,
+        "{kind: List, items: [{kind: NameService, metadata: {name: a}, spec: {size: 2}},
+          {kind: Broker, metadata: {name: a}, spec: {volumes: [{configMap: {name: a}}]}},
+          {kind: ConfigMap, metadata: {name: a}, data: {broker-common.conf: aclEnable=true}}]}",
+    ),
     (Source::RedisConf, "port 6379\nrequirepass s3cr3t\n"),
 ];
 

@@ -143,6 +143,7 @@ fn generated(random: &mut Rng) -> Files {
             "redis.conf",
             &[
                 "save 800 8",
+                "protected-mode no",
                 "include common.conf",
                 if is_new {
                     "include conf.d/*.conf"
@@ -280,7 +281,7 @@ fn the_values_admit_no_client_that_the_server_rejects() {
         "-@all",
     ];
     for _ in 0..cases(15) {
-        let mut lines = vec!["hz 9".to_owned()];
+        let mut lines = vec!["protected-mode no".to_owned()];
         if random.bool() {
             lines.push("requirepass first".to_owned());
         }
