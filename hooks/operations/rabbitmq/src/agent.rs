@@ -40,7 +40,7 @@ pub enum Mode {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Record {
-    /// A random identifier of the volume.
+    /// A random identifier of the volume. It changes whenever the node starts over with an empty data directory.
     pub volume: String,
     /// What the volume holds.
     pub role: Role,
@@ -121,6 +121,20 @@ impl Report {
     #[must_use]
     pub fn has_data(&self) -> bool {
         !matches!(self.record.role, Role::Blank | Role::Removed)
+    }
+
+    /// Whether this node may be a member although its join is not verified: its server has run, for example during a lock-out.
+    pub(crate) fn may_have_joined(&self) -> bool {
+        self.record.role == Role::Joining && !self.record.version.is_empty()
+    }
+
+    /// Whether this is a member whose last known members do not include `node`.
+    pub(crate) fn omits(&self, node: &String) -> bool {
+        let Record { role, members, .. } = &self.record;
+        match self.established() {
+            Some(server) => !server.lists(node),
+            None => *role == Role::Member && !members.is_empty() && !members.contains(node),
+        }
     }
 
     /// The server's view, if this node is an established part of its cluster.

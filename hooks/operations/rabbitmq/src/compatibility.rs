@@ -31,13 +31,22 @@ fn writer(record: &Record, flags: Option<&str>) -> Option<Version> {
 }
 
 fn obstacle(record: &Record, image: Version, flags: Option<&str>) -> Option<String> {
+    if !record.version.is_empty() && Version::of(&record.version).is_none() {
+        return Some(format!(
+            "RabbitMQ {} must not start on data that was written by {}, which this chart version does not support; \
+             the data is unchanged, so upgrade with the chart version and the image that wrote it",
+            image.name(),
+            record.version
+        ));
+    }
     let written = writer(record, flags).filter(|written| *written != image)?;
     let why = match flags.map(|flags| flags.contains("khepri_db")) {
         _ if image < written => "downgrades are not supported",
         _ if !written.upgrades_to(image) => "the upgrade must go through 4.2",
         Some(false) if !image.supports_mnesia() => "it must be migrated to Khepri first",
         Some(true) if written == Version::V3_13 => "it is in the experimental Khepri format",
-        _ => return None,
+        None => "its feature flags cannot be read",
+        Some(_) => return None,
     };
     let (written, image) = (written.name(), image.name());
     Some(format!(
@@ -61,6 +70,7 @@ mod tests {
             ("4.2.5", "[]", V4_3, false),
             ("4.2.5", "[khepri_db]", V4_3, true),
             ("4.2.5", "[]", V4_1, false),
+            ("9.0.0", "[khepri_db]", V4_3, false),
             ("", "[]", V4_3, false),
             ("", "['rabbitmq_4.1.0','rabbitmq_4.2.0']", V4_1, false),
         ] {
@@ -75,5 +85,15 @@ mod tests {
                 "{version} {flags} {image:?}"
             );
         }
+    }
+
+    #[test]
+    fn without_its_feature_flags_only_the_same_series_starts() {
+        let record = Record {
+            version: "4.2.5".to_owned(),
+            ..Record::default()
+        };
+        assert!(obstacle(&record, V4_3, None).is_some());
+        assert!(obstacle(&record, V4_2, None).is_none());
     }
 }

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use midships_engine::journal::hash;
+
 use crate::Names;
 use crate::agent::{Mode, Record, Report, Role, Server};
 
@@ -80,6 +82,15 @@ impl Situation<'_> {
         (0..self.replicas).find(|other| *other != self.ordinal && !self.peers.contains_key(other))
     }
 
+    /// A silent pod that may hold this volume's cluster. That includes the last known members, even if `replicas` is lower now.
+    fn silent_holder(&self) -> Option<u32> {
+        let known = self.own.record.members.iter();
+        let mut known = known.filter_map(|node| self.names.ordinal(node));
+        self.silent_peer().or_else(|| {
+            known.find(|other| *other != self.ordinal && !self.peers.contains_key(other))
+        })
+    }
+
     /// A member of a cluster in which a majority confirms that this node is not a member.
     fn cluster_without_this_node(&self) -> Option<&Report> {
         let (peer, _) = self.established().find(|(_, server)| {
@@ -120,22 +131,27 @@ impl Situation<'_> {
         holders().find(|peer| is_removed && peer.is_locked_out)
     }
 
-    /// Whether a node that this one counts as a member has a majority without it.
+    /// Whether a node that this one counts as a member does not list it, and either has a majority or is not contradicted.
+    ///
+    /// The second case keeps clients away from a forgotten node while the real members restart.
     fn is_disowned(&self) -> bool {
         let own = &self.own.record;
-        self.established().any(|(peer, server)| {
+        self.peers.values().any(|peer| {
+            let has_majority = peer.established().is_some_and(Server::has_majority);
             peer.record.cluster == own.cluster
                 && own.members.contains(&peer.record.node)
-                && server.has_majority()
-                && !server.lists(&own.node)
+                && peer.omits(&own.node)
+                && (has_majority || !self.is_listed())
         })
     }
 
     fn without_data(&self) -> Decision {
         let hold = |why: &str| Decision::Hold(why.to_owned());
+        // New data gets a new identifier, so that an order or a confirmation for the former data does not apply to it.
+        let volume = || hash(&self.own.record.volume);
         let initialize = |role, cluster: &str, members| {
             Decision::Initialize(Record {
-                volume: self.own.record.volume.clone(),
+                volume: volume(),
                 role,
                 node: self.node(),
                 cluster: cluster.to_owned(),
@@ -171,14 +187,12 @@ impl Situation<'_> {
         if self.peers.values().any(Report::has_data) {
             return hold("waiting for a majority of the cluster to run");
         }
-        match self.silent_peer() {
+        match self.silent_holder() {
             Some(other) => Decision::Hold(format!(
                 "waiting for pod {}, which may hold an existing cluster",
                 self.names.pod(other)
             )),
-            None if self.ordinal == 0 => {
-                initialize(Role::Founding, &self.own.record.volume, Vec::new())
-            }
+            None if self.ordinal == 0 => initialize(Role::Founding, &volume(), Vec::new()),
             None => hold("waiting for the first pod to create the cluster"),
         }
     }
@@ -193,18 +207,26 @@ impl Situation<'_> {
     }
 
     fn joining(&self) -> Decision {
+        let is_origin = |peer: &Report| matches!(peer.record.role, Role::Founding | Role::Member);
+        let is_origin_lost = self.silent_holder().is_none() && !self.peers.values().any(is_origin);
+        let has_run = self.own.may_have_joined();
         let has_failed = match &self.own.server {
             // Peer discovery selects the node itself if its only peer restarted after it.
             Some(server) if server.members.len() == 1 => true,
-            Some(_) if self.is_listed() => return Decision::Become(Role::Member),
+            Some(_) if self.is_listed() || is_origin_lost => return Decision::Become(Role::Member),
             Some(_) => self.is_barred(),
+            // This node may now hold the only copies.
+            None if is_origin_lost && has_run => {
+                return Decision::Run(
+                    "the members that this node joined have lost their data; waiting for its server to respond. \
+                     To give up this node's data too, delete its PVC and pod",
+                );
+            }
             None => {
-                let is_origin =
-                    |peer: &Report| matches!(peer.record.role, Role::Founding | Role::Member);
-                let is_cluster_gone =
-                    self.silent_peer().is_none() && !self.peers.values().any(is_origin);
-                let is_interrupted = !self.own.is_started || self.is_barred();
-                is_cluster_gone || (is_interrupted && self.cluster_without_this_node().is_some())
+                // A server that has joined and was then forgotten never finishes its next start.
+                let is_restarting = has_run && !self.own.is_locked_out;
+                let is_interrupted = !self.own.is_started || is_restarting || self.is_barred();
+                is_origin_lost || (is_interrupted && self.cluster_without_this_node().is_some())
             }
         };
         if has_failed {

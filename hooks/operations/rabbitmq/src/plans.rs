@@ -9,6 +9,7 @@ pub(crate) mod version;
 
 use midships_client_kubernetes::inventory::Workload;
 use midships_engine::step::Verdict;
+use serde_json::Value;
 
 use crate::Desired;
 use crate::agent::{Report, Role};
@@ -71,6 +72,17 @@ impl Context<'_> {
                 .inventory
                 .workload(&cluster.names.stateful_set)
                 .is_some_and(is_unknown)
+    }
+
+    /// The number of nodes that Helm applied last, or 0 before the first install. Only the pre-upgrade Job may read it.
+    fn applied_replicas(&self) -> Result<u32> {
+        let Some(map) = self.cluster.applied()? else {
+            return Ok(0);
+        };
+        let file = map.data.get(midships_model::input::DESIRED);
+        let file = file.and_then(|text| serde_json::from_str::<Value>(text).ok());
+        let replicas = file.and_then(|file| file["values"]["replicas"].as_u64()?.try_into().ok());
+        Ok(replicas.unwrap_or_default())
     }
 
     /// A string in the values that Helm applied last. Only the pre-upgrade Job may read them.

@@ -8,6 +8,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::Write;
+use crate::cluster::{Result, refuse};
 
 /// Replaces a password or URI in a definition: whether the cluster has the value from the Secret.
 pub const MATCHES_SECRET: &str = "matches_secret";
@@ -167,12 +168,21 @@ impl Ledger {
         Id::Parameter(self.0.to_owned())
     }
 
-    pub(crate) fn read<T: DeserializeOwned>(self, definitions: &Definitions) -> Vec<T> {
-        let text = definitions
-            .get(&self.id())
-            .and_then(|fields| fields["value"].as_str());
-        text.and_then(|text| serde_json::from_str(text).ok())
-            .unwrap_or_default()
+    /// A list that does not exist is empty. One that cannot be parsed is refused, because the caller would overwrite it.
+    pub(crate) fn read<T: DeserializeOwned>(self, definitions: &Definitions) -> Result<Vec<T>> {
+        let Some(fields) = definitions.get(&self.id()) else {
+            return Ok(Vec::new());
+        };
+        serde_json::from_str(fields["value"].as_str().unwrap_or_default()).or_else(|error| {
+            refuse(
+                &self.id().to_string(),
+                format!("the list cannot be read: {error}"),
+                format!(
+                    "upgrade with the chart version that wrote it, or give it up with `rabbitmqctl clear_global_parameter {}`",
+                    self.0
+                ),
+            )
+        })
     }
 
     /// The list is stored as a string, because the server does not preserve all JSON values.

@@ -370,6 +370,16 @@ impl Agent {
     }
 
     fn guard(&self, decision: Decision, own: &Report) -> Decision {
+        // An image of an unsupported series has to restart on its own data, and two such series cannot be compared.
+        let written = &own.record.version;
+        let is_unsupported = |version: &str| Version::of(version).is_none();
+        let reported = self.volume.image_version();
+        if !written.is_empty()
+            && is_unsupported(written)
+            && reported.is_ok_and(|image| is_unsupported(&image))
+        {
+            return decision;
+        }
         // The values stand in until the server container has reported its image's version.
         let Some(image) = self
             .image()

@@ -61,6 +61,8 @@ fn apply(context: &Context<'_>, mut wanted: Definitions, prunes: bool) -> Plan {
     let found = entry.objects(wanted.keys().cloned())?;
     let owned: BTreeSet<Id> = Ledger::OWNED
         .read(entry.bookkeeping()?)
+        // Without the list, nothing is deleted.
+        .unwrap_or_default()
         .into_iter()
         .collect();
     let administrator = &context.desired.values.authentication.username;

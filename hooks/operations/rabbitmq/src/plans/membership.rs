@@ -2,9 +2,10 @@
 
 use midships_model::rabbitmq::MAX_REPLICAS;
 
+use super::recovery::check_confirmed;
 use super::{Context, NOTHING, Plan, Run};
 use crate::Inspection;
-use crate::agent::{Mode, Report};
+use crate::agent::Report;
 use crate::cluster::{Pending, refuse};
 use crate::names::{listed, short};
 use crate::steps::classic::{self, ClassicQueuesMoved, QueuesRestored};
@@ -32,20 +33,39 @@ pub(crate) fn limit_joins(context: &Context<'_>) -> Plan {
 fn remove_without_majority(context: &Context<'_>) -> Plan {
     let cluster = &context.cluster;
     let workload = cluster.inventory.workload(&cluster.names.stateful_set);
-    let may_be_member = |ordinal: u32| {
-        let is_unused = workload.is_some_and(|workload| {
+    let is_unused = |ordinal: u32| {
+        workload.is_some_and(|workload| {
             cluster
                 .inventory
                 .is_unused(workload, &cluster.names.pod(ordinal))
-        });
+        })
+    };
+    // Only a volume with data can tell a new pod from a member that lost its own. A pod that does not run may need the new values.
+    let has_silent_witness = (0..MAX_REPLICAS).any(|ordinal| {
+        cluster
+            .pod(ordinal)
+            .is_some_and(|pod| pod.phase == "Running")
+            && !cluster.reports.contains_key(&ordinal)
+            && !is_unused(ordinal)
+    });
+    let may_be_member = |ordinal: u32| {
         let node = cluster.names.node(ordinal);
         let witnesses = cluster.matching(Report::has_data);
-        !cluster
-            .matching(|report| report.has_data() && report.record.members.contains(&node))
-            .is_empty()
-            || (witnesses.is_empty() && !is_unused && !cluster.is_blank(&node))
+        // The records of locked-out members do not show a join, but the record of the new node shows that its server has run.
+        let is_evidence = |report: &Report| {
+            (report.has_data() && report.record.members.contains(&node))
+                || (report.ordinal == ordinal && report.may_have_joined())
+        };
+        !cluster.matching(is_evidence).is_empty()
+            || (witnesses.is_empty()
+                && (has_silent_witness || !(is_unused(ordinal) || cluster.is_blank(&node))))
     };
-    if context.run == Run::Before && surplus(context).into_iter().any(may_be_member) {
+    let mut removed = surplus(context);
+    if context.run == Run::Before && workload.is_none() {
+        // An interrupted upgrade may have deleted the StatefulSet, and the pods may be gone too.
+        removed.extend(cluster.replicas..context.applied_replicas()?);
+    }
+    if context.run == Run::Before && removed.into_iter().any(may_be_member) {
         if !cluster.matching(|report| report.is_locked_out).is_empty() {
             return refuse(
                 "replicas",
@@ -87,6 +107,7 @@ pub(crate) fn remove_nodes(context: &Context<'_>) -> Plan {
     let Ok(entry) = cluster.entry() else {
         return remove_without_majority(context);
     };
+    check_confirmed(context)?;
     let mut nodes: Vec<String> = entry
         .members()
         .filter(|node| !cluster.stays(node))
@@ -114,17 +135,9 @@ pub(crate) fn remove_nodes(context: &Context<'_>) -> Plan {
     check_removable(context, &nodes)?;
     let discards_messages = desired.values.scale_in.discard_messages && *run != Run::Scheduled;
     if !discards_messages {
-        let stopped = cluster
-            .matching(|report| report.record.mode == Mode::Leaving && report.server.is_none());
-        let mut unchecked = nodes.clone();
-        unchecked.retain(|node| {
-            cluster
-                .names
-                .ordinal(node)
-                .is_none_or(|ordinal| !stopped.contains(&ordinal))
-        });
-        classic::check_empty(cluster, &unchecked)?;
-        check_retained(context, &unchecked)?;
+        // The checks of an earlier run do not count, because the node may have received messages since.
+        classic::check_empty(cluster, &nodes)?;
+        check_retained(context, &nodes)?;
     }
     let growth = ReplicasAdded::of(&desired.values);
     let mut steps = vec![
@@ -153,9 +166,7 @@ pub(crate) fn remove_nodes(context: &Context<'_>) -> Plan {
 /// MQTT retained messages exist only on the node that received them.
 fn check_retained(
     Context {
-        desired,
-        cluster,
-        run,
+        desired, cluster, ..
     }: &Context<'_>,
     nodes: &[String],
 ) -> Result<(), Pending> {
@@ -173,7 +184,7 @@ fn check_retained(
                 .inspect(ordinal, Inspection::RetainedMessages)?
                 .first()
                 .map(String::as_str),
-            _ => (*run == Run::Before).then_some("an unknown number of"),
+            _ => Some("an unknown number of"),
         };
         if let Some(count) = count {
             return refuse(
@@ -182,7 +193,10 @@ fn check_retained(
                     "the scale-in would delete {count} MQTT retained messages on {}",
                     short(node)
                 ),
-                "publish them again on a remaining node, then set `scaleIn.discardMessages=true`",
+                format!(
+                    "publish them again on a remaining node, then set `scaleIn.discardMessages=true`; {}",
+                    classic::START_TO_COUNT
+                ),
             );
         }
     }
@@ -242,6 +256,7 @@ fn check_removable(Context { cluster, .. }: &Context<'_>, nodes: &[String]) -> R
 }
 
 pub(crate) fn add_nodes(context: &Context<'_>) -> Plan {
+    check_confirmed(context)?;
     let step = NodesJoined {
         ordinals: (0..context.cluster.replicas).collect(),
     };

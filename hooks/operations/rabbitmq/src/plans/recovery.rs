@@ -1,10 +1,15 @@
 //! Replaces nodes that lost their data, and recovers from a lost majority.
 
+use std::collections::BTreeSet;
+
+use midships_client_rabbitmq::Queue;
 use midships_engine::journal::hash;
+use midships_model::rabbitmq::MAX_REPLICAS;
+use serde_json::{Value, json};
 
 use super::{Context, NOTHING, Plan, Run};
-use crate::agent::{Mode, Role};
-use crate::cluster::{Cluster, Result, refuse};
+use crate::agent::{Mode, Record, Report, Role};
+use crate::cluster::{Broker, Cluster, Result, refuse};
 use crate::names::listed;
 use crate::steps::classic::QueuesRestored;
 use crate::steps::credentials::AccessGranted;
@@ -14,26 +19,18 @@ use crate::steps::replicas::id;
 
 /// Returns the candidate that `recovery.confirmation` names.
 ///
-/// The text includes a digest of the blank volumes, so one that stays in the values does not confirm a later loss.
-fn confirmed(context: &Context<'_>, candidates: &[String], why: String) -> Result<usize> {
-    let reports = context.cluster.reports.values();
-    let is_member = |node: String| {
-        reports
-            .clone()
-            .any(|other| other.has_data() && other.record.members.contains(&node))
-    };
-    let blank = reports.clone().filter(|report| {
-        !report.has_data() && is_member(context.cluster.names.node(report.ordinal))
-    });
-    let mut incident = hash(
-        &blank
-            .map(|report| report.record.volume.as_str())
-            .collect::<String>(),
-    );
-    incident.truncate(8);
+/// The text includes a digest of `incident`, so one that stays in the values confirms no other loss.
+fn confirmed(
+    context: &Context<'_>,
+    candidates: &[String],
+    incident: &Value,
+    why: String,
+) -> Result<usize> {
+    let mut digest = hash(&incident.to_string());
+    digest.truncate(8);
     let texts: Vec<String> = candidates
         .iter()
-        .map(|candidate| format!("{candidate}-{incident}"))
+        .map(|candidate| format!("{candidate}-{digest}"))
         .collect();
     match texts
         .iter()
@@ -51,29 +48,65 @@ fn confirmed(context: &Context<'_>, candidates: &[String], why: String) -> Resul
     }
 }
 
+/// The volume identifiers of some pods.
+fn volumes(cluster: &Cluster<'_>, ordinals: &[u32]) -> Vec<(u32, String)> {
+    let reports = ordinals
+        .iter()
+        .filter_map(|ordinal| cluster.reports.get(ordinal));
+    reports
+        .map(|report| (report.ordinal, report.record.volume.clone()))
+        .collect()
+}
+
+/// The members that can never have a majority again.
+fn survivors(cluster: &Cluster<'_>) -> Vec<u32> {
+    // A removed node can still list its former peers, whose volumes are blank, while the real cluster is merely restarting.
+    let is_removed = |record: &Record| {
+        cluster.reports.values().any(|other| {
+            record.members.contains(&other.record.node)
+                && other.omits(&record.node)
+                && !cluster.lost_majority(&other.record.members)
+        })
+    };
+    cluster.matching(|Report { record, .. }| {
+        matches!(record.role, Role::Founding | Role::Member)
+            && cluster.lost_majority(&record.members)
+            && !is_removed(record)
+    })
+}
+
 pub(crate) fn force_recovery(context: &Context<'_>) -> Plan {
     let cluster = &context.cluster;
-    let steps = |survivor| {
-        if context.needs_apply(survivor) {
+    let recovering =
+        cluster.matching(|report| report.has_data() && report.record.mode == Mode::Recovering);
+    let candidates = match cluster.entry() {
+        // A recovery that has begun may already have changed its survivor.
+        _ if !recovering.is_empty() => recovering.clone(),
+        Ok(_) => Vec::new(),
+        Err(_) => survivors(cluster),
+    };
+    if candidates.is_empty() {
+        return NOTHING;
+    }
+    let is_member = |ordinal: u32| {
+        let node = cluster.names.node(ordinal);
+        cluster.reports.values().any(|report| {
+            candidates.contains(&report.ordinal) && report.record.members.contains(&node)
+        })
+    };
+    let is_silent = |ordinal: &u32| is_member(*ordinal) && !cluster.reports.contains_key(ordinal);
+    if let Some(ordinal) = (0..MAX_REPLICAS).find(is_silent) {
+        let pod = cluster.names.pod(ordinal);
+        if context.run == Run::Before && cluster.inventory.is_failing(&pod) {
             return NOTHING;
         }
-        Ok(vec![
-            MajorityForced { survivor }.into(),
-            QueuesRestored {}.into(),
-        ])
-    };
-    if let Some(survivor) = cluster
-        .matching(|report| report.has_data() && report.record.mode == Mode::Recovering)
-        .first()
-    {
-        return steps(*survivor);
-    }
-    let survivors = cluster.matching(|report| {
-        matches!(report.record.role, Role::Founding | Role::Member)
-            && cluster.lost_majority(&report.record.members)
-    });
-    if survivors.is_empty() || cluster.entry().is_ok() {
-        return NOTHING;
+        return refuse(
+            "recovery.confirmation",
+            format!(
+                "the cluster needs a forced recovery, but the member {pod} does not respond and may have the newest data"
+            ),
+            "start that pod, with the previous `replicas` if it was removed; if its volume is lost, delete its PVC and the pod",
+        );
     }
     let pods = |ordinals: &[u32]| {
         ordinals
@@ -81,19 +114,100 @@ pub(crate) fn force_recovery(context: &Context<'_>) -> Plan {
             .map(|ordinal| cluster.names.pod(*ordinal))
             .collect::<Vec<_>>()
     };
-    let why = format!(
-        "the cluster has lost its majority for good, because these pods have no data: {}. \
-         A forced recovery continues from one surviving pod and loses whatever that pod had not received",
-        listed(pods(&cluster.matching(|report| !report.has_data())))
-    );
-    steps(survivors[confirmed(context, &pods(&survivors), why)?])
+    let holders = cluster.matching(Report::has_data);
+    let survivor = match holders.as_slice() {
+        // Finishing gives up nothing more.
+        [only] if !recovering.is_empty() => *only,
+        _ => {
+            let lost = cluster.matching(|report| !report.has_data() && is_member(report.ordinal));
+            let state = if recovering.is_empty() {
+                format!(
+                    "the cluster has lost its majority for good, because these pods have no data: {}",
+                    listed(pods(&lost))
+                )
+            } else {
+                format!(
+                    "a forced recovery from {} is unfinished; to keep the data of the other pods instead, delete its PVC and the pod",
+                    listed(pods(&recovering))
+                )
+            };
+            let others = if holders.len() > 1 {
+                format!(
+                    ", including the queues that only the others have. Of {}, all but that pod move their data aside",
+                    listed(pods(&holders))
+                )
+            } else {
+                String::new()
+            };
+            let why = format!(
+                "{state}. A forced recovery continues from one surviving pod and loses whatever that pod had not received{others}"
+            );
+            let incident = json!([volumes(cluster, &lost), volumes(cluster, &holders)]);
+            candidates[confirmed(context, &pods(&candidates), &incident, why)?]
+        }
+    };
+    if context.needs_apply(survivor) {
+        return NOTHING;
+    }
+    let volumes = volumes(cluster, &holders);
+    Ok(vec![
+        MajorityForced { survivor, volumes }.into(),
+        QueuesRestored {}.into(),
+    ])
 }
 
 /// Whether an existing cluster has a blank pod. Only a running server can tell whether that is a new node or a lost one.
 pub(super) fn may_replace_nodes(cluster: &Cluster<'_>) -> bool {
     let mut reports = cluster.reports.values();
     reports.clone().any(|report| !report.has_data())
-        && reports.any(|report| report.record.role == Role::Member)
+        && reports.any(|report| report.record.role == Role::Member || report.may_have_joined())
+}
+
+/// The lost members to replace next, and whether that forces queues to continue from one replica.
+///
+/// Members that can be replaced without a confirmation come first. The others stay untouched, so that their volumes can be restored.
+fn replaceable(context: &Context<'_>, entry: Broker<'_>) -> Result<(Vec<u32>, bool)> {
+    let cluster = &context.cluster;
+    let mut lost = cluster.matching(|report| !report.has_data());
+    lost.retain(|ordinal| entry.server.lists(&cluster.names.node(*ordinal)));
+    if lost.is_empty() {
+        return Ok((lost, false));
+    }
+    let queues = entry.queues()?;
+    let is_broken = |queue: &&Queue| lost_quorum(queue, |node| cluster.is_blank(node));
+    let broken: Vec<_> = queues.iter().filter(is_broken).collect();
+    if broken.is_empty() {
+        return Ok((lost, false));
+    }
+    // A queue whose replicas are all lost has no quorum to remove only some of them.
+    let is_needed = |node: &String| {
+        queues.iter().any(|queue| {
+            queue.members.len() > 1
+                && queue.members.contains(node)
+                && cluster.lost_majority(&queue.members)
+        })
+    };
+    let mut independent = lost.clone();
+    independent.retain(|ordinal| !is_needed(&cluster.names.node(*ordinal)));
+    if !independent.is_empty() {
+        return Ok((independent, false));
+    }
+    let why = format!(
+        "these queues lost most of their replicas, and the remaining ones may lack messages: {}",
+        listed(broken.iter().copied().map(id))
+    );
+    let replicas = broken
+        .iter()
+        .map(|queue| (id(queue), queue.members.iter().collect::<BTreeSet<_>>()));
+    let incident = json!([volumes(cluster, &lost), replicas.collect::<BTreeSet<_>>()]);
+    confirmed(context, &["queues".to_owned()], &incident, why)?;
+    Ok((lost, true))
+}
+
+/// Refuses if [`replace_nodes`] has left lost members that need a confirmation.
+pub(super) fn check_confirmed(context: &Context<'_>) -> Result<()> {
+    let entry = context.cluster.entry();
+    entry.map_or(Ok(()), |entry| replaceable(context, entry).map(drop))
 }
 
 pub(crate) fn replace_nodes(context: &Context<'_>) -> Plan {
@@ -102,24 +216,9 @@ pub(crate) fn replace_nodes(context: &Context<'_>) -> Plan {
         return NOTHING;
     }
     let entry = cluster.entry()?;
-    let mut lost = cluster.matching(|report| !report.has_data());
-    lost.retain(|ordinal| entry.server.lists(&cluster.names.node(*ordinal)));
+    let (mut lost, is_forced) = replaceable(context, entry)?;
     if lost.is_empty() {
         return NOTHING;
-    }
-    let broken: Vec<_> = entry
-        .queues()?
-        .iter()
-        .filter(|queue| lost_quorum(queue, |node| cluster.is_blank(node)))
-        .map(id)
-        .collect();
-    let is_forced = !broken.is_empty();
-    if is_forced {
-        let why = format!(
-            "these queues lost most of their replicas, and the remaining ones may lack messages: {}",
-            listed(broken)
-        );
-        confirmed(context, &["queues".to_owned()], why)?;
     }
     let mut steps = vec![
         AccessGranted {}.into(),

@@ -2,11 +2,12 @@
 
 use super::{Context, NOTHING, Plan, Run};
 use crate::agent::Report;
-use crate::cluster::{Result, refuse};
+use crate::cluster::{Result, prefetch, refuse};
 use crate::steps::credentials::CookieAdopted;
 use crate::steps::lockout::UnmanagedPodReplaced;
 use crate::steps::replicas::ReplicasAdded;
 use crate::steps::restart::{DeadPodsReplaced, NodeRestarted, outdated};
+use crate::{Inspection, Query, Read};
 
 pub(crate) fn replace_pods(context: &Context<'_>) -> Plan {
     context.ensure(DeadPodsReplaced {
@@ -22,7 +23,25 @@ pub(crate) fn replace_unmanaged_pods(context: &Context<'_>) -> Plan {
             .report(*ordinal)
             .is_ok_and(|report| report.is_locked_out || (pod.ready && report.server.is_none()))
     });
-    pods.sort_by_key(|(_, pod)| pod.ready);
+    // Without a node to manage, no queue can be grown. One that no queue needs goes first, and can then add the missing replicas.
+    let mut needed = Vec::new();
+    if pods.len() > 1 && cluster.entry().is_err() {
+        let obstacles = |ordinal| Query::Pod(ordinal, Read::Inspect(Inspection::StopObstacles));
+        prefetch(
+            cluster.seen,
+            pods.iter().map(|(ordinal, _)| obstacles(*ordinal)),
+        )?;
+        for &(ordinal, _) in &pods {
+            if matches!(cluster.seen.answer(&obstacles(ordinal)), Some(Err(_)))
+                || !cluster
+                    .inspect(ordinal, Inspection::StopObstacles)?
+                    .is_empty()
+            {
+                needed.push(ordinal);
+            }
+        }
+    }
+    pods.sort_by_key(|(ordinal, pod)| (pod.ready, needed.contains(ordinal)));
     Ok(pods
         .into_iter()
         .map(|(ordinal, _)| UnmanagedPodReplaced { ordinal, growth }.into())

@@ -17,6 +17,10 @@ use crate::names::{listed, short};
 use crate::topology::Ledger;
 use crate::{Action, Command, Write};
 
+/// The way out when a node's messages cannot be counted. An upgrade restarts a node that an interrupted scale-in has stopped.
+pub(crate) const START_TO_COUNT: &str =
+    "if the node is stopped, upgrade with the previous `replicas` first to start it";
+
 /// The non-replicated queues on some nodes, each with whether it is known to be empty and unused.
 fn hosted<'a>(entry: Broker<'a>, nodes: &[String]) -> Result<Vec<(&'a Queue, bool)>> {
     let mut idle: BTreeSet<Id> = entry
@@ -38,17 +42,18 @@ fn hosted<'a>(entry: Broker<'a>, nodes: &[String]) -> Result<Vec<(&'a Queue, boo
 /// Refuses if removing the nodes could delete a message in a classic queue.
 pub(crate) fn check_empty(cluster: &Cluster<'_>, nodes: &[String]) -> Result<()> {
     // Unlike the placement, this list includes Mnesia queues whose node has been down since the cluster started.
-    let mut queues: Vec<_> = cluster
-        .entry()?
-        .depths()?
-        .iter()
-        .filter(|queue| nodes.contains(&queue.node))
-        .collect();
-    queues.retain(|queue| {
-        queue.kind == QueueType::Classic
-            && queue.messages != Some(0)
-            && !cluster.is_blank(&queue.node)
-    });
+    let entry = cluster.entry()?;
+    let may_be_hosted = |queue: &&Queue| {
+        nodes.contains(&queue.node) || (queue.node.is_empty() && !nodes.is_empty())
+    };
+    let mut queues: Vec<_> = entry.depths()?.iter().filter(may_be_hosted).collect();
+    queues.retain(|queue| queue.messages != Some(0) && !cluster.is_blank(&queue.node));
+    if queues.iter().any(|queue| queue.kind == QueueType::Other) {
+        // The exclusive queues of plugins, such as those for MQTT QoS 0, end with their connection and may report no count.
+        let exclusive = entry.queues()?.iter().filter(|queue| queue.exclusive);
+        let exclusive: BTreeSet<Id> = exclusive.map(id).collect();
+        queues.retain(|queue| queue.kind != QueueType::Other || !exclusive.contains(&id(queue)));
+    }
     if queues.is_empty() {
         return check_unused(cluster, nodes);
     }
@@ -65,8 +70,10 @@ pub(crate) fn check_empty(cluster: &Cluster<'_>, nodes: &[String]) -> Result<()>
             "the scale-in would delete non-replicated queues that hold messages: {}",
             listed(described)
         ),
-        "consume the messages or move them to quorum queues, \
-         or set `scaleIn.discardMessages=true` to delete them",
+        format!(
+            "consume the messages or move them to quorum queues, \
+             or set `scaleIn.discardMessages=true` to delete them; {START_TO_COUNT}"
+        ),
     )
 }
 
@@ -124,11 +131,9 @@ fn is_restorable(queue: &Queue) -> bool {
     queue.durable && !queue.exclusive && !queue.name.starts_with("amq.")
 }
 
-fn displaced(definitions: &Definitions) -> Definitions {
-    Ledger::DISPLACED
-        .read::<(Id, Value)>(definitions)
-        .into_iter()
-        .collect()
+fn displaced(definitions: &Definitions) -> Result<Definitions> {
+    let entries = Ledger::DISPLACED.read::<(Id, Value)>(definitions)?;
+    Ok(entries.into_iter().collect())
 }
 
 /// The definitions of the restorable ones among some queues, with their bindings.
@@ -151,7 +156,7 @@ pub(crate) fn save<'a>(
     entry: Broker<'_>,
     queues: impl IntoIterator<Item = &'a Queue>,
 ) -> Result<Option<Command>> {
-    let mut saved = displaced(entry.bookkeeping()?);
+    let mut saved = displaced(entry.bookkeeping()?)?;
     let known = saved.len();
     saved.extend(definitions_of(entry, queues)?);
     Ok((saved.len() > known).then(|| Ledger::DISPLACED.write(saved).on(entry.ordinal)))
@@ -171,7 +176,7 @@ impl Condition for ClassicQueuesMoved {
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
         let entry = cluster.entry()?;
         require!(redeclare(entry)?);
-        let saved = displaced(entry.bookkeeping()?);
+        let saved = displaced(entry.bookkeeping()?)?;
         // Each queue is tried once, because a leader locator can put it back. It is then recreated after its node is gone.
         let mut queues = hosted(entry, &self.nodes)?;
         queues.retain(|(queue, is_idle)| {
@@ -214,7 +219,7 @@ impl Condition for ClassicQueuesMoved {
 fn redeclare(entry: Broker<'_>) -> Assessment {
     let bookkeeping = entry.bookkeeping()?;
     let has_vhost = |vhost: &String| bookkeeping.contains_key(&Id::Vhost(vhost.clone()));
-    let mut missing = displaced(bookkeeping);
+    let mut missing = displaced(bookkeeping)?;
     let sources = missing.keys().filter_map(|id| match id {
         Id::Binding(binding) => Some(Id::Exchange(binding.vhost.clone(), binding.source.clone())),
         _ => None,

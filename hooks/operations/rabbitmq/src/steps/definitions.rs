@@ -38,6 +38,7 @@ impl Condition for DefinitionsApplied {
         // Ownership is recorded first and released last, so that an interrupted run leaves nothing untracked.
         let mut owned: BTreeSet<Id> = Ledger::OWNED
             .read(entry.bookkeeping()?)
+            .unwrap_or_default()
             .into_iter()
             .collect();
         let known = owned.len();

@@ -10,7 +10,7 @@ use super::condition::{Assessment, Condition, pause, require};
 use super::credentials::{grant_permissions, restore_user};
 use super::replicas::ReplicasAdded;
 use super::restart::stage;
-use crate::agent::{Role, Server};
+use crate::agent::{Report, Role, Server};
 use crate::cli::Cli;
 use crate::cluster::{Cluster, Pending};
 use crate::{Inspection, Write};
@@ -61,7 +61,11 @@ impl Condition for UnmanagedPodReplaced {
         // Replacing a lost member and verifying a join need the management API, so waiting for a spare replica would never end.
         let joining = cluster.matching(|other| other.record.role == Role::Joining);
         let third = third_node(cluster, members, &joining);
+        // A pod that has never been a member joins two members only if both confirm that they do not list it.
+        let is_newcomer =
+            |other: &Report| other.ordinal < cluster.replicas && other.record.role == Role::Blank;
         let blocks_repair = members.iter().any(|node| cluster.is_blank(node))
+            || (members.len() == 2 && !cluster.matching(is_newcomer).is_empty())
             || (!joining.is_empty() && cluster.entry().is_err() && third.is_none());
         if (pod.ready || report.is_locked_out)
             && !blocks_repair

@@ -12,7 +12,7 @@ use super::credentials::{grant_permissions, restore_user};
 use super::replicas::{id, removal};
 use crate::agent::{Mode, Order};
 use crate::cli::Cli;
-use crate::cluster::{Broker, Cluster, Pending};
+use crate::cluster::{Broker, Cluster, Pending, Result, refuse};
 use crate::names::listed;
 use crate::{Command, Write};
 
@@ -99,11 +99,13 @@ impl Condition for LostReplicasRemoved {
             .iter()
             .filter(|queue| lost_quorum(queue, is_lost))
         {
-            let survivor = queue
-                .online
-                .iter()
-                .find_map(|node| cluster.names.ordinal(node));
-            let Some(survivor) = survivor.filter(|_| self.is_forced) else {
+            // A replica that is down may have the newest messages, or may be another loss. The last leader has all of them.
+            let surviving = || queue.members.iter().filter(|node| !is_lost(node));
+            let is_complete = surviving().all(|node| queue.online.contains(node));
+            let survivor = surviving()
+                .min_by_key(|node| **node != queue.node)
+                .and_then(|node| cluster.names.ordinal(node));
+            let Some(survivor) = survivor.filter(|_| self.is_forced && is_complete) else {
                 return Err(Pending::Wait(format!(
                     "{} has no quorum; start its nodes, or upgrade again to force a recovery",
                     id(queue)
@@ -129,9 +131,38 @@ impl Condition for LostReplicasRemoved {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct MajorityForced {
     pub(crate) survivor: u32,
+    /// The volumes with data that the confirmation covers, by ordinal, including that of the survivor.
+    #[serde(default)]
+    pub(crate) volumes: Vec<(u32, String)>,
 }
 
 impl MajorityForced {
+    /// Refuses if the volumes with data are not the confirmed ones, for example because a lost one was restored.
+    fn check_volumes(&self, cluster: &Cluster<'_>) -> Result<()> {
+        for (ordinal, _) in &self.volumes {
+            cluster.report(*ordinal)?;
+        }
+        let unconfirmed = cluster.matching(|report| {
+            let volume = (report.ordinal, report.record.volume.clone());
+            report.has_data() && !self.volumes.contains(&volume)
+        });
+        if unconfirmed.is_empty() {
+            return Ok(());
+        }
+        refuse(
+            "recovery.confirmation",
+            format!(
+                "these pods have data that the confirmation does not cover: {}",
+                listed(
+                    unconfirmed
+                        .into_iter()
+                        .map(|ordinal| cluster.names.pod(ordinal))
+                )
+            ),
+            "upgrade with another or an empty `recovery.confirmation`; the Job prints a new text if it still needs one",
+        )
+    }
+
     fn run(&self, commands: impl IntoIterator<Item = Cli>, why: &str) -> Verdict<Command> {
         act(
             [Command::Pod(
@@ -190,6 +221,9 @@ impl Condition for MajorityForced {
             if !cluster.lost_majority(&report.record.members) {
                 return Err(cluster.waiting_for(self.survivor, "is restarting"));
             }
+        }
+        self.check_volumes(cluster)?;
+        if report.record.mode != Mode::Recovering {
             return Ok(self.enter(
                 Mode::Recovering,
                 "restarting the survivor without its peers",

@@ -193,6 +193,14 @@ impl Condition for ReplicasRemoved {
         // Clients can declare queues at any time.
         require!(self.growth.assess(cluster)?);
         let entry = cluster.entry()?;
+        // A queue that is down may report no members, and may have its only replica on this node.
+        let is_unplaced = |queue: &&Queue| queue.is_replicated() && queue.members.is_empty();
+        if let Some(queue) = entry.queues()?.iter().find(is_unplaced) {
+            return Ok(wait(format!(
+                "{} does not report its replicas; start its nodes, or delete it",
+                id(queue)
+            )));
+        }
         let hosted = entry
             .queues()?
             .iter()

@@ -91,15 +91,19 @@ impl Simulator {
 
     fn queue_list(&self) -> Vec<Queue> {
         let queues = self.queues.iter().map(|(name, queue)| {
+            let is_readable = !self.unreadable.contains(name.as_str());
             let members = queue
                 .replicas
                 .keys()
                 .copied()
-                .filter(|_| queue.kind != QueueType::Classic);
+                .filter(|_| queue.kind != QueueType::Classic && is_readable);
             Queue {
                 vhost: "/".to_owned(),
                 name: name.clone(),
-                kind: queue.kind,
+                kind: match queue.kind {
+                    QueueType::Classic if !is_readable => QueueType::Other,
+                    kind => kind,
+                },
                 node: names().node(queue.leader),
                 members: nodes(members.clone()),
                 online: nodes(members.filter(|ordinal| self.is_running(*ordinal))),
@@ -200,7 +204,11 @@ impl Simulator {
         };
         Ok(match read {
             Read::Report => Answer::Report(Box::new(self.report(ordinal))),
-            Read::Queues | Read::Depths => Answer::Queues(self.queue_list()),
+            Read::Queues => Answer::Queues(self.queue_list()),
+            Read::Depths => {
+                let queues = self.queue_list().into_iter();
+                Answer::Queues(queues.filter(|queue| !queue.is_replicated()).collect())
+            }
             Read::Definitions => panic!("all definitions may not fit into a Job's memory"),
             Read::Inspect(inspection) => self.inspect(ordinal, inspection),
             Read::Flags => Answer::Flags(vec![flag("khepri_db"), flag("stable")]),
@@ -451,7 +459,12 @@ impl Simulation for Simulator {
         match command {
             Command::Pod(ordinal, writes) => writes
                 .iter()
-                .try_for_each(|write| self.write(*ordinal, write))
+                .enumerate()
+                .try_for_each(|(index, write)| {
+                    self.cut = self.cut.map(|left| left.saturating_sub(index.min(1)));
+                    ensure(self.cut != Some(0), "connection reset")?;
+                    self.write(*ordinal, write)
+                })
                 .map_err(CommandFault::Unanswered)?,
             Command::Change(change) => self.change(change),
             Command::Kubernetes(kubernetes::Command::GrowClaim { uid, mebibytes, .. }) => {
@@ -463,14 +476,37 @@ impl Simulation for Simulator {
         Ok(())
     }
 
+    fn requests(&self, command: &Command) -> usize {
+        match command {
+            Command::Pod(_, writes) => writes.len(),
+            Command::Change(_) | Command::Kubernetes(_) => 1,
+        }
+    }
+
+    fn perform_partly(&mut self, now: Moment, command: &Command, requests: usize) {
+        if let Command::Pod(ordinal, writes) = command {
+            // Nobody receives the response.
+            let _ = self.perform(now, &Command::Pod(*ordinal, writes[..requests].to_vec()));
+        }
+    }
+
     fn advance(&mut self, to: Moment) {
         self.pass(to);
     }
 
-    /// Describes the state in which the agents come to rest.
+    /// Describes the state in which the agents come to rest, and what a later restart of all servers makes of it.
     fn fingerprint(&self) -> String {
         let mut rested = self.clone();
         rested.pass(BEGINNING + (self.second - self.epoch + 30) * 1_000);
+        let mut restarted = rested.clone();
+        restarted.pods.clear();
+        restarted.is_quiet = false;
+        restarted.pass(BEGINNING + (self.second - self.epoch + 60) * 1_000);
+        let ready = restarted
+            .pods
+            .keys()
+            .filter(|pod| restarted.is_ready(**pod));
+        let later = (ready.collect::<Vec<_>>(), &restarted.violation);
         let Self {
             members,
             definitions,
@@ -488,7 +524,7 @@ impl Simulation for Simulator {
             .values()
             .map(|disk| (&disk.cookie, disk.mebibytes, disk.record.join_limit));
         format!(
-            "{members:?} {definitions:?} {disabled_flags:?} {reported:?} {:?} {:?} {:?} {:?}",
+            "{members:?} {definitions:?} {disabled_flags:?} {reported:?} {later:?} {:?} {:?} {:?} {:?}",
             (is_locked_out, rested.set.is_some(), rested.rebalances > 0),
             queues.collect::<Vec<_>>(),
             disks.collect::<Vec<_>>(),

@@ -6,11 +6,12 @@ use midships_operations_rabbitmq::agent::{Role, Server};
 use midships_operations_rabbitmq::formation::{Decision, Situation};
 
 use crate::helm::Release;
+use crate::seeds::play_sample;
 use crate::simulator::names;
 
 #[test]
 fn pods_that_start_and_die_in_any_order_form_one_cluster() {
-    for seed in 0..24 {
+    play_sample(24, |seed| {
         let mut random = fastrand::Rng::with_seed(seed);
         let replicas = 2 * random.u32(0..4) + 1;
         let release = Release::new(replicas, V4_3);
@@ -22,7 +23,7 @@ fn pods_that_start_and_die_in_any_order_form_one_cluster() {
         }
         release.edit_for(20, |cluster| cluster.unreachable.clear());
         assert!(release.ready().into_iter().eq(0..replicas), "seed {seed}");
-    }
+    });
 }
 
 #[test]
@@ -35,6 +36,21 @@ fn a_blank_first_pod_never_starts_alone() {
     assert!(release.ready().is_empty());
     release.edit(|cluster| cluster.unreachable.clear());
     assert_eq!(release.ready(), [1, 2]);
+}
+
+#[test]
+fn a_joining_first_pod_waits_for_members_above_replicas() {
+    let mut release = Release::running(3, V4_3);
+    release.values.replicas = 1;
+    release.apply();
+    release.edit(|cluster| {
+        cluster.pods.clear();
+        cluster.members.remove(&0);
+        let disk = cluster.disks.get_mut(&0).unwrap();
+        (disk.data, disk.record.role) = (None, Role::Joining);
+        disk.record.version.clear();
+    });
+    assert_eq!(release.cluster().disks[&0].record.role, Role::Joining);
 }
 
 #[test]

@@ -89,7 +89,7 @@ impl Release {
         let mut ground = locked(&self.ground);
         ground.simulation.is_quiet = false;
         ground.pass(seconds * 1_000);
-        assert_eq!(ground.violation, None);
+        assert_eq!(ground.violation, None, "\n{}", ground.simulation.describe());
     }
 
     pub fn cluster(&self) -> Simulator {
@@ -120,8 +120,7 @@ impl Release {
 
     pub fn apply(&self) {
         let (cluster, values) = (&mut locked(&self.ground).simulation, &self.values);
-        let file =
-            json!({"values": {"version": values.version, "clusterDomain": values.cluster_domain}});
+        let file = json!({"values": {"replicas": values.replicas, "version": values.version, "clusterDomain": values.cluster_domain}});
         cluster.applied = [
             ("desired.json".to_owned(), file.to_string()),
             ("replicas".to_owned(), values.replicas.to_string()),
@@ -136,7 +135,10 @@ impl Release {
         let identity = format!("job-{}", self.revision);
         let mut world = SimulatedWorld::new(&self.ground, &identity);
         if let Some(at) = self.kill_after {
-            world = world.with_fault(at, Fault::CrashAfter);
+            // A command with several requests is stopped after the first, second or third.
+            world = world
+                .with_fault(at, Fault::CrashAfter)
+                .stopping_after(1 + at % 3);
         }
         let operations = release::operations(&self.desired(), phase);
         let outcome = runner::run_all(

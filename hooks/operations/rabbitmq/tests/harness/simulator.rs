@@ -113,6 +113,10 @@ pub struct Simulator {
     pub reported: BTreeSet<Id>,
     /// How many quorum-critical nodes the hook has stopped, including those for which it could not have waited.
     pub outages: u32,
+    /// Counts down at each point between two requests of a command. At 0, the hook has lost its connection.
+    pub cut: Option<usize>,
+    /// The queues that are listed without their replicas, or, if they are classic, without their type.
+    pub unreadable: BTreeSet<&'static str>,
     pub violation: Option<String>,
     /// Whether nothing changes until the next command or fault, which lets time pass cheaply.
     pub is_quiet: bool,
@@ -123,6 +127,38 @@ impl Simulator {
         if condition {
             self.violation.get_or_insert_with(|| why.to_owned());
         }
+    }
+
+    /// The state in a few lines, for the history that a failed test prints.
+    pub fn describe(&self) -> String {
+        let queues = self.queues.iter();
+        let queues: Vec<_> = queues
+            .map(|(name, queue)| (name, queue.replicas.keys()))
+            .collect();
+        let mut lines = vec![format!(
+            "  members {:?}, unreachable {:?}, locked out: {}, {queues:?}",
+            self.members, self.unreachable, self.is_locked_out
+        )];
+        lines.extend(
+            self.disks
+                .iter()
+                .map(|(ordinal, Disk { record, data, .. })| {
+                    let known = record
+                        .members
+                        .iter()
+                        .filter_map(|node| names().ordinal(node));
+                    let pod = self.pods.get(ordinal);
+                    format!(
+                        "  {ordinal}: {:?} {:?} of {:?}, limit {:?}, data {data:?}, pod {:?}",
+                        record.role,
+                        record.mode,
+                        known.collect::<Vec<_>>(),
+                        record.join_limit,
+                        pod.map(|pod| (&pod.template, pod.process, pod.admits_clients)),
+                    )
+                }),
+        );
+        lines.join("\n")
     }
 
     pub fn has_agent(&self, ordinal: u32) -> bool {
@@ -240,6 +276,13 @@ impl Simulator {
     pub fn lose_disk(&mut self, ordinal: u32) {
         self.pods.remove(&ordinal);
         self.disks.remove(&ordinal);
+    }
+
+    /// Deletes the server's data and leaves the agent's record, to which the agent reacts by giving the data up.
+    pub fn wipe_data(&mut self, ordinal: u32) {
+        self.pods.remove(&ordinal);
+        let disk = self.disks.get_mut(&ordinal).unwrap();
+        (disk.data, disk.record.role) = (None, Role::Removed);
     }
 
     pub fn pass(&mut self, until: Moment) {
