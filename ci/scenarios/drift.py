@@ -11,7 +11,7 @@ from random import Random
 from typing import Any
 
 from .application import render
-from .bed import command_result, output
+from .bed import ROOT, command_result, output
 from .chart_release import ChartRelease
 from .drift_changes import Change, object_change, server_changes
 from .kubernetes import ready
@@ -25,8 +25,8 @@ from .workstation import workstation
 DRAWS = int(os.environ.get("MIDSHIPS_DRAWS", "15"))
 # Services, NetworkPolicies and RabbitMQ's statistics follow a change within this time.
 SETTLE_SECONDS = 6
-# The application connects only for a moment, and a dropped message is reported for a minute.
-HARMLESS = {"consumers-missing", "messages-unroutable", "single-node"}
+# The application connects only for a moment.
+HARMLESS = {"consumers-missing", "single-node"}
 ARGO_CD = ["--field-manager", "argocd-controller"]
 
 
@@ -85,6 +85,7 @@ class Drill:
             is_reported = listed["health"] != "Serving" or self.is_partial(findings)
             self.trial.check(is_reported, f"Serving after `{change.description}`: {findings}")
         self.fix(findings[0])
+        # RabbitMQ reports a dropped message for a minute, which this outlasts.
         self.await_service(f"`{change.description}` and `{findings[0]['command']}`")
         return bool(failure)
 
@@ -99,7 +100,7 @@ class Drill:
 
     def run(self) -> None:
         """Checks the healthy release, and makes the draws."""
-        seed = int(os.environ.get("MIDSHIPS_SEED", "1"))
+        seed = os.environ.get("MIDSHIPS_SEED") or output(["git", "rev-parse", "--short=12", "HEAD"], cwd=ROOT).strip()
         random, servers, failures = Random(f"{seed} {self.release.chart_name}"), list[Change](), 0
         self.trial.note(f"MIDSHIPS_SEED={seed}")
         self.engineer.is_healthy()

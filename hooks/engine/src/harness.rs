@@ -25,8 +25,10 @@ use crate::step::{Direction, Operation, Step};
 use crate::world::Interrupted;
 
 mod sample;
+mod seed;
 
 pub use sample::exercise_sampled;
+pub use seed::seed;
 
 /// The environment variable that names the one case to run.
 pub const ONLY: &str = "MIDSHIPS_CASE";
@@ -256,6 +258,8 @@ struct Case {
     name: String,
     obstacles: Vec<(Spot, Obstacle)>,
     fault: Option<(usize, Fault)>,
+    /// How many requests of the command that meets the fault take effect, if not all.
+    cut: Option<usize>,
     /// Whether the disturbed runner must find its own way to the outcome.
     unaided: bool,
     /// Whether the disturbed runner must stop.
@@ -299,6 +303,8 @@ struct Harness<'a, S, O> {
     every: bool,
     /// Selects the only fault to inject at an interaction, modulo the number of possible faults.
     single_fault: Option<usize>,
+    /// The number of requests of each command in the last run without a fault.
+    requests: BTreeMap<usize, usize>,
     counts: Counts,
     /// How many cases there are so far, tried or not.
     met: BTreeMap<(Option<Spot>, Kind), u64>,
@@ -326,6 +332,7 @@ where
         };
         Self {
             single_fault: None,
+            requests: BTreeMap::new(),
             scenario,
             every: only.is_some() || std::env::var_os(EVERY).is_some(),
             only,
@@ -532,6 +539,7 @@ where
             name: name.clone(),
             obstacles: obstacles.clone(),
             fault: None,
+            cut: None,
             unaided: true,
             stops: false,
             expected: Expected::Settled,
@@ -613,11 +621,19 @@ where
                 ]);
             }
         }
+        let mut faults: Vec<_> = faults.into_iter().map(|fault| (fault, None)).collect();
+        for cut in 1..self.requests.get(&at).copied().unwrap_or(1) {
+            faults.extend([
+                ((crash_kinds(touch).1, Fault::CrashAfter), Some(cut)),
+                ((Kind::AnswerLost, Fault::AnswerLost), Some(cut)),
+            ]);
+        }
         if let Some(index) = self.single_fault {
             faults = faults.into_iter().cycle().skip(index).take(1).collect();
         }
-        for (kind, fault) in faults {
-            let name = format!("{prefix}{at}:{fault:?}");
+        for ((kind, fault), cut) in faults {
+            let suffix = cut.map(|cut| format!("-after-{cut}")).unwrap_or_default();
+            let name = format!("{prefix}{at}:{fault:?}{suffix}");
             // A plan that was unwound by another runner, or just before the crash, is followed by a
             // new one, which may find that what was kept of the first gets it past the obstacle.
             let begins_anew = kind == Kind::Overtaken || *touch == Touch::WriteClosed;
@@ -631,6 +647,7 @@ where
                 name,
                 obstacles: obstacles.to_vec(),
                 fault: Some((at, fault)),
+                cut,
                 unaided: matches!(
                     fault,
                     Fault::Repeated | Fault::AnswerLost | Fault::RequestLost
@@ -645,7 +662,11 @@ where
                 },
                 expected,
             };
-            if self.is_wanted(interaction.spot, kind, &case.name) {
+            let is_wanted = match cut {
+                Some(_) => self.is_named(&case.name),
+                None => self.is_wanted(interaction.spot, kind, &case.name),
+            };
+            if is_wanted {
                 self.play(&case)?;
                 self.counts.count(interaction.spot, kind);
             }
@@ -677,6 +698,9 @@ where
         }
         if let Some((at, fault)) = case.fault {
             world = world.with_fault(at, fault);
+            if let Some(requests) = case.cut {
+                world = world.stopping_after(requests);
+            }
             let (ground, reports) = (Arc::clone(&ground), Arc::clone(&overtaker));
             world = world.with_overtaking(Box::new(move || {
                 let mut world = SimulatedWorld::new(&ground, "overtaker");
@@ -689,6 +713,9 @@ where
         }
         let first = runner::run(&mut world, operation, "first");
         self.counts.runs += 1;
+        if case.fault.is_none() {
+            self.requests = std::mem::take(&mut world.requests);
+        }
         let trace = std::mem::take(&mut world.trace);
         let mut reports = std::mem::take(&mut world.reports);
         drop(world);
@@ -760,6 +787,7 @@ where
                         name: format!("{}:undo-{way}@{}", family.name, step + 1),
                         obstacles,
                         fault: None,
+                        cut: None,
                         unaided: true,
                         stops: false,
                         expected: Expected::Unwound,
@@ -788,6 +816,7 @@ where
                 .map(|family| family.obstacles.clone())
                 .unwrap_or_default(),
             fault: None,
+            cut: None,
             unaided: false,
             stops: false,
             expected: if family.is_some() {

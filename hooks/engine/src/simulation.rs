@@ -4,6 +4,7 @@
 //! step, or under a lease that another runner has taken is a violation, as is a journal that does
 //! not verify.
 
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
@@ -45,6 +46,14 @@ pub trait Simulation: Clone {
     /// # Errors
     /// When it is declined, or lost.
     fn perform(&mut self, now: Moment, command: &Self::Command) -> Result<(), CommandFault>;
+
+    /// How many requests the real command takes. The harness also stops it after each but the last.
+    fn requests(&self, _command: &Self::Command) -> usize {
+        1
+    }
+
+    /// Carries out only the first `requests` of a command, as when its Job or its connection ends between two of them.
+    fn perform_partly(&mut self, _now: Moment, _command: &Self::Command, _requests: usize) {}
 
     /// Lets time pass until a moment: pods start, brokers register.
     fn advance(&mut self, to: Moment);
@@ -418,6 +427,10 @@ pub struct SimulatedWorld<'a, S> {
     looked: bool,
     /// Whether it notes which answers from before the last change are other ones.
     compares: bool,
+    /// The number of requests of each command, by its index in the trace.
+    pub(crate) requests: BTreeMap<usize, usize>,
+    /// How many requests of the command that meets the fault take effect, if not all.
+    cut: Option<usize>,
 }
 
 impl<'a, S: Simulation> SimulatedWorld<'a, S> {
@@ -436,6 +449,8 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
             right: Right::Untouched,
             looked: false,
             compares: false,
+            requests: BTreeMap::new(),
+            cut: None,
         }
     }
 
@@ -454,6 +469,13 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
             locked(&self.ground).remember();
         }
         self.fault = Some((at, fault));
+        self
+    }
+
+    /// The same world, in which only the first `requests` of the command that meets the fault take effect.
+    #[must_use]
+    pub fn stopping_after(mut self, requests: usize) -> Self {
+        self.cut = Some(requests);
         self
     }
 
@@ -719,7 +741,17 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
                 ground.pass(COMMAND_TIMEOUT_MILLISECONDS);
                 return Err(CommandFault::Unanswered(lost("the request was lost")));
             }
-            let result = ground.apply(command);
+            let requests = ground.simulation.requests(command);
+            self.requests.insert(self.trace.len() - 1, requests);
+            let result = match self.cut.filter(|cut| fault.is_some() && *cut < requests) {
+                Some(cut) => {
+                    let now = ground.clock;
+                    ground.simulation.perform_partly(now, command, cut);
+                    ground.check();
+                    Ok(())
+                }
+                None => ground.apply(command),
+            };
             if fault == Some(Fault::Repeated) {
                 // What the second one answers, nobody hears; only its effect counts.
                 let _ = ground.apply(command);

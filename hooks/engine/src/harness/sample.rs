@@ -1,8 +1,6 @@
 //! A few cases of each scenario, for builds that are too slow to play them all.
 
-use std::process::Command;
-use std::sync::LazyLock;
-
+use super::seed::{VARIABLE, seed};
 use super::{Counts, Expected, Failure, Harness, Scenario, is_amid_a_wait};
 use crate::journal::hash;
 use crate::simulation::{Obstacle, Simulation, Touch};
@@ -10,20 +8,6 @@ use crate::step::{Operation, Step};
 
 /// How many writes of the undisturbed run meet a fault.
 const WRITES: usize = 4;
-
-/// The environment variable that replays a sample.
-const VARIABLE: &str = "MIDSHIPS_SAMPLE";
-
-/// Defaults to the current commit, so that each commit tests other cases.
-static SEED: LazyLock<String> = LazyLock::new(|| {
-    std::env::var(VARIABLE).unwrap_or_else(|_| {
-        let commit = Command::new("git")
-            .args(["rev-parse", "--short=12", "HEAD"])
-            .output();
-        let commit = commit.map(|output| output.stdout).unwrap_or_default();
-        String::from_utf8_lossy(&commit).trim().to_owned()
-    })
-});
 
 /// Runs [`exercise`](super::exercise) in an optimized build, or when the environment selects cases.
 ///
@@ -43,7 +27,7 @@ where
         harness.exercise()?;
         return Ok(harness.counts);
     }
-    let digest = hash(&format!("{} {}", *SEED, harness.scenario.name));
+    let digest = hash(&format!("{} {}", seed(), harness.scenario.name));
     play(
         harness,
         u16::from_str_radix(&digest[..4], 16).unwrap_or_default(),
@@ -51,7 +35,7 @@ where
     .map_err(|mut failure| {
         failure
             .reports
-            .push(format!("replay this sample with {VARIABLE}='{}'", *SEED));
+            .push(format!("replay this sample with {VARIABLE}='{}'", seed()));
         failure
     })
 }

@@ -93,6 +93,19 @@ impl Simulation for Importing {
         Ok(())
     }
 
+    fn requests(&self, command: &Command) -> usize {
+        match command {
+            Command::Import(tasks) => tasks.len(),
+            _ => 1,
+        }
+    }
+
+    fn perform_partly(&mut self, now: Moment, command: &Command, requests: usize) {
+        if let Command::Import(tasks) = command {
+            drop(self.perform(now, &Command::Import(tasks[..requests].to_vec())));
+        }
+    }
+
     fn advance(&mut self, to: Moment) {
         self.0.advance(to);
     }
