@@ -220,6 +220,42 @@ def mistakes(trial: Trial) -> None:
         rejoin(east, west, store)
 
 
+@scenario("redis-cluster-standby-canceled", needs_power=True, product="redis")
+def canceled(trial: Trial) -> None:
+    """A full volume and a mistyped source fail a demotion. It is then canceled and repeated, and never gives two primaries."""
+    with trial.bed.namespace("accept-redis-canceled") as namespace:
+        store = ObjectStore(trial, namespace)
+        east, west = (ClusterSite(trial, namespace, "Redis 8.8", name) for name in ("east", "west"))
+        east.prepare(store, "east", age_key(store, "identity"))
+        east.change({"replication": {"role": "Primary"}, "shards": {"replicasPerShard": 0}, "persistence": {"storage": {"size": "100Mi"}}})
+        east.install()
+
+        def following(other: ClusterSite, prefix: str = "") -> dict[str, object]:
+            follow = {"source": source(store, prefix or other.name), "primaryRelease": f"{namespace}/{other.full_name}"}
+            return {"replication": {"role": "Standby", "identitySecretName": "age", **follow}}
+
+        west.change(merged(east.values, {"backup": {"destination": {"prefix": "west"}}, **following(east)}))
+        west.install()
+        ledger, pod, primary = Ledger(), east.pod_names()[0], {"replication": {"role": "Primary"}}
+        ledger.close(Writer(east))
+        east.run(pod, "for size in 1048576 4096; do dd if=/dev/zero of=/data/ballast-$size bs=$size || true; done")
+        trial.check("room for two RDB files" in east.failure("upgrade", following(west)), "the full volume is not named")
+        east.run(pod, "rm /data/ballast-*")
+
+        trial.check("cannot follow the other one" in east.failure("upgrade", following(west, "wset")), "the mistyped source is not reported")
+        trial.check("nothing proves" in east.failure("upgrade", primary), "the site was promoted without evidence")
+        for round_number in range(3):
+            east.succeed("upgrade", following(west))
+            if round_number < 2:
+                trial.figure(f"cancellation {round_number + 1}, seconds", round(east.succeed("upgrade", primary)))
+                ledger.close(Writer(east))
+                ledger.check(east, "a canceled demotion")
+                west.await_following(3)
+        west.succeed("upgrade", primary)
+        trial.check("a primary" in east.failure("upgrade", primary), "both sites were promoted")
+        ledger.check(west, "the switchover")
+
+
 def refuse_wrong_values(west: ClusterSite, store: ObjectStore) -> None:
     """Each mistake fails the command with its fix. The last upgrade has the right values."""
     wrong_key = {"metadata": {"name": "other"}, "stringData": {"identity": age_key(store, "other")[0]}}

@@ -43,6 +43,8 @@ case "$answer" in
     if [ "$1" = alive ] && [ -d /config/users ]; then
       (. /scripts/users.sh && refresh_users) || true
     fi
+    # The start script recognizes a stale order by the time of this file.
+    touch "$run/answered" || true
     # A standby serves no clients. Its feeder reports whether it is up to date.
     [ ! -e /data/midships-standby ] || exit 0
     if [ "$1" = alive ]; then

@@ -304,11 +304,16 @@ fn start_with_controllers(records: &[String], is_synchronous: bool) -> (bool, St
           case "$*" in
             'b:1 1006 shop-0') head -n 1 records; [ "$(wc -l <records)" -eq 1 ] || { tail -n +2 records >rest; mv rest records; } ;;
             *' 1006 '*) echo '{"code":2007}' ;;
-            *) echo "$*" >>log ;;
+            *) echo "$*" >>log; printf '\000\001{"code":2012}' ;;
           esac
         }
         end_own_epoch"#;
     let output = pod.run("charts/rocketmq/scripts/epoch.sh", None, commands);
+    let said = String::from_utf8_lossy(&output.stdout);
+    assert_eq!(
+        said.contains(r#"b:1 responds: {"code":2012}"#),
+        pod.read("log").contains("1002")
+    );
     (output.status.success(), pod.read("log"))
 }
 
@@ -377,5 +382,50 @@ fn java_releases_that_fail_on_cgroup_v2_do_not_detect_the_container() {
         let said = printed(&pod.run(script, None, r#"echo "$version $flags""#));
         assert!(said.starts_with(&format!("{major} ")), "{said}");
         assert_eq!(said.contains("-XX:-UseContainerSupport"), is_affected);
+    }
+}
+
+/// Runs `site.sh` on the volume of a master whose configuration has an order. The times are seconds after that order.
+fn take_site_role(order: &str, saved: Option<i32>, answered: Option<i32>) -> Pod {
+    let configuration = format!("replica-announce-ip \"midships-order-{order}\"\n");
+    let pod = Pod::new(&[
+        ("redis.conf", &configuration),
+        ("data/nodes", "n"),
+        ("data/aof", "a"),
+    ]);
+    let touch = |file, seconds: Option<i32>| {
+        seconds
+            .map(|seconds| format!("echo x >{file}; touch -d @{} {file}", 1_000 + seconds))
+            .unwrap_or_default()
+    };
+    let commands = format!(
+        "run=. configuration=redis.conf snapshot=data/rdb nodes=data/nodes forgotten=data/forgotten
+        remove_append_only_file() {{ rm data/aof; }}; has_append_only_file() {{ [ -e data/aof ]; }}; sync() {{ :; }}
+        touch -d @1000 redis.conf\n{}\n{}\ntake_site_role",
+        touch("data/rdb", saved),
+        touch("answered", answered)
+    );
+    printed(&pod.run("charts/redis-cluster/scripts/site.sh", None, &commands));
+    pod
+}
+
+#[test]
+fn only_a_shutdown_that_follows_an_order_changes_the_role_and_the_aof_goes_only_with_a_newer_rdb_file()
+ {
+    for order in ["demote", "promote", "join"] {
+        for saved in [None, Some(-100), Some(1), Some(100)] {
+            for answered in [None, Some(-3), Some(1), Some(60)] {
+                let pod = take_site_role(order, saved, answered);
+                let exists = |name: &str| pod.0.path().join("data").join(name).exists();
+                let is_obeyed = answered < Some(60);
+                let drops_aof =
+                    is_obeyed && (order == "join" || (order == "demote" && saved > Some(0)));
+                assert_eq!(
+                    [exists("midships-standby"), exists("nodes"), exists("aof")],
+                    [is_obeyed && order == "demote", !is_obeyed, !drops_aof],
+                    "{order}, saved {saved:?}, answered {answered:?}"
+                );
+            }
+        }
     }
 }

@@ -4,6 +4,7 @@
 //! Chains are stored next to the release's directory, where no earlier version lists or deletes anything:
 //!
 //! ```text
+//! FULLNAME.continuous/presence.json
 //! FULLNAME.continuous/CHAIN/head.json
 //! FULLNAME.continuous/CHAIN/bases/ID/manifest.json
 //! FULLNAME.continuous/CHAIN/log-0/0 ... log-0/999, log-1/1000 ...
@@ -20,6 +21,8 @@ use std::io::Read;
 
 use jiff::Timestamp;
 use midships_engine::step::Problem;
+use midships_model::redis::other_site::Presence;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 pub use self::segment::{Buffer, Frame};
@@ -31,6 +34,7 @@ use crate::manifest::{Contents, Manifest, new_id, time_of};
 use crate::store::Store;
 
 const FORMAT: u32 = 1;
+const PRESENCE: &str = "presence.json";
 const HEAD: &str = "head.json";
 const MAX_HEAD: u64 = 4 << 20;
 const READY: &str = "readyAt";
@@ -212,14 +216,9 @@ impl Chain {
     /// # Errors
     /// When it is unreadable or has a newer format.
     pub fn read_head(&self) -> Result<Option<Head>> {
-        let Some(file) = self.store.open_optional(HEAD)? else {
+        let Some(head) = read_json::<Head>(&self.store, HEAD)? else {
             return Ok(None);
         };
-        let mut bytes = Vec::new();
-        let read = file.take(MAX_HEAD).read_to_end(&mut bytes);
-        read.map_err(|error| self.store.problem(HEAD, &error))?;
-        let head: Head = serde_json::from_slice(&bytes)
-            .map_err(|error| damaged(self.store.child(HEAD), error))?;
         if head.format > FORMAT {
             let why = format!(
                 "chain format {} is newer than this program's format {FORMAT}",
@@ -246,6 +245,16 @@ impl Chain {
         let bytes = serde_json::to_vec(&head).map_err(|error| damaged(HEAD, error))?;
         self.store.put(HEAD, bytes)
     }
+}
+
+fn read_json<T: DeserializeOwned>(store: &Store, name: &str) -> Result<Option<T>> {
+    let Some(file) = store.open_optional(name)? else {
+        return Ok(None);
+    };
+    let mut bytes = Vec::new();
+    let read = file.take(MAX_HEAD).read_to_end(&mut bytes);
+    read.map_err(|error| store.problem(name, &error))?;
+    serde_json::from_slice(&bytes).map_err(|error| damaged(store.child(name), error))
 }
 
 /// A period that cannot be restored.
@@ -313,6 +322,26 @@ impl Archive {
     /// When the parent directory cannot be opened.
     pub fn beside(release: &Store) -> Result<Self> {
         release.sibling(".continuous").map(Self)
+    }
+
+    /// What the release has last stored about itself as the standby of a Redis Cluster.
+    ///
+    /// # Errors
+    /// When the store fails, or the file is damaged.
+    pub fn presence(&self) -> Result<Option<Presence>> {
+        if self.0.is_absent() {
+            return Ok(None);
+        }
+        read_json(&self.0, PRESENCE)
+    }
+
+    /// Replaces that.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub fn write_presence(&self, presence: &Presence) -> Result<()> {
+        let bytes = serde_json::to_vec(presence).map_err(|error| damaged(PRESENCE, error))?;
+        self.0.put(PRESENCE, bytes)
     }
 
     /// An ID for a chain that starts now.

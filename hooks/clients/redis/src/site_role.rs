@@ -4,7 +4,7 @@ use redis::Pipeline;
 
 use crate::connection::{CallError, Connection, add};
 use crate::information::Information;
-use crate::role::ANNOUNCED_IP;
+use crate::role::{self, ANNOUNCED_IP};
 use crate::slots::Slots;
 
 /// What one server must do.
@@ -21,6 +21,24 @@ pub enum Order {
     Join,
     /// Give up slots.
     DropSlots(Slots),
+    /// Forget an order to restart, and announce this address to its master again.
+    Withdraw(String),
+}
+
+/// Starts the value of [`ANNOUNCED_IP`] that the start script takes for an order.
+const ORDER: &str = "midships-order-";
+
+/// Whether a server's [`Request::RoleStatus`](crate::Request::RoleStatus) shows an order that its next restart would carry out.
+#[must_use]
+pub fn has_order(status: &Information) -> bool {
+    status
+        .text(ANNOUNCED_IP)
+        .is_some_and(|it| it.starts_with(ORDER))
+}
+
+fn store_address(commands: &mut Pipeline, address: &str) {
+    add(commands, &["CONFIG", "SET", ANNOUNCED_IP, address]);
+    add(commands, &["CONFIG", "REWRITE"]);
 }
 
 /// Carries out an order, unless the server has restarted since it reported `run_id`. That makes a repeated order harmless.
@@ -28,9 +46,11 @@ pub enum Order {
 /// # Errors
 /// When the server does not respond or rejects a command.
 pub async fn give(server: &mut Connection, run_id: &str, order: &Order) -> Result<(), CallError> {
-    if Information::of(&server.text(&["INFO", "server"]).await?).text("run_id") != Some(run_id) {
+    let status = role::status(server).await?;
+    if status.text("run_id") != Some(run_id) {
         return Ok(());
     }
+    let mut commands = Pipeline::new();
     let (word, save) = match order {
         Order::Save => return server.ask(&["BGSAVE", "SCHEDULE"]).await.map(drop),
         Order::DropSlots(slots) => {
@@ -41,24 +61,22 @@ pub async fn give(server: &mut Connection, run_id: &str, order: &Order) -> Resul
                 .collect();
             return server.ask(&words).await.map(drop);
         }
+        Order::Withdraw(address) => {
+            store_address(&mut commands, address);
+            return server.send_all(&commands).await.map(drop);
+        }
         Order::Demote => ("demote", "SAVE"),
         Order::Promote => ("promote", "NOSAVE"),
         Order::Join => ("join", "NOSAVE"),
     };
-    // The start script of the next container reads the order from the configuration file.
-    let mut commands = Pipeline::new();
-    add(
-        &mut commands,
-        &[
-            "CONFIG",
-            "SET",
-            ANNOUNCED_IP,
-            &format!("midships-order-{word}"),
-        ],
-    );
-    add(&mut commands, &["CONFIG", "REWRITE"]);
-    server.send_all(&commands).await?;
-    match server.ask(&["SHUTDOWN", save, "NOW"]).await {
+    // The start script of the next container reads the order from the configuration file, so that must be writable.
+    server.ask(&["CONFIG", "REWRITE"]).await?;
+    // These are sent together. If the shutdown fails, the server itself withdraws the order, whatever has become of this process.
+    store_address(&mut commands, &format!("{ORDER}{word}"));
+    add(&mut commands, &["SHUTDOWN", save, "NOW"]);
+    let announced = status.text(ANNOUNCED_IP).filter(|_| !has_order(&status));
+    store_address(&mut commands, announced.unwrap_or_default());
+    match server.send_all(&commands).await {
         // A server that shuts down does not reply.
         Err(error) if !error.may_have_taken_effect() => Err(error),
         _ => Ok(()),

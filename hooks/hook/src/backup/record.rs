@@ -45,6 +45,12 @@ pub fn mounted(path: &Path) -> Result<Settings, Problem> {
     Ok(Settings::of(File::read(path).map_err(mismatch)?))
 }
 
+impl Recorder<'_> {
+    fn values(&self) -> Option<Settings> {
+        mounted(self.arguments.place.desired.as_deref()?).ok()
+    }
+}
+
 impl Site for Recorder<'_> {
     fn settings(&self) -> &recorder::Settings {
         &self.settings
@@ -97,18 +103,25 @@ impl Site for Recorder<'_> {
     }
 
     fn origin(&self) -> String {
-        let values = self
-            .arguments
-            .place
-            .desired
-            .as_deref()
-            .and_then(|path| mounted(path).ok());
-        let values = values.filter(|it| it.file.rendering.values.replication.role != Role::None);
+        let has_role = |it: Settings| it.file.rendering.values.replication.role != Role::None;
         // Without it, the other site asks for a confirmation before it follows this chain.
-        let stored = values.and_then(|it| it.release.config_map(cluster_standby::SUFFIX).ok()?);
-        stored
-            .and_then(|it| cluster_standby::Record::read(&it.data).origin)
+        let record = self
+            .values()
+            .is_some_and(has_role)
+            .then(|| self.site_record());
+        record
+            .flatten()
+            .and_then(|it| it.origin)
             .unwrap_or_default()
+    }
+
+    fn site_record(&self) -> Option<cluster_standby::Record> {
+        let stored = self
+            .values()?
+            .release
+            .config_map(cluster_standby::SUFFIX)
+            .ok()?;
+        Some(cluster_standby::Record::read(&stored?.data))
     }
 
     fn is_stopping(&self) -> bool {
@@ -211,7 +224,8 @@ async fn publish(release: Option<&Release>, status: impl Fn() -> Status) {
             time.elapsed() < HEARTBEAT
                 && (&old.gap, &old.problems, old.recoverable.is_some())
                     == (&status.gap, &status.problems, status.recoverable.is_some())
-                && (old.drained(), old.sealed()) == (status.drained(), status.sealed())
+                && (old.drained(), old.sealed(), old.announced())
+                    == (status.drained(), status.sealed(), status.announced())
         };
         let Some(release) = release.filter(|_| !last.as_ref().is_some_and(is_known)) else {
             continue;
@@ -236,6 +250,10 @@ async fn publish(release: Option<&Release>, status: impl Fn() -> Status) {
                     .map(|(fence, chain)| format!("{fence} {chain}")),
             ),
             (cluster_standby::SEALED, status.sealed().map(str::to_owned)),
+            (
+                cluster_standby::ANNOUNCED,
+                status.announced().map(|id| id.to_string()),
+            ),
         ];
         let entries = values
             .each_ref()

@@ -75,6 +75,24 @@ async fn blocks_a_server(client: &Client, cluster: &str, finding: &Finding) -> O
         .await
         .ok()?;
     let pod = servers.iter().find(|pod| pod.name() == name)?;
+    // The kubelet also delays the start of a server that a role change has shut down.
+    let mut containers = pod
+        .status
+        .iter()
+        .flat_map(|it| it.container_statuses.iter().flatten());
+    let is_shut_down = containers.any(|container| {
+        let exit = container
+            .last_state
+            .as_ref()
+            .and_then(|it| it.terminated.as_ref());
+        !container.ready && exit.is_some_and(|exit| exit.exit_code == 0)
+    });
+    if is_shut_down
+        && finding.reason == "CrashLoopBackOff"
+        && !pod.label("midships/shard").is_empty()
+    {
+        return Some(false);
+    }
     Some(finding.reason != "Unschedulable" || !is_scaling_up(&client.events(pod.uid()).await.ok()?))
 }
 

@@ -9,6 +9,7 @@ mod following;
 mod joining;
 mod plans;
 mod promotion;
+mod saving;
 mod site;
 mod step;
 

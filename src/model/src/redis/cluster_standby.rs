@@ -20,6 +20,8 @@ pub const FIRST_FENCE: u64 = 1_000_000_000;
 
 /// The key of [`Record::status`].
 pub const STATUS: &str = "status";
+/// The key of [`Record::intent`].
+pub const INTENT: &str = "intent";
 /// The key of [`Record::stop`].
 pub const STOP: &str = "stop";
 /// The key of [`Record::handover`].
@@ -38,6 +40,8 @@ pub const ANY_CHAIN: &str = "any";
 pub const DRAINED: &str = "drained";
 /// In the recorder's ConfigMap: the chain that tells the other site that this one is a standby.
 pub const SEALED: &str = "sealed";
+/// In the recorder's ConfigMap: the [`Record::intent`] that the other site can read in the storage.
+pub const ANNOUNCED: &str = "announced";
 
 /// The content of the ConfigMap.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -45,6 +49,8 @@ pub const SEALED: &str = "sealed";
 pub struct Record {
     /// The feeder's last report.
     pub status: Option<Status>,
+    /// Identifies a promotion that the recorder must announce to the other site.
+    pub intent: Option<u64>,
     /// Asks the feeder to stop all shards at one time.
     pub stop: Option<Stop>,
     /// The data that the servers had when they were demoted.
@@ -68,6 +74,7 @@ impl Record {
         }
         Self {
             status: key(data, STATUS),
+            intent: key(data, INTENT),
             stop: key(data, STOP),
             handover: key(data, HANDOVER),
             promotion: key(data, PROMOTION),

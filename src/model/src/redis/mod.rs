@@ -10,6 +10,7 @@ pub(crate) mod features;
 pub mod haproxy;
 pub(crate) mod image_rules;
 pub mod metrics;
+pub mod other_site;
 pub mod outside;
 pub mod patterns;
 pub mod persistence;

@@ -5,11 +5,11 @@ use midships_client_redis::site_role::Order;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Problem, Verdict};
 use midships_model::redis::cluster_standby::{
-    DRAINED, Dataset, HANDOVER, Holder, PROMOTED, PROMOTION, SEALED, STATUS, STOP,
+    DRAINED, Dataset, HANDOVER, Holder, INTENT, PROMOTED, PROMOTION, SEALED, STATUS, STOP,
 };
 use midships_operations_workloads::verdict::{act, wait};
 
-use super::command::{remove, set};
+use super::command::{SiteCommand, remove, set};
 use super::site::{Assessment, Member, Site};
 use crate::query::Observation;
 use crate::view::View;
@@ -21,7 +21,19 @@ pub(super) fn writes_stopped(site: &Site, fence: u64, seen: &Observation) -> Ass
     Ok(act(open.map(|one| one.set_fence(fence)), "stopping writes"))
 }
 
+pub(super) fn withdrawals(site: &Site, seen: &Observation) -> Vec<SiteCommand> {
+    site.members(seen).filter_map(Member::withdrawal).collect()
+}
+
+/// No server accepts a write while its next restart would demote it.
 pub(super) fn writes_resumed(site: &Site, seen: &Observation) -> Assessment {
+    let orders = withdrawals(site, seen);
+    if !orders.is_empty() {
+        return Ok(act(
+            orders,
+            "withdrawing the orders of an unfinished role change",
+        ));
+    }
     let fenced = site.members(seen).filter(|one| one.fence().is_some());
     let verdict = act(fenced.map(|one| one.set_fence(0)), "resuming writes");
     if matches!(verdict, Verdict::Done) {
@@ -88,7 +100,7 @@ pub(super) fn handover_recorded(
         };
         chain.clone_into(&mut handover.chain);
     }
-    let mut entries = remove(&[PROMOTION, PROMOTED, STATUS, STOP]);
+    let mut entries = remove(&[PROMOTION, PROMOTED, STATUS, STOP, INTENT]);
     entries.push(set(HANDOVER, &handover));
     Ok(site.write(entries, "recording which server has each shard"))
 }
@@ -120,6 +132,30 @@ pub(super) fn servers_demoted(site: &Site, fence: Option<u64>, seen: &Observatio
     }
     let why = format!("restarting {} servers as a standby", orders.len());
     Ok(act(orders, why))
+}
+
+/// Turns a demotion that has restarted only some servers into a promotion of the data that it began with.
+///
+/// The remaining cluster nodes have kept the recorder from telling the other site, so that cannot have been promoted.
+pub(super) fn demotion_reversed(site: &Site, id: u64, seen: &Observation) -> Assessment {
+    let record = site.record(seen)?;
+    if record.promotion.is_some() {
+        return Ok(Verdict::Done);
+    }
+    let orders = withdrawals(site, seen);
+    if !orders.is_empty() {
+        return Ok(act(orders, "withdrawing the orders of the demotion"));
+    }
+    let Some(mut copy) = record.handover.filter(|_| site.has_cluster(seen)) else {
+        site.all_respond(seen)?;
+        return Ok(Verdict::Fail(Problem::new(
+            "replication.role",
+            "the demotion has finished in the meantime",
+            format!("{Upgrade} with replication.role=Standby, and then with Primary"),
+        )));
+    };
+    (copy.id, copy.chain) = (id, String::new());
+    Ok(site.write(vec![set(PROMOTION, &copy)], "canceling the demotion"))
 }
 
 /// Waits until the recording tells the other site that it may be promoted.

@@ -1,7 +1,7 @@
 //! The step that waits until a standby follows its primary, and passes on the confirmation to discard data.
 
 use midships_engine::step::Verdict;
-use midships_model::redis::cluster_standby::{ACCEPTED, ANY_CHAIN, Cause, PROMOTION, STOP};
+use midships_model::redis::cluster_standby::{ACCEPTED, ANY_CHAIN, Cause, INTENT, PROMOTION, STOP};
 use midships_operations_workloads::verdict::wait;
 
 use super::command::{remove, set};
@@ -15,9 +15,9 @@ const GRACE_SECONDS: i64 = 15;
 
 pub(super) fn standby_following(site: &Site, seen: &Observation) -> Assessment {
     let record = site.record(seen)?;
-    if record.stop.is_some() || record.promotion.is_some() {
+    if record.intent.is_some() || record.stop.is_some() || record.promotion.is_some() {
         return Ok(site.write(
-            remove(&[STOP, PROMOTION]),
+            remove(&[STOP, PROMOTION, INTENT]),
             "canceling an unfinished promotion",
         ));
     }

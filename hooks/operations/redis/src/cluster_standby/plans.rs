@@ -5,14 +5,15 @@ use midships_client_redis::{SLOTS, Slots};
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::step::{Limits, Operation, Phase, Planning, Problem, Verdict};
 use midships_model::redis::cluster_standby::{
-    ACCEPTED, Dataset, FIRST_FENCE, HANDOVER, PROMOTED, PROMOTION, Record, STATUS, STOP,
+    ACCEPTED, Dataset, FIRST_FENCE, HANDOVER, INTENT, PROMOTED, PROMOTION, Record, STATUS, STOP,
 };
 
 use super::command::{remove, set};
 use super::following::{USED, standby_following};
 use super::joining::{is_left_over, others_serve};
 use super::promotion::{describe, masters_restarted, newest_copy};
-use super::site::{Member, Site};
+use super::saving::baselines;
+use super::site::{BACK_OFF_SECONDS, Member, Site};
 use super::step::{Goal, SiteStep};
 use crate::desired::Desired;
 use crate::layout;
@@ -24,7 +25,7 @@ use crate::view::{View, ask_config_map, ask_stateful_sets};
 
 const ROLE: &str = "replication.role";
 /// How long a plan waits for servers that are restarting.
-const PATIENCE_SECONDS: u64 = 120;
+const PATIENCE_SECONDS: u64 = 60 + BACK_OFF_SECONDS;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Plan {
@@ -211,8 +212,13 @@ impl SiteOperation {
                 );
             }
         };
-        Ok(goals
+        let saved = Goal::DataSaved {
+            before: baselines(site.nodes(seen)),
+            is_required: true,
+        };
+        Ok([saved]
             .into_iter()
+            .chain(goals)
             .map(|goal| goal.at(&site))
             .chain(used)
             .collect())
@@ -260,30 +266,11 @@ impl SiteOperation {
             // The apply creates the ConfigMap, so the post-upgrade Job decides.
             return Ok(Vec::new());
         };
-        if !self.site.is_being_promoted(seen) {
-            // A demotion was abandoned before it restarted a server.
-            let is_fenced = self.site.members(seen).any(|one| one.fence().is_some());
-            if !is_fenced && (record.handover.is_none() || self.site.members(seen).next().is_none())
-            {
-                return Ok(Vec::new());
-            }
-            self.site.all_respond(seen)?;
-            return Ok(vec![
-                recorded(&self.site, remove(&[HANDOVER]), "canceling the demotion"),
-                Goal::WritesResumed.at(&self.site),
-            ]);
+        let is_whole = View::new(seen).answering(&self.site.shards).owned().len() == SLOTS;
+        if !self.site.is_being_promoted(seen) || (is_whole && record.promotion.is_none()) {
+            return self.cancel_demotion(&record, seen);
         }
-        let site = self.unscaled(seen)?;
-        let nodes = site.nodes(seen);
-        let has_cluster = nodes.iter().any(|one| one.has_keys())
-            || !View::new(seen).answering(&site.shards).owned().is_empty();
-        let choice = |skips_feeder| {
-            Goal::CopyChosen {
-                id: attempt(seen),
-                skips_feeder,
-            }
-            .at(&site)
-        };
+        let (site, id) = (self.unscaled(seen)?, attempt(seen));
         let restart = Goal::MastersRestarted.at(&site);
         Ok(match &record {
             Record {
@@ -295,18 +282,55 @@ impl SiteOperation {
                 Vec::from_iter((!is_done).then_some(restart))
             }
             // The standby servers are left over, and must never replace a cluster.
-            Record { handover: None, .. } if has_cluster => Vec::new(),
-            // A master that is still a node has kept the recorder from telling the other site.
-            _ if !nodes.is_empty() => {
-                let is_unsealed = record.handover.is_some() && record.status.is_none();
-                vec![
-                    Goal::ServersDemoted { fence: None }.at(&site.responding(seen)),
-                    choice(is_unsealed),
-                    restart,
-                ]
+            Record { handover: None, .. } if site.has_cluster(seen) => Vec::new(),
+            Record {
+                handover: Some(begun),
+                ..
+            } if site.has_cluster(seen) && !begun.holders.is_empty() => {
+                vec![Goal::DemotionReversed { id }.at(&site), restart]
             }
-            _ => vec![choice(false), restart],
+            _ => {
+                // Such nodes have a new volume, or were not a complete cluster.
+                let demoted = (!site.nodes(seen).is_empty())
+                    .then(|| Goal::ServersDemoted { fence: None }.at(&site.responding(seen)));
+                let chosen = Goal::CopyChosen {
+                    id,
+                    skips_feeder: false,
+                };
+                let goals = [Goal::PromotionAnnounced { id }, chosen].map(|goal| goal.at(&site));
+                demoted.into_iter().chain(goals).chain([restart]).collect()
+            }
         })
+    }
+
+    /// Removes what a demotion has left that was abandoned before it restarted a master.
+    fn cancel_demotion(&self, record: &Record, seen: &Observation) -> Steps {
+        let site = &self.site;
+        let is_affected = |one: Member| {
+            one.fence().is_some() || one.withdrawal().is_some() || record.handover.is_some()
+        };
+        let mut steps = Vec::new();
+        if site.members(seen).any(is_affected) {
+            site.all_respond(seen)?;
+            steps.push(Goal::WritesResumed.at(site));
+            steps.push(recorded(
+                site,
+                remove(&[HANDOVER]),
+                "canceling the demotion",
+            ));
+        }
+        // A server with save points rejects writes until a save succeeds.
+        let before = baselines(
+            site.nodes(seen)
+                .into_iter()
+                .filter(|one| one.has_failed_to_save()),
+        );
+        let saved = (!before.is_empty()).then_some(Goal::DataSaved {
+            before,
+            is_required: false,
+        });
+        steps.extend(saved.map(|goal| goal.at(site)));
+        Ok(steps)
     }
 
     fn join(&self, seen: &Observation) -> Steps {
@@ -331,7 +355,7 @@ impl SiteOperation {
         if promotion.is_some() && self.phase == Phase::After && site.all_respond(seen).is_ok() {
             steps.push(recorded(
                 site,
-                remove(&[STOP, PROMOTION, HANDOVER, ACCEPTED, STATUS]),
+                remove(&[STOP, PROMOTION, HANDOVER, ACCEPTED, STATUS, INTENT]),
                 "all servers have left the standby",
             ));
         }

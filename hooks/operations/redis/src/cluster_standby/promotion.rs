@@ -5,17 +5,23 @@ use std::collections::BTreeSet;
 use midships_client_redis::site_role::Order;
 use midships_engine::step::{Problem, Verdict};
 use midships_model::redis::cluster_standby::{
-    Dataset, Holder, ORIGIN, PROMOTION, Record, STOP, Stop, Stopped,
+    ANNOUNCED, Dataset, Holder, INTENT, ORIGIN, PROMOTION, Record, STOP, Stop, Stopped,
 };
 use midships_operations_workloads::verdict::{act, wait};
 
 use super::command::{SiteCommand, remove, set};
-use super::site::{Assessment, Member, Site, failure, now, wait_up_to};
+use super::site::{Assessment, BACK_OFF_SECONDS, Member, Site, failure, now, wait_up_to};
 use crate::query::Observation;
+use crate::steps::condition::Pending;
+use crate::view::{Standing, View};
 
 /// The seconds that a feeder may take to acknowledge a request, and that a server may be silent before another takes its place.
 const FEEDER_SECONDS: i64 = 10;
 const SERVER_SECONDS: i64 = 45;
+/// The seconds that a server may be silent if no other can take its place.
+const LAST_SERVER_SECONDS: i64 = SERVER_SECONDS + BACK_OFF_SECONDS.cast_signed();
+/// The seconds that a recorder may take to announce a promotion.
+const RECORDER_SECONDS: i64 = 30;
 
 fn holder(one: Member, slots: String) -> Holder {
     let mut holder = Holder::default();
@@ -164,6 +170,40 @@ fn partial_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Data
     Some(copy)
 }
 
+/// Has the recorder tell the other site about a promotion. Only then may the feeder check that site, unless the promotion is forced.
+pub(super) fn promotion_announced(site: &Site, id: u64, seen: &Observation) -> Assessment {
+    let record = site.record(seen)?;
+    if record.intent != Some(id) {
+        return Ok(site.write(
+            vec![set(INTENT, &id)],
+            "announcing the promotion to the other site",
+        ));
+    }
+    // A site that has never recorded has left nothing that allows the other one's promotion.
+    let is_unknown =
+        !site.has_recorder(seen)? && record.handover.is_none_or(|it| it.chain.is_empty());
+    if site.is_confirmed || is_unknown || site.recorder(ANNOUNCED, seen)? == Some(&id.to_string()) {
+        return Ok(Verdict::Done);
+    }
+    let why = "the recorder has not announced the promotion to the other site";
+    Ok(wait_up_to(RECORDER_SECONDS, why, seen).unwrap_or_else(|| {
+        Verdict::Fail(Problem::new(
+            format!("Deployment {}-recorder", site.cluster),
+            format!("{why}, which could therefore be promoted too"),
+            "with the role Standby, enable backup.continuous, use the hook image of this chart, and fix what `doctor` reports about the \
+             recorder. Otherwise, make sure that the other site stays a standby, and set replication.forcePromotion to true",
+        ))
+    }))
+}
+
+pub(super) fn announcement_withdrawn(site: &Site, id: u64, seen: &Observation) -> Assessment {
+    Ok(if site.record(seen)?.intent == Some(id) {
+        site.write(remove(&[INTENT]), "withdrawing the announcement")
+    } else {
+        Verdict::Done
+    })
+}
+
 /// Asks the feeder to stop, and records the copy to promote. `skips_feeder` is for a demotion that the other site cannot have seen.
 pub(super) fn copy_chosen(
     site: &Site,
@@ -248,7 +288,12 @@ fn choose(
     let lost = || partial_copy(site, record, seen).filter(|_| may_guess && site.is_confirmed);
     let Some(mut copy) = copy.or_else(lost) else {
         let why = "no complete copy: a shard has no running server with the data";
-        return wait_up_to(SERVER_SECONDS, why, seen).unwrap_or_else(|| {
+        let seconds = if site.all_respond(seen).is_ok() {
+            SERVER_SECONDS
+        } else {
+            LAST_SERVER_SECONDS
+        };
+        return wait_up_to(seconds, why, seen).unwrap_or_else(|| {
             Verdict::Fail(Problem::new(
                 "servers",
                 why,
@@ -294,11 +339,65 @@ pub(super) fn copy_released(site: &Site, id: u64, seen: &Observation) -> Assessm
     })
 }
 
+/// The order that restarts a server with its data and without a cluster configuration. An AOF needs no save, and so no room.
+fn promote(one: Member) -> Option<SiteCommand> {
+    let has_aof = one.info.truth("aof_enabled") == Some(true)
+        && one.info.text("aof_last_write_status") != Some("err");
+    // The file must be complete before the order, because a crash could follow it.
+    if has_aof || one.info.value("rdb_changes_since_last_save") == Some(0_u64) && !one.is_saving() {
+        Some(one.order(Order::Promote))
+    } else if one.is_saving() {
+        None
+    } else {
+        Some(one.order(Order::Save))
+    }
+}
+
+/// After a reversed demotion, takes the remaining nodes out of the old cluster, before any server of the new one starts.
+fn old_cluster_dissolved(site: &Site, copy: &Dataset, seen: &Observation) -> Assessment {
+    let holders = site.only(|server| copy.holders.iter().any(|it| it.pod == server.pod));
+    if !copy.chain.is_empty() || !holders.members(seen).any(Member::is_standby) {
+        return Ok(Verdict::Done);
+    }
+    let mut orders = Vec::new();
+    for one in site.nodes(seen) {
+        if one.is_loading() {
+            return Ok(wait(format!("pod {} is loading its data", one.server.pod)));
+        }
+        let nodes = View::new(seen).nodes(one.server)?;
+        if !(Standing {
+            server: one.server,
+            nodes,
+        })
+        .is_alone()
+        {
+            let Some(order) = promote(one) else {
+                return Ok(wait(format!("pod {} is saving its data", one.server.pod)));
+            };
+            orders.push(order);
+        }
+    }
+    if orders.is_empty()
+        && let Err(Pending(why)) = holders.all_respond(seen)
+        && let Some(waiting) = wait_up_to(LAST_SERVER_SECONDS, why, seen)
+    {
+        return Ok(waiting);
+    }
+    Ok(act(
+        orders,
+        "restarting the servers that the demotion has not reached",
+    ))
+}
+
 /// Restarts each holder as a cluster master. Another server of its shard replaces one that is lost.
 pub(super) fn masters_restarted(site: &Site, seen: &Observation) -> Assessment {
     let Some(mut copy) = site.record(seen)?.promotion else {
         return Ok(wait("the promotion is not recorded"));
     };
+    let dissolved = old_cluster_dissolved(site, &copy, seen)?;
+    if !matches!(dissolved, Verdict::Done) {
+        return Ok(dissolved);
+    }
     let (mut orders, mut busy, mut lost) = (Vec::new(), None, None);
     for (index, holder) in copy.holders.iter().enumerate() {
         match site.member(&holder.pod, seen) {
@@ -312,13 +411,9 @@ pub(super) fn masters_restarted(site: &Site, seen: &Observation) -> Assessment {
                     && (has_data(one, &copy.chain, holder)
                         || !one.has_keys() && holder.offset == 0 && holder.keys == 0) =>
             {
-                // The file must be complete before the order, because a crash could follow it.
-                if one.info.truth("rdb_bgsave_in_progress") == Some(true) {
-                    busy = Some(format!("pod {} is saving its data", holder.pod));
-                } else if one.info.value("rdb_changes_since_last_save") == Some(0_u64) {
-                    orders.push(one.order(Order::Promote));
-                } else {
-                    orders.push(one.order(Order::Save));
+                match promote(one) {
+                    Some(order) => orders.push(order),
+                    None => busy = Some(format!("pod {} is saving its data", holder.pod)),
                 }
             }
             _ => lost = Some(index),
@@ -334,20 +429,25 @@ pub(super) fn masters_restarted(site: &Site, seen: &Observation) -> Assessment {
         return Ok(busy.map_or(Verdict::Done, wait));
     };
     let old = copy.holders[index].clone();
+    let is_behind =
+        |one: &Member| site.is_confirmed && one.stream().is_some_and(|it| it.chain == copy.chain);
+    let next = peers(site, &old.pod, seen)
+        .chain(site.member(&old.pod, seen))
+        .filter(|one| has_data(*one, &copy.chain, &old) || is_behind(one))
+        .max_by_key(|one| one.offset());
+    let may_return = next.is_none() && site.member(&old.pod, seen).is_none();
     if let Some(waiting) = wait_up_to(
-        SERVER_SECONDS,
+        if may_return {
+            LAST_SERVER_SECONDS
+        } else {
+            SERVER_SECONDS
+        },
         format!("pod {} has not returned with its data", old.pod),
         seen,
     ) {
         return Ok(waiting);
     }
-    let is_behind =
-        |one: &Member| site.is_confirmed && one.stream().is_some_and(|it| it.chain == copy.chain);
-    let candidates = peers(site, &old.pod, seen).chain(site.member(&old.pod, seen));
-    let Some(next) = candidates
-        .filter(|one| has_data(*one, &copy.chain, &old) || is_behind(one))
-        .max_by_key(|one| one.offset())
-    else {
+    let Some(next) = next else {
         return Ok(Verdict::Fail(Problem::new(
             format!("pod {}", old.pod),
             "it has not returned with its data, and no other server of its shard has the same",

@@ -1,7 +1,7 @@
 //! The servers and the stored state of one site, as every step of a role change observes them.
 
 use midships_client_redis::role::MIN_REPLICAS;
-use midships_client_redis::site_role::Order;
+use midships_client_redis::site_role::{self, Order};
 use midships_client_redis::size::Size;
 use midships_client_redis::{self as redis, Information, Request};
 use midships_engine::journal::hash;
@@ -22,6 +22,8 @@ use crate::vocabulary::Command;
 pub(super) type Assessment = Result<Verdict<SiteCommand>, Pending>;
 
 const SINCE: &str = "since";
+/// The longest time by which the kubelet delays a restart. It counts the restarts of a role change like crashes.
+pub(super) const BACK_OFF_SECONDS: u64 = 300;
 
 /// A digest of the values that a feeder reads at its start.
 #[must_use]
@@ -105,6 +107,25 @@ impl Member<'_> {
         SiteCommand::Usual(Command::redis(&self.server.address, request))
     }
 
+    /// Withdraws the order that its next restart would carry out, if it has one.
+    pub fn withdrawal(self) -> Option<SiteCommand> {
+        // The feeder recognizes a standby server by this address.
+        let address = if self.is_standby() {
+            &self.server.pod
+        } else {
+            ""
+        };
+        site_role::has_order(self.info).then(|| self.order(Order::Withdraw(address.to_owned())))
+    }
+
+    pub fn is_saving(self) -> bool {
+        self.info.truth("rdb_bgsave_in_progress") == Some(true)
+    }
+
+    pub fn has_failed_to_save(self) -> bool {
+        self.info.text("rdb_last_bgsave_status") == Some("err")
+    }
+
     pub fn order(self, order: Order) -> SiteCommand {
         SiteCommand::Order {
             address: self.server.address.clone(),
@@ -177,7 +198,7 @@ impl Site {
             .filter(|one| !one.is_standby() && self.role != Role::None);
         queries.extend(nodes.map(|one| Query::redis(&one.server.address, Request::Nodes)));
         queries.extend(
-            (self.role == Role::Standby).then(|| ask_config_map(&self.config_map("recorder"))),
+            (self.role != Role::None).then(|| ask_config_map(&self.config_map("recorder"))),
         );
         seen.unasked(queries)
     }
@@ -259,6 +280,19 @@ impl Site {
     ) -> Result<Option<&'a str>, Pending> {
         let map = View::new(seen).config_map(&self.config_map("recorder"))?;
         Ok(map.and_then(|map| map.data.get(key)).map(String::as_str))
+    }
+
+    /// Whether the site has a recorder, also one that has not reported yet.
+    pub(super) fn has_recorder(&self, seen: &Observation) -> Result<bool, Pending> {
+        Ok(View::new(seen)
+            .config_map(&self.config_map("recorder"))?
+            .is_some())
+    }
+
+    /// Whether a server that responds is a cluster node with keys or slots.
+    pub(super) fn has_cluster(&self, seen: &Observation) -> bool {
+        self.nodes(seen).iter().any(|one| one.has_keys())
+            || !View::new(seen).answering(&self.shards).owned().is_empty()
     }
 
     pub(super) fn is_being_promoted(&self, seen: &Observation) -> bool {

@@ -5,7 +5,8 @@ use midships_operations_workloads::verdict::{self, wait};
 use serde::{Deserialize, Serialize};
 
 use super::command::{Entries, SiteCommand};
-use super::site::{Assessment, Site};
+use super::saving::{self, Baselines};
+use super::site::{Assessment, BACK_OFF_SECONDS, Site};
 use super::{demotion, following, joining, promotion};
 use crate::query::{Answer, Observation, Query};
 use crate::shard_slots::ShardSlots;
@@ -37,17 +38,44 @@ pub struct OwnStep {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(tag = "condition", rename_all = "snake_case")]
 pub(super) enum Goal {
-    WritesStopped { fence: u64 },
+    DataSaved {
+        before: Baselines,
+        is_required: bool,
+    },
+    WritesStopped {
+        fence: u64,
+    },
     WritesResumed,
-    HandoverRecorded { id: u64, drains: bool },
-    ServersDemoted { fence: Option<u64> },
+    HandoverRecorded {
+        id: u64,
+        drains: bool,
+    },
+    ServersDemoted {
+        fence: Option<u64>,
+    },
     RecordingSealed,
-    CopyChosen { id: u64, skips_feeder: bool },
+    DemotionReversed {
+        id: u64,
+    },
+    PromotionAnnounced {
+        id: u64,
+    },
+    CopyChosen {
+        id: u64,
+        skips_feeder: bool,
+    },
     MastersRestarted,
-    StraySlotsDropped { slots: Vec<ShardSlots> },
-    ServersReset { pods: Vec<String> },
+    StraySlotsDropped {
+        slots: Vec<ShardSlots>,
+    },
+    ServersReset {
+        pods: Vec<String>,
+    },
     StandbyFollowing,
-    StateRecorded { entries: Entries, why: String },
+    StateRecorded {
+        entries: Entries,
+        why: String,
+    },
 }
 
 impl Goal {
@@ -62,6 +90,9 @@ impl Goal {
 impl OwnStep {
     fn name(&self) -> String {
         match &self.goal {
+            Goal::DataSaved { .. } => "data_saved",
+            Goal::DemotionReversed { .. } => "demotion_reversed",
+            Goal::PromotionAnnounced { .. } => "promotion_announced",
             Goal::WritesStopped { .. } => "writes_stopped",
             Goal::WritesResumed => "writes_resumed",
             Goal::HandoverRecorded { .. } => "handover_recorded",
@@ -94,7 +125,19 @@ impl OwnStep {
             (Goal::CopyChosen { id, .. }, Direction::Undoing) => {
                 promotion::copy_released(site, *id, seen)
             }
+            (Goal::PromotionAnnounced { id }, Direction::Undoing) => {
+                promotion::announcement_withdrawn(site, *id, seen)
+            }
             (_, Direction::Undoing) => Ok(Verdict::Done),
+            (
+                Goal::DataSaved {
+                    before,
+                    is_required,
+                },
+                _,
+            ) => Ok(saving::data_saved(site, before, *is_required, seen)),
+            (Goal::DemotionReversed { id }, _) => demotion::demotion_reversed(site, *id, seen),
+            (Goal::PromotionAnnounced { id }, _) => promotion::promotion_announced(site, *id, seen),
             (Goal::WritesStopped { fence }, _) => demotion::writes_stopped(site, *fence, seen),
             (Goal::HandoverRecorded { id, drains }, _) => {
                 demotion::handover_recorded(site, *id, *drains, seen)
@@ -142,10 +185,10 @@ impl Step for SiteStep {
                 Goal::WritesStopped { .. } | Goal::WritesResumed | Goal::RecordingSealed => {
                     2 * DRAIN_SECONDS
                 }
-                _ => site.seconds.max(Limits::default().seconds),
+                _ => site.seconds.max(Limits::default().seconds) + BACK_OFF_SECONDS,
             },
             // Each shard may be saved and restarted at its own time.
-            attempts: 20 + 2 * u32::try_from(site.shards.len()).unwrap_or(0),
+            attempts: 20 + 4 * u32::try_from(site.shards.len()).unwrap_or(0),
             poll_milliseconds: 250,
             ..Limits::default()
         }
@@ -174,7 +217,7 @@ impl Step for SiteStep {
                 .into_iter()
                 .map(SiteCommand::Usual)
                 .collect(),
-            Self::Own(_) => Vec::new(),
+            Self::Own(step) => demotion::withdrawals(&step.site, seen),
         }
     }
 
@@ -184,7 +227,9 @@ impl Step for SiteStep {
             Self::Own(step) => {
                 matches!(
                     step.goal,
-                    Goal::WritesStopped { .. }
+                    Goal::DataSaved { .. }
+                        | Goal::PromotionAnnounced { .. }
+                        | Goal::WritesStopped { .. }
                         | Goal::HandoverRecorded { .. }
                         | Goal::CopyChosen { .. }
                 )

@@ -86,10 +86,17 @@ fn verify(status: Status<'_>, seen: &Observation) -> Result<(), String> {
     if !peer.is_standby() {
         return Err(format!("{primary} is still a primary"));
     }
-    if let Some(third) = peer.upstream()
-        && Status::at(&third, seen).is_ok_and(Status::is_master)
-    {
-        return Err(format!("{third} is already a primary"));
+    if let Some(third) = peer.upstream() {
+        match Status::at(&third, seen) {
+            Ok(other) if other.is_master() => return Err(format!("{third} is already a primary")),
+            // With a link, the writes of a third site would show in the comparison below.
+            Err(why) if !peer.is_linked() => {
+                return Err(format!(
+                    "{primary} replicates from {third}, which may be a primary: it {why}"
+                ));
+            }
+            _ => {}
+        }
     }
     if status.includes(peer) {
         Ok(())

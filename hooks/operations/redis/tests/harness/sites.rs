@@ -1,5 +1,7 @@
 //! The role changes of a Redis Cluster: in the crash harness, and crossed with every state and a second failure.
 
+mod generated;
+mod pair;
 mod simulator;
 
 use std::sync::{Arc, Mutex};
@@ -113,6 +115,13 @@ fn exercise(name: &str, start: Site, operation: &One, cannot_act: &[&str], canno
     );
 }
 
+fn surveys(phase: Phase) -> Surveys {
+    match phase {
+        Phase::Before => Surveys::First,
+        Phase::After => Surveys::InTurn,
+    }
+}
+
 struct Release(Arc<Mutex<Ground<Site>>>);
 
 impl Release {
@@ -132,16 +141,11 @@ impl Release {
     fn job(&self, values: &Values, phase: Phase) -> Result<(), String> {
         let operations = values.operations(phase);
         let operations: Vec<_> = operations.iter().map(AsRef::as_ref).collect();
-        let surveys = if phase == Phase::Before {
-            Surveys::First
-        } else {
-            Surveys::InTurn
-        };
         let identity = format!("job-{}", fastrand::u64(..));
         let outcome = runner::run_all(
             &mut SimulatedWorld::new(&self.0, &identity),
             &operations,
-            surveys,
+            surveys(phase),
             &identity,
         )
         .unwrap();
@@ -400,6 +404,16 @@ fn a_demotion_that_cannot_hand_over_its_writes_leaves_them_running() {
     rollback.desired.revision = Some(2);
     assert!(release.upgrade(&rollback).is_err());
     assert!(release.is_primary());
+}
+
+#[test]
+fn a_full_volume_ends_a_demotion_before_it_stops_writes() {
+    let mut start = primary();
+    start.servers[3].is_full = true;
+    let release = Release::new(start);
+    let refusal = release.upgrade(&values(Standby, false)).unwrap_err();
+    assert!(refusal.contains("room for two RDB files"), "{refusal}");
+    assert!(release.is_primary() && release.site().record().handover.is_none());
 }
 
 #[test]

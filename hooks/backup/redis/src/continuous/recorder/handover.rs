@@ -1,9 +1,10 @@
-//! Tells the other site, through the recording, that a Redis Cluster has become a standby.
+//! Tells the other site, through the recording, that a Redis Cluster has become a standby, or is about to be promoted.
 
 use std::time::Duration;
 
 use midships_backup::Result;
-use midships_backup::continuous::Archive;
+use midships_backup::continuous::{Archive, now};
+use midships_model::redis::other_site::Presence;
 
 use super::site::Reporter;
 use super::tap::PATIENCE;
@@ -16,9 +17,12 @@ const POLL: Duration = Duration::from_secs(1);
 /// Waits while the servers are a standby, and returns whether they were one.
 pub(super) fn rest(reporter: &Reporter) -> bool {
     let (mut has_rested, mut is_marked) = (false, false);
+    let mut published = None;
     while !reporter.site.is_stopping()
         && let Ok(servers) = reporter.site.servers()
     {
+        // Read before the servers, so that a record without a promotion is never newer than the sight of a standby.
+        let record = has_rested.then(|| reporter.site.site_record()).flatten();
         let found = servers.survey(Some(PATIENCE)).0;
         if !(found.iter().any(Server::is_fed) || (has_rested && found.is_empty())) {
             break;
@@ -27,18 +31,53 @@ pub(super) fn rest(reporter: &Reporter) -> bool {
             reporter.log("the servers are a standby, so there is nothing to record");
         }
         // A server that does not respond could still be a master.
-        if !is_marked && found.iter().filter(|it| it.is_fed()).count() == servers.addresses.len() {
-            let marked = mark(reporter);
-            reporter.outcome("handover", &marked);
-            is_marked = marked.is_ok();
+        let is_standby = found.iter().filter(|it| it.is_fed()).count() == servers.addresses.len();
+        if let Some(record) = record {
+            let presence = Presence::of(&record, now());
+            let mut outcome = || {
+                // A site that has said so before stays a standby while one of its servers is down.
+                let was_standby = published
+                    .as_ref()
+                    .is_some_and(|it: &Presence| !it.is_promoted);
+                if presence.is_promoted
+                    || is_standby
+                    || (was_standby && found.iter().all(Server::is_fed))
+                {
+                    publish(reporter, &presence, &mut published)?;
+                    reporter.update(|status| status.announced = record.intent);
+                }
+                if is_standby && !is_marked && !presence.is_promoted {
+                    mark(reporter)?;
+                    is_marked = true;
+                }
+                Ok(())
+            };
+            reporter.outcome("handover", &outcome());
         }
-        std::thread::sleep(if is_marked { POLL } else { POLL / 4 });
+        std::thread::sleep(if is_marked { POLL / 2 } else { POLL / 4 });
     }
     if has_rested {
-        reporter.update(|status| (status.drained, status.sealed) = (None, None));
+        reporter.update(|status| {
+            (status.drained, status.sealed, status.announced) = (None, None, None)
+        });
         reporter.outcome("handover", &Ok(()));
     }
     has_rested
+}
+
+/// Stores the presence, unless the last one says the same and is recent.
+fn publish(reporter: &Reporter, presence: &Presence, last: &mut Option<Presence>) -> Result<()> {
+    let is_stored = last.as_ref().is_some_and(|last| {
+        (last.is_promoted, &last.follows) == (presence.is_promoted, &presence.follows)
+            && presence.updated - last.updated < Presence::INTERVAL
+    });
+    if !is_stored {
+        // A write that fails may still have replaced the file.
+        *last = None;
+        Archive::beside(&reporter.destination()?.store)?.write_presence(presence)?;
+        *last = Some(presence.clone());
+    }
+    Ok(())
 }
 
 fn mark(reporter: &Reporter) -> Result<()> {

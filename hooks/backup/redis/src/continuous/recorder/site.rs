@@ -9,6 +9,7 @@ use midships_backup::Result;
 use midships_backup::continuous::{Gap, Timeline};
 use midships_backup::draft::Destination;
 use midships_model::manifest::values::Continuous;
+use midships_model::redis::cluster_standby::Record;
 
 use crate::Servers;
 use crate::threads::locked;
@@ -66,6 +67,7 @@ pub struct Status {
     pub problems: BTreeMap<&'static str, String>,
     pub(super) drained: Option<(u64, String)>,
     pub(super) sealed: Option<String>,
+    pub(super) announced: Option<u64>,
 }
 
 impl Status {
@@ -81,6 +83,12 @@ impl Status {
     #[must_use]
     pub fn sealed(&self) -> Option<&str> {
         self.sealed.as_deref()
+    }
+
+    /// The promotion that the other site can read about.
+    #[must_use]
+    pub fn announced(&self) -> Option<u64> {
+        self.announced
     }
 }
 
@@ -109,6 +117,11 @@ pub trait Site: Sync {
     /// The other site's chain that a promotion has included completely; empty if there is none.
     fn origin(&self) -> String {
         String::new()
+    }
+
+    /// The current state of a Redis Cluster that has a site role, if it can be read.
+    fn site_record(&self) -> Option<Record> {
+        None
     }
 
     /// Whether the recorder must store what it has and return.

@@ -9,6 +9,7 @@ use std::time::Instant;
 use midships_backup::codec::Identities;
 use midships_backup::continuous::{Base, Chain};
 use midships_engine::step::Problem;
+use midships_model::redis::other_site::Presence;
 
 use super::log::Log;
 use super::site::Site;
@@ -20,6 +21,7 @@ use crate::usage::detail;
 pub(super) struct Recording {
     /// Oldest first.
     pub chains: Vec<Arc<Chain>>,
+    pub presence: Option<Presence>,
     pub identities: Identities,
     /// When the last complete listing began.
     pub listed: Option<Instant>,

@@ -51,7 +51,10 @@ pub(super) fn watch(shared: &Shared) {
 
 fn list(shared: &Shared, recording: &mut Recording) -> Result<()> {
     let (began, (store, identities)) = (Instant::now(), shared.site.source()?);
-    let mut timeline = Archive::beside(&store)?.timeline()?;
+    let archive = Archive::beside(&store)?;
+    // Read first: a site that is promoted and demoted in between has also written a chain.
+    recording.presence = archive.presence()?;
+    let mut timeline = archive.timeline()?;
     recording.damage = timeline.problems.pop();
     recording.chains = timeline.chains.into_iter().map(Arc::new).collect();
     (recording.identities, recording.listed) = (identities, Some(began));

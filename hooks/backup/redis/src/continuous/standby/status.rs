@@ -3,6 +3,7 @@
 use midships_backup::continuous::{Archive, Chain, shown};
 use midships_engine::step::Problem;
 use midships_model::redis::cluster_standby::{Cause, Status, Trouble};
+use midships_model::redis::other_site::CHECK_SOURCE;
 
 use super::choice::{Choice, end, is_live};
 use super::observation::Observation;
@@ -55,6 +56,7 @@ pub(super) fn of(seen: &Observation, choice: &Choice, plan: Option<&Plan>) -> St
     status.awaits_promotion = seen.record.handover.is_some()
         && status.chain.is_empty()
         && !is_blind
+        && sees_other_site(seen)
         && !newest.is_some_and(|it| is_live(seen, it));
     status.is_synced = plan.is_some_and(|plan| {
         let mut used = seen
@@ -92,12 +94,17 @@ fn trouble(seen: &Observation, choice: &Choice) -> Option<Trouble> {
     let Some(chain) = choice.chain else {
         let is_waiting = choice.is_undecided
             || seen.record.stop.is_some()
-            || (seen.record.handover.is_some() && seen.held().is_none());
+            || (seen.record.handover.is_some() && seen.held().is_none() && sees_other_site(seen));
         return (!is_waiting).then(|| without_chain(seen));
     };
     failure(seen, chain)
         .or_else(|| diverged(seen))
         .or_else(|| ended(seen, chain))
+}
+
+/// An empty source may be a mistyped one.
+fn sees_other_site(seen: &Observation) -> bool {
+    seen.recording.presence.is_some() || !seen.recording.chains.is_empty()
 }
 
 fn interrupted(object: &str, why: String, remedy: &str) -> Trouble {
@@ -135,6 +142,14 @@ pub(super) fn without_chain(seen: &Observation) -> Trouble {
     }) = &seen.recording.damage
     {
         misconfigured(format!("cannot read {object}: {why}"), remedy)
+    } else if seen.record.handover.is_some() && !sees_other_site(seen) {
+        misconfigured(
+            format!(
+                "this site is demoted and keeps its data, but cannot follow the other one: nothing is stored for {}",
+                seen.settings().source
+            ),
+            CHECK_SOURCE,
+        )
     } else if seen.recording.chains.is_empty() {
         misconfigured(
             format!("nothing has been recorded for {}", seen.settings().source),

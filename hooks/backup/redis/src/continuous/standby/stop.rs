@@ -4,7 +4,9 @@ use std::time::Instant;
 
 use jiff::Timestamp;
 use midships_backup::continuous::{Chain, shown};
+use midships_engine::step::Problem;
 use midships_model::redis::cluster_standby::{Cause, Stop, Stopped, Trouble};
+use midships_model::redis::other_site::{self, Following};
 
 use super::choice::{Choice, choose, end};
 use super::observation::Observation;
@@ -12,7 +14,8 @@ use super::status;
 
 /// The ticks for which a request waits for the store, or for a link.
 const PATIENCE: u32 = 5;
-const FORCE: &str = "If the primary is lost, set replication.forcePromotion to true";
+const FORCE: &str =
+    "If the other site is lost, cut it off from clients and set replication.forcePromotion to true";
 
 enum Response<'a> {
     /// Nothing changes yet.
@@ -155,48 +158,43 @@ fn respond<'a>(
 
 /// Refuses unless the other site is a standby whose every write is in the chosen chain.
 fn check_demoted(seen: &Observation, choice: &Choice) -> Result<(), Trouble> {
-    let refuse = |why: String, remedy: &str| {
-        Err(refusal(
+    let recording = seen.recording;
+    let newest = recording.chains.last();
+    let is_whole = |chain: &Chain| {
+        newest.is_some_and(|it| it.id == chain.id) && chain.head.site().is_complete()
+    };
+    let following = match choice.chain {
+        // The caller refuses or waits, and gives the reason.
+        _ if choice.is_undecided || choice.declined.is_some() => Following::Everything,
+        Some(chain) if is_whole(chain) => Following::Everything,
+        Some(_) => Following::Part,
+        None => Following::Nothing,
+    };
+    let checked = match &recording.damage {
+        Some(Problem { object, why, .. }) => Err(refusal(
             "replication.role",
-            why,
-            &format!("{remedy}. {FORCE}"),
-        ))
-    };
-    if let Some(damage) = &seen.recording.damage {
-        return refuse(
-            format!(
-                "the other site cannot be checked: {}: {}",
-                damage.object, damage.why
-            ),
+            format!("the other site cannot be checked: {object}: {why}"),
             "repair the recording",
-        );
-    }
-    let Some(newest) = seen.recording.chains.last() else {
-        return Ok(());
+        )),
+        None => other_site::check_promotion(
+            seen.record,
+            recording.presence.as_ref(),
+            newest.is_some_and(|it| !it.head.site().is_standby),
+            following,
+            seen.now,
+        ),
     };
-    if !newest.head.site().is_standby {
-        let why = format!(
-            "the other site is still a primary, whose recording ends at {}",
-            shown(newest.head.until)
-        );
-        return refuse(
-            why,
-            "demote it first. If you did not intend a promotion, set replication.role to Standby",
-        );
-    }
-    match choice.chain {
-        Some(chain)
-            if !choice.is_undecided
-                && choice.declined.is_none()
-                && (chain.id != newest.id || !chain.head.site().is_complete()) =>
-        {
-            refuse(
-                "the other site became a standby without storing its last writes".to_owned(),
-                "promote the other site instead",
-            )
+    checked.map_err(|mut trouble| {
+        if let Some(newest) = newest {
+            trouble.why = format!(
+                "{}; its recording ends at {}",
+                trouble.why,
+                shown(newest.head.until)
+            );
         }
-        _ => Ok(()),
-    }
+        trouble.remedy = format!("{}. {FORCE}", trouble.remedy);
+        trouble
+    })
 }
 
 fn check_time(

@@ -20,6 +20,7 @@ use midships_backup_redis::continuous::recorder::{self, Settings, Site, Status};
 use midships_backup_redis::continuous::replay::{Choices, Replayed, Workshop};
 use midships_backup_redis::drill::Release;
 use midships_backup_redis::restore::Overwrite::Never;
+use midships_model::redis::cluster_standby::Record;
 use tempfile::TempDir;
 
 use crate::support::{Server, in_task, major, program, restore, servers, until};
@@ -29,6 +30,7 @@ pub struct Surroundings {
     settings: Settings,
     pub destination: Mutex<Destination>,
     pub status: Mutex<Status>,
+    pub record: Mutex<Record>,
     is_stopping: AtomicBool,
 }
 
@@ -43,6 +45,10 @@ impl Site for Surroundings {
 
     fn destination(&self) -> Result<Destination> {
         Ok(self.destination.lock().unwrap().clone())
+    }
+
+    fn site_record(&self) -> Option<Record> {
+        Some(self.record.lock().unwrap().clone())
     }
 
     fn is_stopping(&self) -> bool {
@@ -85,6 +91,7 @@ impl Recorder {
             settings,
             destination: destination.into(),
             status: Mutex::default(),
+            record: Mutex::default(),
             is_stopping: false.into(),
         };
         let mut recorder = Self {

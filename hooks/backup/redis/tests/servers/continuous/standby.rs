@@ -7,10 +7,13 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use midships_backup::continuous::now;
-use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, FIRST_FENCE};
+use midships_client_redis::site_role::{Order, give};
+use midships_client_redis::{Client, Information};
+use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, Dataset, FEEDER_PORT, FIRST_FENCE};
 
 use self::pair::Pair;
-use crate::support::until;
+use super::recorder::Recorder;
+use crate::support::{Server, until};
 
 const HOUR: Duration = Duration::from_hours(1);
 
@@ -277,4 +280,71 @@ fn the_recorder_reports_a_fence_only_while_every_master_has_it() {
     fence(1, 0);
     until(|| drained().is_none());
     assert_eq!(pair.recorder.recording().timeline().chains.len(), 1);
+}
+
+/// The pair's standby plays a demoted site. A second standby, with a recorder, is the other site.
+#[test]
+#[ignore = "needs redis-server"]
+fn a_demotion_is_canceled_only_while_the_other_site_reports_that_it_is_a_standby() {
+    let mut pair = Pair::new(2, 1, Duration::ZERO, HOUR);
+    pair.recorder.stop();
+    drop(std::fs::remove_dir_all(pair.recorder.chains()));
+    pair.site.record.lock().unwrap().handover = Some(Dataset::default());
+    pair.resume();
+    assert_eq!(
+        pair.await_trouble("cannot follow the other one").cause,
+        Cause::Misconfigured
+    );
+    let refusal = || {
+        pair.request_stop(false, None)
+            .refusal
+            .map(|it| it.why)
+            .unwrap_or_default()
+    };
+    assert!(refusal().contains("nothing proves"));
+
+    // The name ends like a feeder's Service. It is invalid, so the server sends no DNS query.
+    let server = Server::start(&format!("replicaof ..-feeder {FEEDER_PORT}"));
+    let other = Recorder::start(&[&server], |_| ());
+    let destination = pair.recorder.site.destination.lock().unwrap().clone();
+    *other.site.destination.lock().unwrap() = destination;
+    for (intent, expected) in [(Some(7), "being promoted"), (None, "")] {
+        other.site.record.lock().unwrap().intent = intent;
+        until(|| other.site.status.lock().unwrap().announced() == intent);
+        let why = refusal();
+        assert!(
+            why.contains(expected) && why.is_empty() == expected.is_empty(),
+            "{why}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn a_server_that_cannot_shut_down_withdraws_its_order() {
+    let server = Server::start("replica-announce-ip own");
+    let (directory, info) = (server.directory.path(), server.run("INFO server"));
+    let run_id = Information::of(&info).text("run_id").unwrap().to_owned();
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .unwrap();
+    let demote = || {
+        runtime.block_on(async {
+            let mut connection = Client::default().connect(&server.address()).await.unwrap();
+            give(&mut connection, &run_id, &Order::Demote).await
+        })
+    };
+    let stored = || std::fs::read_to_string(directory.join("conf")).unwrap();
+    // The saved file cannot replace a directory.
+    std::fs::create_dir(directory.join("dump.rdb")).unwrap();
+    assert!(demote().is_err());
+    assert!(
+        stored().contains("replica-announce-ip \"own\""),
+        "{}",
+        stored()
+    );
+    std::fs::remove_dir(directory.join("dump.rdb")).unwrap();
+    demote().unwrap();
+    assert!(server.connect().is_err() && stored().contains("midships-order-demote"));
 }

@@ -10,16 +10,18 @@ use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_model::redis::cluster_standby::{
-    Cause, DRAINED, Record, SEALED, STATUS, Status, Stopped, Stream, Trouble,
+    ANNOUNCED, Cause, DRAINED, Record, SEALED, STATUS, Status, Stopped, Stream, Trouble,
 };
+use midships_model::redis::other_site::Presence;
 use midships_operations_redis::cluster_standby::SiteCommand;
 use midships_operations_redis::{Answer, Command, Desired, Query, layout};
 
 pub const CHAIN: &str = "20260131T020000Z-0013fa";
-const TICK: u64 = 500;
+pub const TICK: u64 = 500;
 const RESTART: u64 = 2_000;
 
 #[derive(Clone, Debug, Default)]
+#[allow(clippy::struct_excessive_bools, reason = "they vary independently")]
 pub struct Server {
     pub pod: String,
     pub shard: usize,
@@ -38,6 +40,12 @@ pub struct Server {
     known: BTreeSet<usize>,
     /// How often it has restarted.
     pub run: u32,
+    /// Whether its volume has no room for an RDB file.
+    pub is_full: bool,
+    saves: u64,
+    has_failed_to_save: bool,
+    /// The order that its next restart carries out, however late. A pod of an older chart does not recognize a stale one.
+    pub order: Option<Order>,
 }
 
 #[derive(Clone, Debug)]
@@ -60,12 +68,18 @@ pub struct Site {
     pub declines: bool,
     /// A server, and when it restarts. With `true` it stays down.
     pub accident: Option<(usize, Moment, bool)>,
-    drained: Option<(u64, Vec<u64>)>,
+    /// Whether each restart takes longer than the one before, as under the kubelet's back-off.
+    pub backs_off: bool,
+    pub drained: Option<(u64, Vec<u64>)>,
     pub is_sealed: bool,
+    pub announced: Option<u64>,
+    /// The chain that it records, and the one that its feeder has sent.
+    pub own_chain: String,
+    pub followed: String,
     layout: Vec<Slots>,
     /// The same as the feeder stores it.
-    slots: Vec<String>,
-    breach: Option<String>,
+    pub slots: Vec<String>,
+    pub breach: Option<String>,
 }
 
 fn silent(why: &str) -> Unanswered {
@@ -104,7 +118,11 @@ impl Site {
             declines: false,
             accident: None,
             drained: None,
+            backs_off: false,
             is_sealed: false,
+            announced: None,
+            own_chain: "own".to_owned(),
+            followed: CHAIN.to_owned(),
             breach: None,
         }
     }
@@ -148,7 +166,7 @@ impl Site {
         self.advance(self.now + milliseconds);
     }
 
-    fn is_up(&self, server: &Server) -> bool {
+    pub fn is_up(&self, server: &Server) -> bool {
         server.up_from <= self.now
     }
 
@@ -175,9 +193,25 @@ impl Site {
             .collect()
     }
 
-    fn restart(&mut self, index: usize) {
+    /// A container restarts, and its start script carries out the stored order.
+    pub fn restart(&mut self, index: usize) {
+        if let Some(order) = self.servers[index].order.take() {
+            if order == Order::Demote && self.writable().contains(&index) && !self.may_split {
+                self.breach =
+                    Some("a stale order has demoted a master that accepts writes".to_owned());
+            }
+            self.leave_cluster(index);
+            self.take_role(index, &order);
+        }
         let server = &mut self.servers[index];
-        (server.run, server.fence, server.up_from) = (server.run + 1, 0, self.now + RESTART);
+        let back_off = if self.backs_off {
+            (5_000 << server.run.min(6)).min(300_000)
+        } else {
+            0
+        };
+        (server.run, server.fence, server.up_from) =
+            (server.run + 1, 0, self.now + RESTART + back_off);
+        (server.saves, server.has_failed_to_save) = (0, false);
     }
 
     fn leave_cluster(&mut self, index: usize) {
@@ -189,18 +223,57 @@ impl Site {
         }
     }
 
-    fn order(&mut self, index: usize, order: &Order) {
-        if matches!(order, Order::Demote | Order::Promote | Order::Join) {
-            self.leave_cluster(index);
-            self.restart(index);
-        }
+    /// With `is_whole`, the server also gets the request to shut down.
+    fn order(&mut self, index: usize, order: &Order, is_whole: bool) -> Result<(), CommandFault> {
         let server = &mut self.servers[index];
         match order {
-            Order::Save => server.saved = server.writes,
+            Order::Save => {
+                (server.saves, server.has_failed_to_save) = (server.saves + 1, server.is_full);
+                if !server.is_full {
+                    server.saved = server.writes;
+                }
+            }
             Order::DropSlots(slots) => server.slots = server.slots.without(slots),
+            Order::Withdraw(_) => server.order = None,
+            _ => {
+                server.order = Some(order.clone());
+                if *order == Order::Demote && server.is_full {
+                    return Err(CommandFault::Declined(silent("Errors trying to SHUTDOWN")));
+                }
+                if is_whole {
+                    self.restart(index);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn give(&mut self, command: &SiteCommand, is_whole: bool) -> Result<(), CommandFault> {
+        let SiteCommand::Order {
+            address,
+            run_id,
+            order,
+        } = command
+        else {
+            return Ok(());
+        };
+        let index = self.find(address).map_err(CommandFault::Declined)?;
+        if *run_id != self.servers[index].run.to_string() {
+            return Ok(());
+        }
+        self.order(index, order, is_whole)
+    }
+
+    fn take_role(&mut self, index: usize, order: &Order) {
+        let server = &mut self.servers[index];
+        match order {
             Order::Demote => (server.is_standby, server.saved) = (true, server.writes),
             Order::Promote => {
-                (server.is_standby, server.is_fed, server.writes) = (false, false, server.saved);
+                // Only a cluster node has an AOF.
+                if server.is_standby {
+                    server.writes = server.saved;
+                }
+                (server.is_standby, server.is_fed) = (false, false);
                 server.slots = self.layout[server.shard]
                     .iter()
                     .take(3)
@@ -308,7 +381,8 @@ impl Site {
             .iter()
             .all(|it| it.is_standby && self.is_up(it))
         {
-            self.is_sealed |= self.drained.is_some();
+            let record = self.record();
+            self.is_sealed |= self.drained.is_some() && !Presence::of(&record, 0).is_promoted;
         } else if masters.iter().any(|it| it.fence == 0) {
             (self.drained, self.is_sealed) = (None, false);
         } else if masters.len() == self.acknowledged.len()
@@ -318,7 +392,8 @@ impl Site {
         }
     }
 
-    fn tick(&mut self) {
+    /// The servers and their clients act.
+    pub fn serve(&mut self) {
         if let Some((index, _, stays_down)) =
             self.accident.take_if(|(_, time, _)| *time <= self.now)
         {
@@ -340,8 +415,15 @@ impl Site {
                 .filter(|it| it.is_replica && it.shard == shard && it.up_from <= now)
                 .for_each(|it| it.writes = writes);
         }
+    }
+
+    fn tick(&mut self) {
+        self.serve();
         if self.has_feeder {
             self.feed();
+        }
+        if self.has_recorder && !self.is_recorder_stuck {
+            self.announced = self.record().intent;
         }
         if self.has_recorder && !self.is_recorder_stuck && self.now.is_multiple_of(6 * TICK) {
             self.record_writes();
@@ -407,7 +489,13 @@ impl Site {
     fn info(&self, index: usize) -> Information {
         let server = &self.servers[index];
         let id = if server.is_fed {
-            Stream::new("east", CHAIN, server.shard, self.acknowledged.len()).id()
+            Stream::new(
+                "east",
+                &self.followed,
+                server.shard,
+                self.acknowledged.len(),
+            )
+            .id()
         } else {
             "1".repeat(40)
         };
@@ -418,7 +506,8 @@ impl Site {
         };
         Information::of(&format!(
             "run_id:{}\ncluster_enabled:{}\nloading:0\nrole:{}\nmaster_replid:{id}\nmaster_repl_offset:{}\nmin-replicas-to-write:{}\n\
-             rdb_bgsave_in_progress:0\nrdb_changes_since_last_save:{}\ncluster_state:{}\nmaster_link_status:up\n{keys}",
+             rdb_bgsave_in_progress:0\nrdb_changes_since_last_save:{}\ncluster_state:{}\nmaster_link_status:up\n\
+             rdb_saves:{}\nrdb_last_bgsave_status:{}\naof_enabled:{}\nreplica-announce-ip:{}\n{keys}",
             server.run,
             u8::from(!server.is_standby),
             if server.is_standby || server.is_replica {
@@ -430,6 +519,18 @@ impl Site {
             server.fence,
             server.writes.saturating_sub(server.saved),
             if self.is_serving(index) { "ok" } else { "fail" },
+            server.saves,
+            if server.has_failed_to_save {
+                "err"
+            } else {
+                "ok"
+            },
+            u8::from(!server.is_standby),
+            if server.order.is_some() {
+                "midships-order-any"
+            } else {
+                ""
+            },
         ))
     }
 
@@ -440,13 +541,17 @@ impl Site {
             "recorder" if self.has_recorder => {
                 data.insert("recoverable".to_owned(), String::new());
                 data.extend(
-                    self.drained
-                        .as_ref()
-                        .map(|(fence, _)| (DRAINED.to_owned(), format!("{fence} own"))),
+                    self.drained.as_ref().map(|(fence, _)| {
+                        (DRAINED.to_owned(), format!("{fence} {}", self.own_chain))
+                    }),
                 );
                 data.extend(
                     self.is_sealed
-                        .then(|| (SEALED.to_owned(), "own".to_owned())),
+                        .then(|| (SEALED.to_owned(), self.own_chain.clone())),
+                );
+                data.extend(
+                    self.announced
+                        .map(|id| (ANNOUNCED.to_owned(), id.to_string())),
                 );
             }
             "after" => drop(data.insert("revision".to_owned(), self.revision.to_string())),
@@ -522,16 +627,7 @@ impl Simulation for Site {
                         .extend(value.clone().map(|value| (key.clone(), value)));
                 }
             }
-            SiteCommand::Order {
-                address,
-                run_id,
-                order,
-            } => {
-                let index = self.find(address).map_err(CommandFault::Declined)?;
-                if *run_id == self.servers[index].run.to_string() {
-                    self.order(index, order);
-                }
-            }
+            SiteCommand::Order { .. } => self.give(command, true)?,
             SiteCommand::Usual(Command::Redis { address, request }) => {
                 let index = self.find(address).map_err(CommandFault::Declined)?;
                 match request {
@@ -564,6 +660,22 @@ impl Simulation for Site {
         Ok(())
     }
 
+    /// An order is stored first, and then the server is shut down.
+    fn requests(&self, command: &SiteCommand) -> usize {
+        1 + usize::from(matches!(
+            command,
+            SiteCommand::Order {
+                order: Order::Demote | Order::Promote | Order::Join,
+                ..
+            }
+        ))
+    }
+
+    fn perform_partly(&mut self, now: Moment, command: &SiteCommand, _: usize) {
+        self.advance(now);
+        drop(self.give(command, false));
+    }
+
     fn advance(&mut self, to: Moment) {
         // Nothing changes during a long wait.
         self.now = self.now.max(to.saturating_sub(30_000) / TICK * TICK);
@@ -577,7 +689,8 @@ impl Simulation for Site {
         let record = self.record();
         let servers = self.servers.iter().map(|it| {
             format!(
-                "{} {} {} {} {}\n",
+                "{:?} {} {} {} {} {}\n",
+                it.order,
                 it.is_standby,
                 it.is_fed,
                 it.fence > 0,
@@ -586,6 +699,7 @@ impl Simulation for Site {
             )
         });
         let keys = (
+            record.intent.is_some(),
             record.stop.is_some(),
             record.handover.is_some(),
             record.promotion.map(|it| it.is_serving),
@@ -600,6 +714,7 @@ impl Simulation for Site {
             (
                 self.is_up(it),
                 it.known.len(),
+                it.saves,
                 it.is_standby && it.saved == it.writes,
             )
         });
@@ -607,7 +722,8 @@ impl Simulation for Site {
             .status
             .map(|it| (it.is_synced, it.stop.map(|it| it.is_final)));
         format!(
-            "{} {:?} {stopped:?} {} {}",
+            "{} {} {:?} {stopped:?} {} {}",
+            self.announced.is_some(),
             self.fingerprint(),
             servers.collect::<Vec<_>>(),
             self.drained.is_some(),

@@ -55,6 +55,8 @@ case "$answer" in
       (. /scripts/users.sh && refresh_users) || true
     fi
 <% if isCluster %>
+    # The start script recognizes a stale order by the time of this file.
+    touch "$run/answered" || true
     # A standby serves no clients. Its feeder reports whether it is up to date.
     [ ! -e /data/midships-standby ] || exit 0
     if [ "$1" = alive ]; then

@@ -71,9 +71,7 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-standby"]
     verbs: [get, patch]
-  {{- end }}
-  {{- if eq (include "<< chart >>.siteRole" $) "Standby" }}
-  # A demotion waits until the recorder has stored every write.
+  # A role change waits until the recorder has stored the last writes, or has told the other site.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-recorder"]

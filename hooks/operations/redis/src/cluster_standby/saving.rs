@@ -1,0 +1,79 @@
+//! The step that proves, while clients still write, that each server has room for the RDB file of its demotion.
+
+use std::collections::BTreeMap;
+
+use midships_client_redis::site_role::Order;
+use midships_engine::step::{Problem, Verdict};
+use midships_operations_workloads::verdict::{act, wait};
+use serde::{Deserialize, Serialize};
+
+use super::command::SiteCommand;
+use super::site::{Member, Site};
+use crate::query::Observation;
+
+/// How many saves a server had begun when the step was planned.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(super) struct Baseline {
+    run_id: String,
+    saves: u64,
+}
+
+/// By pod.
+pub(super) type Baselines = BTreeMap<String, Baseline>;
+
+fn baseline(one: Member) -> Baseline {
+    Baseline {
+        run_id: one.info.text("run_id").unwrap_or_default().to_owned(),
+        saves: one.info.value("rdb_saves").unwrap_or(0),
+    }
+}
+
+pub(super) fn baselines<'a>(members: impl IntoIterator<Item = Member<'a>>) -> Baselines {
+    let entry = |one: Member| (one.server.pod.clone(), baseline(one));
+    members.into_iter().map(entry).collect()
+}
+
+/// The refusal for a server whose last save has failed.
+fn no_room(one: Member) -> Problem {
+    Problem::new(
+        format!("pod {}", one.server.pod),
+        "it cannot save an RDB file, which the role change needs; its volume is probably full",
+        "free or expand the volume so that it has room for two RDB files, then retry. If the server has save points, it rejects writes \
+         until then; an upgrade with the role Primary also lets it save again",
+    )
+}
+
+/// Saves each server twice if `is_required`, because a save needs room beside the previous file. Otherwise it tries once.
+pub(super) fn data_saved(
+    site: &Site,
+    before: &Baselines,
+    is_required: bool,
+    seen: &Observation,
+) -> Verdict<SiteCommand> {
+    let (mut orders, mut busy) = (Vec::new(), None);
+    for (pod, before) in before {
+        let Some(one) = site
+            .member(pod, seen)
+            .filter(|one| !one.is_loading() && !one.is_saving())
+        else {
+            busy = Some(format!("pod {pod} has not saved its data yet"));
+            continue;
+        };
+        let now = baseline(one);
+        let saves = if now.run_id == before.run_id {
+            now.saves.saturating_sub(before.saves)
+        } else {
+            now.saves
+        };
+        if is_required && saves > 0 && one.has_failed_to_save() {
+            return Verdict::Fail(no_room(one));
+        }
+        if saves <= u64::from(is_required) {
+            orders.push(one.order(Order::Save));
+        }
+    }
+    match busy {
+        Some(why) if orders.is_empty() => wait(why),
+        _ => act(orders, "saving an RDB file on each server"),
+    }
+}
