@@ -62,6 +62,8 @@ def delayed(trial: Trial) -> None:
         trial.equal([pod["status"]["phase"] for pod in release.pods()], ["Pending"], "the server without its password")
         trial.bed.api.delete("resourcequotas", namespace, "secrets")
         release.await_ready()
+        binding = f"{release.full_name}-init-password"
+        until("the Job has revoked its permissions", lambda: not trial.bed.api.get("rolebindings", namespace, binding).get("subjects"), 30)
         trial.check("NOAUTH" in release.run(release.pod_names()[0], "redis-cli ping"), "the server needs no password")
         release.refused("upgrade", {"tuning": {"configuration": {"maxmemory-samples": "many"}}})
         result = Helm.rollback(release, 1, 3).finish()

@@ -490,9 +490,7 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-standby"]
     verbs: [get, patch]
-  {{- end }}
-  {{- if eq (include "redis-cluster.siteRole" $) "Standby" }}
-  # A demotion waits until the recorder has stored every write.
+  # A role change waits until the recorder has stored the last writes, or has told the other site.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-recorder"]
@@ -842,9 +840,7 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-standby"]
     verbs: [get, patch]
-  {{- end }}
-  {{- if eq (include "redis-cluster.siteRole" $) "Standby" }}
-  # A demotion waits until the recorder has stored every write.
+  # A role change waits until the recorder has stored the last writes, or has told the other site.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-recorder"]

@@ -216,6 +216,11 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
+  # No hook may follow, so the Job gives up these permissions itself.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings]
+    resourceNames: ["{{ $name }}-init-password"]
+    verbs: [patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -44,7 +44,8 @@ end_own_epoch() {
     elif echo "$elections" | grep -q "\"masterBrokerId\":${identity##*#}[,}]"; then
       echo 'the controllers still list this broker as the master: requesting a new election'
       was_master=yes
-      ask "$leader" 1002 "$group" >/dev/null 2>&1 || true
+      # The response begins with two binary lengths.
+      echo "controller $leader responds: $(ask "$leader" 1002 "$group" 2>&1 | tr -cd '[:print:]' | cut -c 1-400)"
     else
       [ "$was_master" = yes ] || yield_to_previous_master
       return 0

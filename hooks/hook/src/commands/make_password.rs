@@ -1,12 +1,16 @@
 //! `make-password`: creates a Secret with a random password, unless it exists.
 
 use clap::Args;
+use k8s_openapi::api::rbac::v1::RoleBinding;
 use midships_client_kubernetes::Client;
 use midships_engine::journal::hexadecimal;
+use midships_model::input::INIT_PASSWORD;
 use midships_model::redis::authentication::PASSWORD_KEY;
 use ring::rand::{SecureRandom, SystemRandom};
 use secrecy::SecretString;
+use serde_json::json;
 
+use crate::input::arguments::job_name;
 use crate::kubernetes::connection::run_command;
 use crate::output::exit::Exit;
 use crate::output::log;
@@ -47,6 +51,18 @@ pub fn make(
             } else {
                 format!("Secret {secret}: already exists, left unchanged")
             });
+        }
+        // The permission to create Secrets includes tokens of any ServiceAccount, and the hook that removes it may never run.
+        // The RoleBinding stays, because `helm install --wait` expects it to exist.
+        if let Some(job) = job_name().filter(|job| *job == format!("{cluster}-{INIT_PASSWORD}")) {
+            let revoked = client
+                .resources::<RoleBinding>()
+                .patch(&job, json!({"subjects": null}));
+            if let Err(error) = revoked.await {
+                log::note(&format!(
+                    "WARNING: this Job keeps its permissions until the next hook Job: {error}"
+                ));
+            }
         }
         Ok(Exit::Done)
     })

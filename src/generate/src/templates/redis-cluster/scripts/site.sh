@@ -7,13 +7,24 @@
 # Exists while the volume belongs to a standby.
 standby_marker=/data/midships-standby
 
-# Carries out the order that the previous container of this pod has left. It must run before the configuration is written again.
+# Prints the order that the previous container of this pod has left. A server that still answered probes well after an order was not
+# shut down for it, and may have accepted writes since.
+pending_order() {
+  order="$(sed -n 's/^replica-announce-ip "\{0,1\}midships-order-\([a-z]*\).*$/\1/p' "${configuration:?}" 2>/dev/null)" || return 0
+  if [ -n "$order" ] && [ -e "${run:?}/answered" ] && [ "$(stat -c %Y "$run/answered")" -gt $(($(stat -c %Y "$configuration") + 5)) ]; then
+    echo "ignoring the stale order to $order this server" >&2
+  else
+    echo "$order"
+  fi
+}
+
+# Carries out that order. It must run before the configuration is written again.
 take_site_role() {
-  case "$(sed -n 's/^replica-announce-ip "\{0,1\}midships-order-\([a-z]*\).*$/\1/p' "${configuration:?}" 2>/dev/null)" in
+  case "$(pending_order)" in
     demote)
       echo 'starting as a standby'
       # The RDB file of the shutdown has every write, so the AOF needs no conversion.
-      if [ -n "$(find "${snapshot:?}" -newer "$configuration" 2>/dev/null)" ]; then
+      if [ -n "$(find "${snapshot:?}" -newer "${configuration:?}" 2>/dev/null)" ]; then
         remove_append_only_file
       fi
       : >"$standby_marker"
