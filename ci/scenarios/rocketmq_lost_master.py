@@ -97,8 +97,12 @@ def check_restore(release: Release) -> None:
 
 
 def check_discard(release: Release) -> None:
-    """The explicit field gives up the messages, and the replica follows the empty master."""
+    """The explicit field gives up the messages of a replica that cannot read its log, which then follows the empty master."""
+    end = int(asked(release, 0, RUNTIME)["table"]["commitLogMaxOffset"])
     lose_volume(release)
+    size = release.values["brokers"]["commitLogFileMegabytes"] << 20
+    file = f"/data/store/commitlog/{end - end % size:020}"
+    shell(release, REPLICA, f"dd if=/dev/zero of={file} bs=1 seek={max(end % size - 600, 0)} count=600 conv=notrunc")
     release.succeed("upgrade", {"brokers": {"discardUnreadMessages": True}})
     release.trial.equal(asked(release, 0, RUNTIME)["table"]["commitLogMaxOffset"], "0", "commit log offset after the discard")
     release.await_ready()

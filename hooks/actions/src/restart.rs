@@ -10,25 +10,33 @@ use midships_client_kubernetes::caller::Result;
 use midships_client_kubernetes::fields::component_of;
 use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
 use midships_client_kubernetes::{Client, Place, Refusal, Store};
+use midships_engine::world::StoreFault;
 use midships_model::desired::Desired;
 use midships_model::{rabbitmq, redis, redis_cluster, redis_sentinel, rocketmq};
 use serde_json::{Value, json};
 
 use crate::checks::{RESTARTS, conflict, doomed_pod, doomed_volume, open_plan};
 
-/// The Job checks this too, but a refused restart must not leave pods marked.
+/// The Job checks this too, but a refused restart must not leave pods marked. What cannot be read is therefore a refusal.
 pub(crate) async fn check(client: &Client, place: &Place, pods: &[Pod]) -> Result<()> {
     let claims = client
         .list(&format!("{CLUSTER_LABEL}={}", place.full_name))
-        .await
-        .unwrap_or_default();
+        .await?;
     if let Some(pod) = doomed_pod(pods, &claims) {
         return Err(conflict(&doomed_volume(pod)));
     }
-    let journal = Store::new(client.clone(), &place.full_name)
+    let journal = match Store::new(client.clone(), &place.full_name)
         .read_journal()
         .await
-        .unwrap_or_default();
+    {
+        Ok(journal) => journal,
+        Err(StoreFault::Missing { .. }) => return Ok(()),
+        Err(fault) => {
+            return Err(Refusal::conflict(format!(
+                "an operation may be unfinished, because the journal cannot be read: {fault:?}; fix that, and try again"
+            )));
+        }
+    };
     open_plan(&journal, Some(RESTARTS)).map_or(Ok(()), |problem| Err(conflict(&problem)))
 }
 

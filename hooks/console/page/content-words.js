@@ -30,6 +30,7 @@ export const contentWords = {
   lettersWaiting: ["Waiting", "待处理"],
   oldestLetters: ["Only the oldest are listed. A resend includes all that are waiting.", "仅列出最早的死信。重发会包含所有待处理的死信。"],
   resend: ["Resend", "重发"],
+  retryTopics: ["Retry topics", "重试 Topic"],
   resendHelp: [
     "A Job resends {count} dead letters to this group only. If it is interrupted, it resumes, and a few messages may arrive twice.",
     "将由 Job 把 {count} 条死信仅重发给此消费组。Job 中断后会继续执行，少量消息可能重复投递。",

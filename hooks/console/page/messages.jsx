@@ -14,7 +14,7 @@ import { Language, useWords } from "./words.js";
 /**
  * @typedef {{ id: string, topic: string, broker: string, queue: number, offset: number, stored: string, tag: string, keys: string,
  *   groups?: Record<string, string>, body?: string, isBodyCut?: boolean, properties?: Record<string, string> }} Message
- * @typedef {{ broker: string, queue: number, start: number, end: number }} Span
+ * @typedef {{ broker: string, queue: number, start: number, end: number, retryTopics: string[] }} Span
  * @typedef {{ count: number, details: { group: string, queues: Span[] } }} Preview
  */
 
@@ -123,7 +123,11 @@ function ResendDialog({ preview: { count, details }, onCancel, onConfirm }) {
       <DialogContent>
         <DialogContentText sx={{ mb: 2 }}>{word("resendHelp").replace("{count}", String(count))}</DialogContentText>
         <Rows label={word("deadLetters")} rows={details.queues} keyOf={(/** @type {Span} */ { broker, queue }) => `${broker}/${queue}`}
-          columns={[["Broker", (/** @type {Span} */ { broker }) => broker], [word("deadLetters"), (/** @type {Span} */ { start, end }) => end - start]]} />
+          columns={[
+            ["Broker", (/** @type {Span} */ { broker }) => broker],
+            [word("deadLetters"), (/** @type {Span} */ { start, end }) => end - start],
+            [word("retryTopics"), (/** @type {Span} */ { retryTopics }) => retryTopics.join(", ")],
+          ]} />
       </DialogContent>
       <DialogActions>
         <Button onClick={onCancel}>{word("no")}</Button>

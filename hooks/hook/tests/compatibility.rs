@@ -312,7 +312,7 @@ async fn released_saved_logs_open() {
         let saved = SavedLogs::read(&Holding(read(&path)), &place)
             .await
             .unwrap();
-        let files = saved.config_map().binary_data.as_ref().unwrap();
+        let files = saved.config_map().binary_data.clone().unwrap_or_default();
         assert_eq!(saved.list().len(), files.len(), "{}", path.display());
         for log in saved.list() {
             let mut stored = String::new();

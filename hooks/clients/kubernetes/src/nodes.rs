@@ -25,6 +25,8 @@ pub struct Stranded {
     pub node: String,
     /// Whether that node is deleted or out of service.
     pub is_fenced: bool,
+    /// Whether no such Node exists. It may still be about to register, under a name that the volume does not show.
+    pub is_absent: bool,
 }
 
 impl Stranded {
@@ -36,8 +38,26 @@ impl Stranded {
             claim: claim.to_owned(),
             node: node.to_owned(),
             is_fenced,
+            is_absent: false,
         }
     }
+
+    /// A pod whose volume can be used only on `holders`, unless one of them is ready. `label` is the volume's name for them.
+    fn on(pod: &str, claim: &str, label: &str, holders: &[Node]) -> Option<Self> {
+        let node = holders
+            .first()
+            .map_or_else(|| label.to_owned(), ResourceExt::name_any);
+        (!holders.iter().any(is_ready)).then(|| Self {
+            is_absent: holders.is_empty(),
+            ..Self::new(pod, claim, &node, holders.iter().all(is_fenced))
+        })
+    }
+}
+
+/// Whether a node has this name, with or without its domain.
+fn is_named(node: &Node, name: &str) -> bool {
+    let own = node.name_any();
+    own == name || own.split('.').next() == Some(name)
 }
 
 /// Whether a pod's node has stopped reporting. The node controller clears only `Ready`, while a kubelet also clears `ContainersReady`.
@@ -145,19 +165,19 @@ impl Client {
             let Some((key, value)) = volume.as_ref().and_then(node_label) else {
                 continue;
             };
-            let nodes = Resources::<Node>::of(self, None).about("Nodes");
-            let holders = nodes.list(&format!("{key}={value}")).await?;
-            if !holders.iter().any(is_ready) {
-                let node = holders
-                    .first()
-                    .map_or_else(|| value.to_owned(), ResourceExt::name_any);
-                found.push(Stranded::new(
-                    &pod,
-                    &claim.uid().unwrap_or_default(),
-                    &node,
-                    holders.iter().all(is_fenced),
-                ));
+            let nodes = || Resources::<Node>::of(self, None).about("Nodes");
+            let mut holders = nodes().list(&format!("{key}={value}")).await?;
+            if holders.is_empty() {
+                // A node that has registered again gets its topology labels later.
+                holders = nodes().list("").await?;
+                holders.retain(|node| is_named(node, value));
             }
+            found.extend(Stranded::on(
+                &pod,
+                &claim.uid().unwrap_or_default(),
+                value,
+                &holders,
+            ));
         }
         Ok(found)
     }

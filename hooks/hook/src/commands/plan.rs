@@ -31,7 +31,7 @@ fn preview(
         is_run: false,
         scope: Scope::Usual,
         skips_restarts: false,
-        consents_to_loss: true,
+        given_up: Some(&std::collections::BTreeSet::new()),
     })?;
     Ok(session.plan(
         phase

@@ -6,7 +6,7 @@ use futures::future::LocalBoxFuture;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use midships_client_kubernetes::fields::{condition, has_condition};
-use midships_client_kubernetes::inventory::Change;
+use midships_client_kubernetes::inventory::{self, CREATED_TOGETHER, Change};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_client_kubernetes::{Client, Error, nodes};
 use midships_engine::step::{Moment, Unanswered};
@@ -59,27 +59,29 @@ fn moment(time: Option<&Time>) -> Option<Moment> {
     time?.0.as_millisecond().try_into().ok()
 }
 
+/// `member` already has the creation time of its volume.
 fn describe_pod(member: &mut Member, pod: &Pod) {
-    let status = pod.status.clone().unwrap_or_default();
-    let ready = condition(pod, "Ready");
+    let history = inventory::Member::from(pod.clone());
+    let is_first_pod = history.created <= member.volume_created + CREATED_TOGETHER;
     member.uid = (!pod.is_terminating()).then(|| pod.uid().to_owned());
     member.is_ready = member.uid.is_some() && has_condition(pod, "Ready");
     if member.is_ready {
-        let containers = status.container_statuses.iter().flatten();
-        let server = pod.spec.as_ref().and_then(|spec| {
-            containers
-                .into_iter()
-                .find(|it| Some(&it.name) == spec.containers.first().map(|it| &it.name))
-        });
+        let name = pod
+            .spec
+            .as_ref()
+            .and_then(|spec| Some(&spec.containers.first()?.name));
+        let mut containers = pod
+            .status
+            .iter()
+            .flat_map(|it| it.container_statuses.iter().flatten());
+        let server = containers.find(|it| Some(&it.name) == name);
         member.ready_since = server.and_then(|server| {
             moment(server.state.as_ref()?.running.as_ref()?.started_at.as_ref())
         });
-    } else {
-        member.down_since = moment(
-            ready
-                .and_then(|ready| ready.last_transition_time.as_ref())
-                .or(pod.metadata.creation_timestamp.as_ref()),
-        );
+        member.has_kept_writes = is_first_pod && server.is_some_and(|it| it.restart_count == 0);
+    } else if history.was_ready {
+        member.down_since =
+            moment(condition(pod, "Ready").and_then(|it| it.last_transition_time.as_ref()));
     }
     member.is_unschedulable = nodes::is_unschedulable(pod);
     member.unreachable_node = pod
@@ -109,14 +111,14 @@ impl Members {
             .await?;
         let claims = client.list::<PersistentVolumeClaim>(&selector).await?;
         for member in groups.iter_mut().flat_map(|group| &mut group.members) {
-            if let Some(pod) = pods.iter().find(|pod| pod.name() == member.pod) {
-                describe_pod(member, pod);
-            }
             if let Some(claim) = nodes::data_claim(&member.pod, &claims) {
                 member.is_claim_deleted = claim.is_terminating();
                 member.volume_created =
                     moment(claim.metadata.creation_timestamp.as_ref()).unwrap_or(0);
                 member.claim = Some(claim.clone().into());
+            }
+            if let Some(pod) = pods.iter().find(|pod| pod.name() == member.pod) {
+                describe_pod(member, pod);
             }
         }
         Ok(())
@@ -170,6 +172,48 @@ impl Adapter for Members {
             Command::Server(pod, order) => self.servers.order(pod, *order).await,
             Command::DeleteClaim(claim) => client.change(&Change::DeleteClaim(claim.clone())).await,
             Command::Evict(pod, uid) => evict(client, pod, uid).await,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    const VOLUME_CREATED: &str = "2026-01-01T00:00:00Z";
+    const LATER: &str = "2026-01-02T00:00:00Z";
+
+    fn described(created: &str, status: &Value) -> Member {
+        let pod = json!({"metadata": {"uid": "a", "creationTimestamp": created}, "spec": {"containers": [{"name": "server"}]}, "status": status});
+        let mut member = Member::default();
+        member.volume_created = moment(Some(&Time(VOLUME_CREATED.parse().unwrap()))).unwrap();
+        describe_pod(&mut member, &serde_json::from_value(pod).unwrap());
+        member
+    }
+
+    #[test]
+    fn the_age_of_a_replacement_pod_is_not_the_time_at_which_its_server_went_down() {
+        let unready = json!([{"type": "Ready", "status": "False", "lastTransitionTime": LATER}]);
+        let pending = json!({"conditions": [{"type": "PodScheduled", "status": "False", "lastTransitionTime": LATER}]});
+        for status in [pending, json!({"startTime": LATER, "conditions": unready})] {
+            assert_eq!(described(LATER, &status).down_since, None);
+        }
+        let failed = json!({"startTime": VOLUME_CREATED, "conditions": unready});
+        assert!(described(VOLUME_CREATED, &failed).down_since.is_some());
+    }
+
+    #[test]
+    fn only_the_first_container_on_a_volume_has_never_restarted() {
+        for (created, restarts, expected) in [
+            (VOLUME_CREATED, 0, true),
+            (VOLUME_CREATED, 1, false),
+            (LATER, 0, false),
+        ] {
+            let container = json!({"name": "server", "restartCount": restarts, "ready": true, "image": "", "imageID": ""});
+            let status = json!({"conditions": [{"type": "Ready", "status": "True"}], "containerStatuses": [container]});
+            assert_eq!(described(created, &status).has_kept_writes, expected);
         }
     }
 }

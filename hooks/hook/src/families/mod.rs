@@ -4,7 +4,7 @@ mod certificate_metrics;
 mod rabbitmq;
 pub mod redis;
 pub mod registration;
-mod rocketmq;
+pub mod rocketmq;
 #[cfg(test)]
 mod secret_tests;
 

@@ -89,8 +89,8 @@ pub struct Context<'a> {
     pub scope: Scope,
     /// Whether rolling restarts are left out, because a switchover could choose a pod whose PVC is being deleted.
     pub skips_restarts: bool,
-    /// Whether a `discard…` field that is on also covers data that no scale-in removes.
-    pub consents_to_loss: bool,
+    /// If a `discard…` field also covers data that no scale-in removes: the pods that were down when it was turned on.
+    pub given_up: Option<&'a std::collections::BTreeSet<String>>,
 }
 
 /// Which of a family's operations a run includes.

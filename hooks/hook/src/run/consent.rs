@@ -1,17 +1,23 @@
 //! Limits the `discard…` fields to what a Helm change asked for.
 //!
 //! A field covers a scale-in in every Job that Helm runs. It covers the loss of other data only in the change that turns it on, and in
-//! retries of that change. The lease records that change, because the post-upgrade Job cannot see the previous values.
+//! retries of that change within a day. The lease records that change and the pods that were down then, because the post-upgrade Job
+//! cannot see the previous values.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use midships_engine::journal::hash;
 use midships_engine::remedy::Remedy::{Reapply, Upgrade};
-use midships_engine::step::Problem;
+use midships_engine::step::{Moment, Problem};
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// The lease key with the state of the chart's field for losses: [`OFF`], [`USED`] or the hash of the values that turned it on.
 pub const MARK: &str = "consent";
+/// The lease key with the [`Scope`]. It is apart from [`MARK`], which older hooks compare as a whole.
+const SCOPE: &str = "consentScope";
+/// How long a retry counts as the same change.
+const VALIDITY: Moment = 24 * 3_600_000;
 const OFF: &str = "off";
 const USED: &str = "used";
 
@@ -97,32 +103,52 @@ pub enum Origin<'a> {
     Other,
 }
 
+/// What a run finds besides its values.
+pub struct Circumstances<'a> {
+    /// Reads a key of the lease.
+    pub mark: &'a dyn Fn(&str) -> Option<String>,
+    pub now: Moment,
+    /// The server pods that are missing or not ready.
+    pub down: BTreeSet<String>,
+}
+
+/// What the release looked like at the change in [`MARK`].
+#[derive(Debug, Default, Deserialize, Serialize)]
+struct Scope {
+    given: Moment,
+    down: BTreeSet<String>,
+    /// The values of [`SIZES`] that the servers may still have.
+    sizes: [Option<u64>; 2],
+}
+
 /// What the `discard…` fields allow in one run.
 #[derive(Debug, Default)]
 pub struct Consent {
-    /// Whether the chart's field allows giving up data that no scale-in removes.
-    pub covers_loss: bool,
+    /// If the chart's field allows giving up data that no scale-in removes: the pods that were down when it was turned on.
+    pub given_up: Option<BTreeSet<String>>,
     /// The JSON pointers of the fields that are on and allow nothing, each with the value that the operations get instead.
     pub withheld: BTreeMap<String, Value>,
-    /// The new [`MARK`], if this run decides it.
-    pub mark: Option<String>,
+    /// The keys of the lease that this run decides.
+    pub marks: Vec<(&'static str, String)>,
     /// The fields that are on and do not allow all that they could.
     limited: Vec<(&'static Field, Value)>,
 }
 
 impl Consent {
-    /// Decides from the run's values and the stored [`MARK`].
-    pub fn of(chart: &str, values: &Value, origin: Origin<'_>, stored: Option<&str>) -> Self {
+    /// Decides from the run's values and the lease.
+    pub fn of(chart: &str, values: &Value, origin: Origin<'_>, found: &Circumstances<'_>) -> Self {
         let (mut consent, is_helm) = (Self::default(), !matches!(origin, Origin::Other));
         for field in fields(chart) {
             if field.covers_loss && is_helm {
-                let mark = next_mark(field, values, origin, stored);
-                consent.covers_loss = ![OFF, USED].contains(&mark.as_str());
-                consent.mark = Some(mark);
+                let (mark, scope) = next_mark(field, values, origin, found);
+                let stored = serde_json::to_string(&scope).unwrap_or_default();
+                consent.given_up = (![OFF, USED].contains(&mark.as_str())).then_some(scope.down);
+                // The scope comes first, so that a new mark never goes with an old one.
+                consent.marks = vec![(SCOPE, stored), (MARK, mark)];
             }
             let Some(setting) = field
                 .setting(values)
-                .filter(|_| !(field.covers_loss && consent.covers_loss))
+                .filter(|_| !(field.covers_loss && consent.given_up.is_some()))
             else {
                 continue;
             };
@@ -138,6 +164,13 @@ impl Consent {
                 consent.limited.push((field, setting.clone()));
             }
         }
+        // It may cover another group than the one that a refusal is about.
+        let active = fields(chart).filter(|field| {
+            field.covers_loss && field.covers_scale_in && consent.given_up.is_some()
+        });
+        consent
+            .limited
+            .extend(active.map(|field| (field, true.into())));
         consent
     }
 
@@ -153,8 +186,8 @@ impl Consent {
         let path = field.path;
         Some(if field.covers_loss {
             format!(
-                "`{path}` is set already, but it gives up lost data only in the upgrade that turns it on. To use it, {Upgrade} with \
-                 it off, which may fail, and then with it on"
+                "`{path}` is set already, but it gives up only data that was lost before the upgrade that turns it on. To use it, \
+                 {Upgrade} with it off, which may fail, and then with it on"
             )
         } else {
             format!(
@@ -165,29 +198,59 @@ impl Consent {
 
     /// The [`MARK`] after the post-upgrade operations have succeeded, if it changes.
     pub fn mark_after_use(&self) -> Option<&'static str> {
-        self.covers_loss.then_some(USED)
+        self.given_up.as_ref().map(|_| USED)
     }
 }
 
-fn next_mark(field: &Field, values: &Value, origin: Origin<'_>, stored: Option<&str>) -> String {
-    if field.setting(values).is_none() {
-        return OFF.to_owned();
-    }
-    let change = hash(&values.to_string());
-    let is_retry = stored == Some(change.as_str());
-    let is_asked = match origin {
-        Origin::Upgrade(Some(applied)) if field.setting(applied) != field.setting(values) => {
-            let size = |values: &Value, pointer| values.pointer(pointer).and_then(Value::as_u64);
-            !SIZES
-                .iter()
-                .any(|pointer| size(values, pointer) < size(applied, pointer))
-        }
-        // The same values were applied without hooks.
-        Origin::Upgrade(Some(applied)) => is_retry || (stored == Some(OFF) && applied == values),
-        Origin::Upgrade(None) | Origin::Applied => is_retry,
-        Origin::Rollback | Origin::Other => false,
+fn sizes(values: &Value) -> [Option<u64>; 2] {
+    SIZES.map(|pointer| values.pointer(pointer).and_then(Value::as_u64))
+}
+
+fn next_mark(
+    field: &Field,
+    values: &Value,
+    origin: Origin<'_>,
+    found: &Circumstances<'_>,
+) -> (String, Scope) {
+    let (stored, change) = ((found.mark)(MARK), hash(&values.to_string()));
+    let previous: Option<Scope> =
+        (found.mark)(SCOPE).and_then(|text| serde_json::from_str(&text).ok());
+    let is_scale_in = |before: [Option<u64>; 2]| {
+        sizes(values)
+            .iter()
+            .zip(before)
+            .any(|(now, before)| *now < before)
     };
-    if is_asked { change } else { USED.to_owned() }
+    let mut scope = Scope {
+        sizes: sizes(values),
+        ..Scope::default()
+    };
+    let is_asked = match origin {
+        Origin::Upgrade(Some(applied)) => {
+            // This upgrade may never be applied.
+            scope.sizes =
+                std::array::from_fn(|index| scope.sizes[index].max(sizes(applied)[index]));
+            if field.setting(applied) == field.setting(values) {
+                // The same values were applied without hooks.
+                stored.as_deref() == Some(OFF)
+                    && applied == values
+                    && previous.as_ref().is_some_and(|it| !is_scale_in(it.sizes))
+            } else {
+                !is_scale_in(sizes(applied))
+            }
+        }
+        _ => false,
+    };
+    let is_retry = |it: &Scope| stored.as_ref() == Some(&change) && found.now < it.given + VALIDITY;
+    match (origin, previous.filter(is_retry)) {
+        _ if field.setting(values).is_none() => (OFF.to_owned(), scope),
+        (Origin::Upgrade(_) | Origin::Applied, Some(earlier)) => (change, earlier),
+        _ if is_asked => {
+            (scope.given, scope.down) = (found.now, found.down.clone());
+            (change, scope)
+        }
+        _ => (USED.to_owned(), scope),
+    }
 }
 
 #[cfg(test)]
@@ -196,15 +259,38 @@ mod tests {
 
     use super::*;
 
+    /// A lease, a clock, and the pods that are down.
+    #[derive(Default)]
+    struct Release {
+        marks: BTreeMap<&'static str, String>,
+        now: Moment,
+        down: &'static str,
+    }
+
+    impl Release {
+        fn run(&mut self, chart: &str, values: &Value, origin: Origin<'_>) -> Consent {
+            let found = Circumstances {
+                mark: &|key| self.marks.get(key).cloned(),
+                now: self.now,
+                down: [self.down.to_owned()].into(),
+            };
+            let consent = Consent::of(chart, values, origin, &found);
+            self.marks.extend(consent.marks.clone());
+            consent
+        }
+    }
+
     /// Runs both Jobs of an upgrade, and returns whether each may give up data.
-    fn upgrade(mark: &mut Option<String>, old: &Value, new: &Value, succeeds: bool) -> [bool; 2] {
+    fn upgrade(release: &mut Release, old: &Value, new: &Value, succeeds: bool) -> [bool; 2] {
         [Origin::Upgrade(Some(old)), Origin::Applied].map(|origin| {
-            let consent = Consent::of("rocketmq", new, origin, mark.as_deref());
+            let consent = release.run("rocketmq", new, origin);
             let used = consent
                 .mark_after_use()
                 .filter(|_| succeeds && matches!(origin, Origin::Applied));
-            *mark = used.map(str::to_owned).or(consent.mark);
-            consent.covers_loss
+            release
+                .marks
+                .extend(used.map(|mark| (MARK, mark.to_owned())));
+            consent.given_up.is_some()
         })
     }
 
@@ -214,7 +300,11 @@ mod tests {
 
     #[test]
     fn a_loss_is_covered_by_the_change_that_sets_the_field_and_by_its_retries() {
-        let (off, on, mut mark) = (values(false, 2, "a"), values(true, 2, "a"), None);
+        let (off, on, mut mark) = (
+            values(false, 2, "a"),
+            values(true, 2, "a"),
+            Release::default(),
+        );
         assert_eq!(upgrade(&mut mark, &off, &on, false), [true; 2]);
         assert_eq!(upgrade(&mut mark, &on, &on, true), [true; 2], "a retry");
         assert_eq!(
@@ -234,7 +324,7 @@ mod tests {
             "another change"
         );
         assert_eq!(
-            upgrade(&mut None, &on, &on, true),
+            upgrade(&mut Release::default(), &on, &on, true),
             [false; 2],
             "left on under an older hook"
         );
@@ -245,30 +335,46 @@ mod tests {
         let (old, new, mut mark) = (
             values(false, 2, "a"),
             values(true, 1, "a"),
-            Some(OFF.to_owned()),
+            Release::default(),
         );
         assert!(
-            Consent::of("rocketmq", &new, Origin::Upgrade(Some(&old)), None)
+            Release::default()
+                .run("rocketmq", &new, Origin::Upgrade(Some(&old)))
                 .withheld
                 .is_empty()
+        );
+        upgrade(&mut mark, &old, &old, true);
+        assert_eq!(
+            upgrade(&mut mark, &new, &new, false),
+            [false; 2],
+            "after an apply without hooks"
         );
         assert_eq!(upgrade(&mut mark, &old, &new, false), [false; 2]);
         assert_eq!(upgrade(&mut mark, &new, &new, true), [false; 2]);
     }
 
     #[test]
+    fn a_retry_covers_the_pods_of_the_first_attempt_and_only_for_a_day() {
+        let (off, on) = (values(false, 2, "a"), values(true, 2, "a"));
+        let mut release = Release {
+            down: "first",
+            ..Release::default()
+        };
+        upgrade(&mut release, &off, &on, false);
+        (release.down, release.now) = ("second", VALIDITY - 1);
+        let retry = release.run("rocketmq", &on, Origin::Upgrade(Some(&on)));
+        assert_eq!(retry.given_up, Some(["first".to_owned()].into()));
+        release.now = VALIDITY;
+        assert_eq!(upgrade(&mut release, &on, &on, false), [false; 2]);
+    }
+
+    #[test]
     fn a_confirmation_text_applies_when_it_changes_and_never_to_an_action() {
         let [old, new] = ["a-1", "a-2"].map(|text| json!({"recovery": {"confirmation": text}}));
-        assert!(
-            Consent::of("rabbitmq", &new, Origin::Upgrade(Some(&old)), Some(USED))
-                .withheld
-                .is_empty()
-        );
+        let withheld = |origin| Release::default().run("rabbitmq", &new, origin).withheld;
+        assert!(withheld(Origin::Upgrade(Some(&old))).is_empty());
         for origin in [Origin::Upgrade(Some(&new)), Origin::Other] {
-            assert_eq!(
-                Consent::of("rabbitmq", &new, origin, Some(USED)).withheld["/recovery/confirmation"],
-                ""
-            );
+            assert_eq!(withheld(origin)["/recovery/confirmation"], "");
         }
     }
 
@@ -305,15 +411,10 @@ mod tests {
             for path in &found {
                 *values.pointer_mut(path).unwrap() = json!(true);
             }
-            let withheld: Vec<_> = Consent::of(
-                chart,
-                &values,
-                Origin::Other,
-                Some(&hash(&values.to_string())),
-            )
-            .withheld
-            .into_keys()
-            .collect();
+            let mut release = Release::default();
+            release.run(chart, &values, Origin::Upgrade(Some(&json!({}))));
+            let withheld = release.run(chart, &values, Origin::Other).withheld;
+            let withheld: Vec<_> = withheld.into_keys().collect();
             found.sort();
             assert_eq!(withheld, found, "{chart}");
         }

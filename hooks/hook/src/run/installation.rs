@@ -1,5 +1,6 @@
 //! What exists of a release when a run starts, and the checks that depend on it. The same for every family.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use jiff::{SignedDuration, Timestamp};
@@ -188,6 +189,25 @@ impl Installation {
         doomed_pod(&self.live.pods, &self.live.claims).map(doomed_volume)
     }
 
+    /// The pods of the StatefulSets that are missing or not ready.
+    pub fn pods_down(&self) -> BTreeSet<String> {
+        let is_ready = |name: &String| {
+            self.live
+                .pods
+                .iter()
+                .any(|pod| pod.name() == name && has_condition(pod, "Ready"))
+        };
+        let pods = self.live.sets.iter().flat_map(|set| {
+            let replicas = set
+                .spec
+                .as_ref()
+                .and_then(|spec| spec.replicas)
+                .unwrap_or(1);
+            (0..replicas).map(move |ordinal| format!("{}-{ordinal}", set.name()))
+        });
+        pods.filter(|name| !is_ready(name)).collect()
+    }
+
     /// Whether every server pod is ready.
     pub fn is_serving(&self) -> bool {
         self.live.pods.iter().all(|pod| has_condition(pod, "Ready"))
@@ -270,7 +290,10 @@ impl Installation {
     }
 
     /// Calls `compare` with the applied and the desired values, if the applied ones are known.
-    fn compare<T>(&self, compare: impl Fn(&Model, &Value, &Value, &Description) -> T) -> Option<T> {
+    pub fn compare<T>(
+        &self,
+        compare: impl Fn(&Model, &Value, &Value, &Description) -> T,
+    ) -> Option<T> {
         let chart = families::chart(&self.rollout.desired.chart)?;
         let mut old = (chart.defaults)();
         if !self.is_new() {

@@ -14,7 +14,7 @@ use midships_questions_releases::long_stop;
 
 use super::actions::{self, Actions};
 use super::connection_secret::{self, Stage as Secret};
-use super::consent::{self, Consent};
+use super::consent::{self, Circumstances, Consent};
 use super::installation::Installation;
 use super::stages::{self, Situation, Stage, State};
 use super::{components, guards, new_pods, probe, rebuild, stop, turn, zones};
@@ -124,14 +124,16 @@ impl<'a> Run<'a> {
         let installation = with_client(&desired.namespace, async |client| {
             Installation::read(client, rollout, run.file.revision, phase, succession).await
         })?;
-        let stored = tenure
-            .as_ref()
-            .and_then(|tenure| tenure.mark(consent::MARK));
+        let found = Circumstances {
+            mark: &|key| tenure.as_ref()?.mark(key),
+            now: clock.now(),
+            down: installation.pods_down(),
+        };
         run.consent = Consent::of(
             &desired.chart,
             &desired.values,
             installation.origin(),
-            stored.as_deref(),
+            &found,
         );
         for (pointer, off) in &run.consent.withheld {
             run.file.set(pointer, off.clone());
@@ -140,8 +142,8 @@ impl<'a> Run<'a> {
         installation.hide_chart_update(&mut run.file);
         if let Some(tenure) = tenure {
             tenure.set_succession(installation.succession.clone());
-            if let Some(mark) = &run.consent.mark {
-                tenure.set_mark(consent::MARK, mark);
+            for (key, mark) in &run.consent.marks {
+                tenure.set_mark(key, mark);
             }
         }
         (run.installation, run.tenure) = (Some(installation), tenure.clone());
@@ -376,7 +378,7 @@ impl<'a> Run<'a> {
             scope,
             skips_restarts: phase == Phase::After
                 && self.when(|it| it.doomed_volume().is_some()).is_some(),
-            consents_to_loss: self.consent.covers_loss,
+            given_up: self.consent.given_up.as_ref(),
         })
     }
 
@@ -636,7 +638,13 @@ fn warn_of_long_stop(run: &Run<'_>) {
 
 fn check_stopped_changes(run: &Run<'_>) -> Result<(), Failure> {
     run.when(|_| true).map_or(Ok(()), |it| {
-        Ok(stop::check_changes(&it.changes()?, it.was_stopped())?)
+        stop::check_changes(&it.changes()?, it.was_stopped())?;
+        let has_stale_consent =
+            !it.was_stopped() && it.compare(stop::has_stale_consent) == Some(true);
+        if has_stale_consent {
+            return Err(stop::stale_consent().into());
+        }
+        Ok(())
     })
 }
 

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use midships_client_kubernetes::fields::condition;
 use midships_client_kubernetes::nodes::{self, Stranded};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_client_kubernetes::{Client, Error};
@@ -20,7 +22,22 @@ use crate::output::log::{self, told};
 const LIMIT: Duration = Duration::from_mins(30);
 /// How many times the repairs may run before the copy has begun. After that it depends on the other pods that are down.
 const IDLE_ROUNDS: u32 = 12;
+/// How long a node may need to register again, with the labels of its CSI driver.
+const ABSENCE: SignedDuration = SignedDuration::from_mins(10);
 const POLL: Duration = Duration::from_secs(5);
+
+/// A missing Node counts as fenced only when a pod has waited for it for [`ABSENCE`].
+fn doubt_absences(stranded: &mut [Stranded], pods: &[Pod], now: Timestamp) {
+    for one in stranded.iter_mut().filter(|one| one.is_absent) {
+        let pod = pods.iter().find(|pod| pod.name() == one.pod);
+        let since = pod.and_then(|pod| {
+            condition(pod, "PodScheduled")?
+                .last_transition_time
+                .as_ref()
+        });
+        one.is_fenced = since.is_some_and(|since| now.duration_since(since.0) >= ABSENCE);
+    }
+}
 
 /// The members whose volumes are on a node that is down, whether or not their pods have left it.
 async fn stranded(client: &Client, cluster: &str) -> Result<Vec<Stranded>, Error> {
@@ -32,6 +49,7 @@ async fn stranded(client: &Client, cluster: &str) -> Result<Vec<Stranded>, Error
     let claims: Vec<PersistentVolumeClaim> =
         client.list(&format!("{CLUSTER_LABEL}={cluster}")).await?;
     let mut found = client.stranded(&pods, &claims).await?;
+    doubt_absences(&mut found, &pods, Timestamp::now());
     found.extend(
         pods.iter()
             .filter(|pod| nodes::is_cut_off(pod))
@@ -63,6 +81,12 @@ pub fn dispensable(
         skip(&format!(
             "several nodes are down: {}; use `rebuild` if they are lost",
             Vec::from_iter(nodes).join(", ")
+        ));
+    } else if let Some(one) = stranded.iter().find(|one| one.is_absent && !one.is_fenced) {
+        skip(&format!(
+            "node {} does not exist, but may still register again within {} minutes; use `rebuild` if it is lost",
+            one.node,
+            ABSENCE.as_mins()
         ));
     } else if let Some(one) = stranded.iter().find(|one| !one.is_fenced) {
         skip(&format!(
@@ -177,4 +201,30 @@ pub fn refill(
         log::note(&format!("Done: pod {pod} has its data again"));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn self_healing_waits_for_a_missing_node_and_never_guesses_a_time() {
+        let now = "2026-01-01T01:00:00Z".parse().unwrap();
+        for (since, expected) in [
+            (Some("2026-01-01T00:50:00Z"), 1),
+            (Some("2026-01-01T00:59:00Z"), 0),
+            (None, 0),
+        ] {
+            let unschedulable =
+                json!({"type": "PodScheduled", "status": "False", "lastTransitionTime": since});
+            let pod = json!({"metadata": {"name": "a"}, "status": {"conditions": [unschedulable]}});
+            let mut stranded = [Stranded::new("a", "claim", "node", true)];
+            stranded[0].is_absent = true;
+            doubt_absences(&mut stranded, &[serde_json::from_value(pod).unwrap()], now);
+            let claims = dispensable(&stranded, |_| Ok(Planning::Steps(Vec::new())), |_| {});
+            assert_eq!(claims.ok().map(|it| it.len()), Some(expected), "{since:?}");
+        }
+    }
 }

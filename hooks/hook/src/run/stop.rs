@@ -8,12 +8,16 @@ use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::remedy::Remedy::{Reapply, Upgrade};
 use midships_engine::step::Problem;
 use midships_model::change::{Change, Effect};
+use midships_model::description::Description;
 use midships_model::fields::quantity::thousandths;
+use midships_model::model::Model;
+use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::output::failure::Failure;
 use crate::output::log;
 
+const CONSENT: &str = "allowDataLossOnStop";
 /// How long the number of pods may stay the same. A large server takes minutes to save its data.
 const LIMIT: Duration = Duration::from_mins(30);
 /// The sections whose changes no server needs to be asked about.
@@ -34,7 +38,7 @@ const UNCHECKED: [&str; 12] = [
 
 /// Whether a change is safe without running servers. Pod settings and resources are, as they may be what prevents a start.
 fn is_safe(change: &Change) -> bool {
-    let amount = |value: &serde_json::Value| thousandths(value.as_str()?);
+    let amount = |value: &Value| thousandths(value.as_str()?);
     let lowers_memory =
         change.path.ends_with("limits.memory") && amount(&change.new) < amount(&change.old);
     let mut names = change.path.split('.');
@@ -65,6 +69,35 @@ pub fn check_changes(changes: &[Change], is_stopped_now: bool) -> Result<(), Pro
         "this change needs running servers",
         remedy,
     ))
+}
+
+/// Whether a stop would lose data, and `allowDataLossOnStop` is left over from an earlier change.
+pub fn has_stale_consent(
+    model: &Model,
+    applied: &Value,
+    wanted: &Value,
+    description: &Description,
+) -> bool {
+    let mut unconfirmed = wanted.clone();
+    unconfirmed[CONSENT] = false.into();
+    let loses_data = || {
+        let findings = model.check(&unconfirmed, None, description);
+        findings.map_or(true, |all| {
+            all.iter().any(|it| it.rule == "stop-keeps-data")
+        })
+    };
+    applied[CONSENT] == true && loses_data()
+}
+
+/// The refusal of such a stop.
+pub fn stale_consent() -> Problem {
+    Problem::new(
+        CONSENT,
+        "this stop would lose the data, and the field confirms that only in the upgrade that turns it on",
+        format!(
+            "{Upgrade} with it set to false and the release running; then set it to true together with stopped"
+        ),
+    )
 }
 
 /// Returns when the release has no pods besides those of Jobs.
@@ -108,9 +141,39 @@ pub async fn wait(client: &Client, cluster: &str) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_leftover_field_never_confirms_a_stop_that_loses_data() {
+        for (name, storage) in [
+            ("redis", "/persistence/storage/mode"),
+            ("redis-sentinel", "/persistence/storage/mode"),
+            ("redis-cluster", "/persistence/storage/mode"),
+            ("rabbitmq", "/persistence/storage/mode"),
+            ("rocketmq", "/brokers/storage/mode"),
+        ] {
+            let model = midships_model::charts::model(name).unwrap();
+            let description = model.description().unwrap();
+            for (mode, was_on, expected) in [
+                ("EmptyDir", true, true),
+                ("EmptyDir", false, false),
+                ("StorageClass", true, false),
+            ] {
+                let mut applied = (crate::families::chart(name).unwrap().defaults)();
+                *applied.pointer_mut(storage).unwrap() = json!(mode);
+                applied[CONSENT] = json!(was_on);
+                let mut wanted = applied.clone();
+                (wanted[CONSENT], wanted["stopped"]) = (json!(true), json!(true));
+                assert_eq!(
+                    has_stale_consent(model, &applied, &wanted, &description),
+                    expected,
+                    "{name} {mode} {was_on}"
+                );
+            }
+        }
+    }
 
     #[test]
     fn only_changes_that_need_no_server_may_accompany_a_stop() {

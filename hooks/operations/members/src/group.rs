@@ -84,7 +84,9 @@ pub struct Member {
     pub is_excluded: bool,
     /// When its server was started, if the pod is ready.
     pub ready_since: Option<Moment>,
-    /// Since when the pod has not been ready.
+    /// Whether no restart can have taken an acknowledged write from it: it has started only once on its volume, or flushes each write.
+    pub has_kept_writes: bool,
+    /// Since when the pod has not been ready. That is unknown for a pod that has replaced another one, and has never been ready.
     pub down_since: Option<Moment>,
     /// When its PVC was created.
     pub volume_created: Moment,

@@ -9,6 +9,9 @@ use crate::group::{Group, Kind, Member, Role};
 /// How long a new replica may need for its initial copy.
 const INITIAL_COPY: Moment = 3_600_000;
 
+/// How long Kubernetes may need to notice that a node is down, and a replica to connect to a restarted master.
+const RECONNECTION: Moment = 120_000;
+
 /// Why a volume must not be discarded.
 #[derive(Clone, Debug)]
 pub(crate) struct Objection {
@@ -76,6 +79,9 @@ pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), O
             // A standby server without a link cannot get its data back from the primary.
             Some(peer) if member.role == (Role::Replica { is_in_sync: false }) => {
                 compare(member, peer, "restore its replication first")
+            }
+            Some(peer) if member.offset.is_none() && peer.offset.is_some() => {
+                check_silent(group, member, peer)
             }
             Some(_) => Ok(()),
         },
@@ -167,13 +173,29 @@ fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), 
         };
         return compare(member, master, remedy);
     }
-    // Only a restart takes data from a master. An elected one defines the group's data, and a returning member is reset to it.
-    let has_restarted = master.ready_since > member.down_since && member.down_since.is_some();
-    if has_restarted && (group.kind == Kind::Fixed || master.extent().end == 0) {
+    check_silent(group, member, master)
+}
+
+/// Checks a member that does not respond. It can be ahead of `holder` only if a restart has taken data from that.
+fn check_silent(group: &Group, member: &Member, holder: &Member) -> Result<(), Objection> {
+    let is_intact =
+        holder.has_kept_writes && holder.volume_created <= member.volume_created + CREATED_TOGETHER;
+    let may_be_ahead = match (group.kind, member.down_since) {
+        _ if is_intact => false,
+        // Nothing resets such a replica, so it may have been ahead since any restart of its master.
+        (Kind::Fixed, _) => true,
+        // Otherwise a member is reset to the holder when it connects.
+        (_, Some(down)) => holder
+            .ready_since
+            .is_none_or(|start| start + RECONNECTION > down),
+        // A returning member would be reset too, which only an empty holder must not do.
+        (_, None) => holder.extent().end == 0,
+    };
+    if may_be_ahead {
         return Err(Objection::new(
             format!(
-                "it does not respond, and the master {} has restarted since it went down, so it may have data that the master has lost",
-                master.pod
+                "it does not respond, and pod {} has restarted, so it may have data that this restart has lost",
+                holder.pod
             ),
             "get this pod running, so that the two can be compared",
         )

@@ -19,6 +19,7 @@ use midships_client_rocketmq::Request;
 use midships_engine::journal::hexadecimal;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
+use midships_model::fields::StorageMode;
 use sha2::{Digest, Sha256};
 
 use crate::desired::{Broker, Desired, Phase};
@@ -493,10 +494,12 @@ impl ChangeNameServers {
                 }));
             }
             let set = broker.stateful_set();
-            if sets
-                .iter()
-                .any(|found| found.name == set && found.data == DataVolume::EmptyDir)
-            {
+            // An interrupted upgrade may have deleted the StatefulSet and left its pod.
+            let is_volatile = sets.iter().find(|found| found.name == set).map_or(
+                self.desired.fixed.broker_data.mode == StorageMode::EmptyDir,
+                |found| found.data == DataVolume::EmptyDir,
+            );
+            if is_volatile {
                 return Some(Planning::Refused(Problem {
                     object: format!("broker {}", broker.pod),
                     why: format!(

@@ -25,11 +25,11 @@ impl Extent {
 #[non_exhaustive]
 pub enum Lineage {
     /// They do, according to replication IDs, the controllers or a comparison.
-    #[default]
     Shared,
     /// They differ.
     Diverged,
     /// There is no evidence.
+    #[default]
     Unknown,
 }
 

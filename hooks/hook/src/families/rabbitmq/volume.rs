@@ -50,11 +50,12 @@ impl Volume {
         SystemRandom::new()
             .fill(&mut identifier)
             .map_err(|_| io::Error::other("the random number generator failed"))?;
-        let entries = fs::read_dir(self.data.join(DATABASE))
-            .into_iter()
-            .flatten()
-            .flatten();
+        let entries = match fs::read_dir(self.data.join(DATABASE)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+            entries => entries?.collect::<io::Result<_>>()?,
+        };
         let node = entries
+            .into_iter()
             .filter_map(|entry| entry.file_name().into_string().ok())
             .filter(|name| name.contains('@'))
             .min();

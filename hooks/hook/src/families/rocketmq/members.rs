@@ -18,6 +18,7 @@ use super::adapter::Rocketmq;
 use super::copies::Copies;
 use crate::engine::members::{Servers, declined};
 
+const FLUSH_SETTING: &str = "flushDiskType";
 /// Without controllers, a replica that lacks less than this counts as in sync. Nothing is discarded before it lacks nothing.
 const SMALL_LAG: u64 = 16 << 20;
 
@@ -90,6 +91,13 @@ impl RocketmqMembers {
         };
         let log = CommitLog::of(&runtime)?;
         (member.offset, member.log_start) = (Some(log.end), self.copies.extent(&log).start);
+        member.has_kept_writes |= settings
+            .get(FLUSH_SETTING)
+            .is_some_and(|it| it == "SYNC_FLUSH");
+        if election.is_some() {
+            // A broker that follows the controllers truncates its log to the elected master's.
+            member.lineage = Lineage::Shared;
+        }
         member.fenced_until = settings
             .get(REFUSE_UNTIL_SETTING)
             .and_then(|time| time.parse().ok())

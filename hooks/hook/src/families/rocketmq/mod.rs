@@ -12,7 +12,7 @@ mod preflight;
 mod queries;
 mod release;
 mod renewal;
-mod restore;
+pub mod restore;
 mod scripts;
 mod service_address;
 mod tls;

@@ -16,7 +16,7 @@ use serde_json::Value;
 use super::adapter::{Rocketmq, addresses};
 use super::copies::Copies;
 use super::members::RocketmqMembers;
-use super::restore::Restoring;
+use super::restore::{Restores, Restoring};
 use super::wanted::Wanted;
 use super::{backup, credentials, preflight, renewal, tls};
 use crate::backup::subject::Subject;
@@ -169,20 +169,18 @@ impl Release for Wanted {
                 .filter(|desired| restorable(desired).next().is_some()),
             Self::TopicTransfer(_) => None,
         };
-        let consents_to_loss = context.consents_to_loss;
+        let given_up = context.given_up.cloned();
+        let consents_to_loss = given_up.is_some();
         let session = context.session((&namespace, &full_name), family.clone(), move |phase| {
             work(&desired, phase, consents_to_loss)
         })?;
         Ok(match replicated {
-            Some(mut desired) => {
-                desired.drain.discard_unread &= consents_to_loss;
-                Box::new(Restoring {
-                    session,
-                    desired,
-                    namespace,
-                    servers: family,
-                })
-            }
+            Some(desired) => Box::new(Restoring {
+                session,
+                restores: Restores::new(desired, given_up),
+                namespace,
+                servers: family,
+            }),
             None => session,
         })
     }

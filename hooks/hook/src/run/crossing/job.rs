@@ -9,31 +9,31 @@ use midships_engine::runner;
 use midships_engine::step::{Problem, Step};
 use midships_engine::world::{Interrupted, LeaseRecord};
 use midships_operations_members::{Kind, MemberOperation, Request};
-use midships_operations_rocketmq::restore_masters::RestoreMasters;
 use midships_operations_rocketmq::{Desired, Phase as Hook};
 use serde_json::{Value, json};
 
 use super::release::{Ask, Ending, Other, Release};
 use super::servers::Pod;
-use super::world::{Members, Process, Stage as World, Stores, Vocabulary};
+use super::world::{Members, Process, Stage as World, Stores, Vocabulary, master_pod};
 use crate::engine::succession::{Succession, Trigger};
 use crate::engine::tenure::Hold;
+use crate::families::rocketmq::restore::Restores;
 use crate::input::arguments::{Action, Phase};
 use crate::output::failure::Failure;
-use crate::run::consent::{self, Consent, Origin};
+use crate::run::consent::{self, Circumstances, Consent, Origin};
 use crate::run::rebuild::dispensable;
 use crate::run::stages::{self, Situation, Stage, State};
 
 /// The section of the families' own operations.
 const MAIN: &str = "";
 
-/// One group with one replica.
+/// Two groups with one replica each.
 static BROKERS: LazyLock<Desired> = LazyLock::new(|| {
     let mut document = crate::input::desired::tests::document();
     (
         document["fullName"],
         document["values"]["brokers"]["groups"],
-    ) = (json!("r"), json!(1));
+    ) = (json!("r"), json!(2));
     Desired {
         patience_seconds: 20,
         ..Desired::of(&serde_json::from_value(document).unwrap(), None)
@@ -100,19 +100,19 @@ impl Job<'_> {
         if fields().any(|field| field.covers_scale_in) {
             release.servers().surplus.clear();
         }
-        let discards = self.consent.covers_loss && fields().any(|field| field.covers_loss);
+        let is_set = fields().any(|field| field.covers_loss);
         if release.family.restores {
             let mut desired = BROKERS.clone();
-            desired.drain.discard_unread = discards;
+            desired.drain.discard_unread = is_set;
             desired.digest.clone_from(&self.process.identity);
-            let is_patient = self.phase == Phase::After && !is_scheduled;
-            let restore = if is_patient {
-                RestoreMasters::patiently(desired)
+            let restores = Restores::new(desired, self.consent.given_up.clone());
+            return if self.phase == Phase::After && !is_scheduled {
+                restores.finish(|restore| self.run::<Stores, _>(restore, false))
             } else {
-                RestoreMasters::now(desired, Hook::Before)
+                self.run::<Stores, _>(&restores.now(Hook::Before), false)
             };
-            return self.run::<Stores, _>(&restore, false);
         }
+        let discards = is_set && self.consent.given_up.is_some();
         let mut servers = release.servers();
         if self.phase == Phase::After && release.family.kind != Kind::Fixed {
             servers.elect();
@@ -257,19 +257,23 @@ impl Job<'_> {
             Trigger::PostUpgrade => Origin::Applied,
             _ => Origin::Other,
         };
-        let stored = release.marks.borrow().get(consent::MARK).cloned();
-        self.consent = Consent::of(
-            release.family.chart,
-            &self.values,
-            origin,
-            stored.as_deref(),
-        );
-        release.marks.borrow_mut().extend(
-            self.consent
-                .mark
-                .clone()
-                .map(|mark| (consent::MARK.to_owned(), mark)),
-        );
+        let found = Circumstances {
+            mark: &|key| release.marks.borrow().get(key).cloned(),
+            now: release.clock.get(),
+            down: release
+                .servers()
+                .down()
+                .filter(|it| it.is_master)
+                .map(master_pod)
+                .collect(),
+        };
+        self.consent = Consent::of(release.family.chart, &self.values, origin, &found);
+        let marks = self
+            .consent
+            .marks
+            .iter()
+            .map(|(key, mark)| ((*key).to_owned(), mark.clone()));
+        release.marks.borrow_mut().extend(marks);
         let action = match self.ask {
             Ask::Action(action) => Some(*action),
             Ask::Rebuild(..) => Some(Action::Rebuild),
@@ -410,9 +414,12 @@ impl Release {
             .filter(|field| new.pointer(&field.pointer()) == Some(&json!(true)))
         {
             let mut servers = self.servers();
+            // A replica that responds can still restore its master.
+            let is_restorable = self.family.restores && servers.get("g0-1").responds();
             if field.covers_loss
                 && matches!(ask, Ask::Upgrade(Some(_)))
                 && servers.get("g0-0").is_blank
+                && !is_restorable
             {
                 servers.given_up.insert("g0-1".to_owned());
             }

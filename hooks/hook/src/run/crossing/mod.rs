@@ -2,7 +2,7 @@
 //!
 //! The stage lists, the consent, the order of Jobs, the engine, the member operations and the restore of RocketMQ masters are the real
 //! ones. The families' other operations have their own harnesses, so here they are reduced to what they would delete.
-//! `MIDSHIPS_SAMPLE` seeds the load, a second failure and a killed Job.
+//! `MIDSHIPS_SAMPLE`, or else the commit, seeds the load, a second failure and a killed Job.
 
 mod job;
 mod release;
@@ -11,6 +11,7 @@ mod world;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use midships_engine::harness::seed;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_operations_members::Kind;
@@ -20,16 +21,12 @@ use self::release::{Ask, Ending, FAMILIES, Family, Release, STATES, State};
 use super::consent;
 use crate::input::arguments::Action;
 
-fn sample() -> String {
-    std::env::var("MIDSHIPS_SAMPLE").unwrap_or_default()
-}
-
 /// Deterministic choices for one case.
 struct Dice(String);
 
 impl Dice {
     fn new(case: &str) -> Self {
-        Self(format!("{} {case}", sample()))
+        Self(format!("{} {case}", seed()))
     }
 
     fn below(&mut self, limit: usize) -> usize {
@@ -162,7 +159,7 @@ impl Cases {
         assert!(
             self.failed.is_empty(),
             "MIDSHIPS_SAMPLE={}: {:#?}",
-            sample(),
+            seed(),
             self.failed
         );
         assert!(self.count >= least, "only {} cases", self.count);
@@ -187,12 +184,7 @@ fn no_action_in_any_state_loses_a_write_without_consent_or_leaves_a_fence_or_a_d
                 else {
                     continue;
                 };
-                // A replica that is down cannot be compared, so nothing shows that it had differed. The manual states this limit.
-                let differs = matches!(state, State::ReplicaAhead | State::ReplicaDiverged);
-                let victim = match dice.below(family.size) {
-                    1 if differs => 0,
-                    other => other,
-                };
+                let victim = dice.below(family.size);
                 match dice.below(4) {
                     0 => release.kill_after(dice.below(60)),
                     1 => release.terminate_after(dice.below(60)),
@@ -275,4 +267,52 @@ fn the_upgrade_that_sets_a_field_may_give_up_a_lost_group_also_in_a_retry() {
         );
         assert!(release.servers().is_serving());
     }
+}
+
+/// Each master of two groups may lose its volume, and each replica may be down, before or after the user gives up what is lost.
+#[test]
+fn giving_up_one_rocketmq_group_never_erases_another_nor_delays_its_restore() {
+    let family = FAMILIES.iter().find(|family| family.restores).unwrap();
+    let pointer = consent::fields(family.chart).next().unwrap().pointer();
+    let give_up = Ask::Upgrade(Some((pointer, json!(true))));
+    let mut cases = Cases::default();
+    for (lost, other) in [(0, 1), (1, 0)] {
+        for (is_later, is_replica_down) in [(false, false), (true, false), (true, true)] {
+            cases.run(&format!("g{lost} {is_later} {is_replica_down}"), || {
+                let release = Release::new(family, State::Healthy, None, false).unwrap();
+                let lose = |group: usize, is_replica_down| {
+                    release.servers().get(&format!("g{group}-0")).lose_volume();
+                    if is_replica_down {
+                        release.servers().stop(&format!("g{group}-1"));
+                    }
+                };
+                lose(lost, true);
+                if is_later {
+                    // The consent is not used up, because the post-upgrade Job does not run.
+                    release.skip_next_post_upgrade();
+                    release.run(&give_up);
+                }
+                lose(other, is_replica_down);
+                if !is_later {
+                    assert!(matches!(
+                        release.run(&Ask::Action(Action::Reconcile)),
+                        Ending::Failed(_)
+                    ));
+                    assert!(!release.servers().get(&format!("g{other}-0")).is_blank);
+                    lose(other, false);
+                }
+                let ending = release.run(&give_up);
+                assert_eq!(
+                    matches!(ending, Ending::Done),
+                    !is_replica_down,
+                    "{ending:?}"
+                );
+                let master = release.servers().get(&format!("g{other}-0")).clone();
+                assert!(
+                    master.is_blank == is_replica_down && master.log.is_empty() == is_replica_down
+                );
+            });
+        }
+    }
+    cases.finish(6);
 }

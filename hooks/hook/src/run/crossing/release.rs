@@ -28,12 +28,14 @@ pub enum State {
     AllVolumesTerminating,
     NodeUnreachable,
     ReplicaStranded,
+    ReplicaAheadAndStranded,
     MasterStranded,
+    MastersEmpty,
     PlanOpen,
     ScaleInSkipped,
 }
 
-pub const STATES: [State; 15] = [
+pub const STATES: [State; 17] = [
     State::Healthy,
     State::ReplicaDown,
     State::MasterDown,
@@ -46,7 +48,9 @@ pub const STATES: [State; 15] = [
     State::AllVolumesTerminating,
     State::NodeUnreachable,
     State::ReplicaStranded,
+    State::ReplicaAheadAndStranded,
     State::MasterStranded,
+    State::MastersEmpty,
     State::PlanOpen,
     State::ScaleInSkipped,
 ];
@@ -106,7 +110,7 @@ pub const FAMILIES: [Family; 7] = [
     family("Sentinel", "redis-sentinel", Kind::Monitored, 1, 3),
     family("Redis Cluster", "redis-cluster", Kind::Coordinated, 2, 2),
     family("Redis Cluster standby", "redis-cluster", Kind::Peers, 2, 2),
-    family("RocketMQ", "rocketmq", Kind::Fixed, 1, 2),
+    family("RocketMQ", "rocketmq", Kind::Fixed, 2, 2),
     family("RocketMQ with controllers", "rocketmq", Kind::Elected, 2, 2),
     family("RabbitMQ", "rabbitmq", Kind::Voters, 1, 3),
 ];
@@ -224,14 +228,32 @@ impl Release {
             State::ReplicaAhead | State::ReplicaDiverged if kind == Kind::Elected => return None,
             // The servers of a standby apply one recording.
             State::ReplicaDiverged if kind == Kind::Peers => return None,
-            State::ReplicaAhead | State::ReplicaDiverged => {
+            // Elsewhere the replica is reset when its node returns, so its writes are those that any failover loses.
+            State::ReplicaAheadAndStranded | State::MastersEmpty if !self.family.restores => {
+                return None;
+            }
+            State::ReplicaAhead | State::ReplicaDiverged | State::ReplicaAheadAndStranded => {
+                // The master has lost its last write in a restart.
+                servers.restart("g0-0");
                 for pod in [replica?, "g0-0"]
                     .into_iter()
-                    .take(if state == State::ReplicaAhead { 1 } else { 2 })
+                    .take(if state == State::ReplicaDiverged {
+                        2
+                    } else {
+                        1
+                    })
                 {
                     let write = servers.write();
                     servers.get(pod).log.push(write);
                 }
+                if state == State::ReplicaAheadAndStranded {
+                    servers.get(replica?).pod = Pod::Stranded;
+                }
+            }
+            State::MastersEmpty => {
+                servers.get("g0-0").lose_volume();
+                servers.get("g1-0").lose_volume();
+                servers.stop("g0-1");
             }
             State::ReplicaEmpty => servers.get(replica?).lose_volume(),
             State::MasterEmpty => servers.get(replica.and(Some("g0-0"))?).lose_volume(),

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use midships_client_kubernetes::Claim;
 use midships_client_kubernetes::nodes::Stranded;
+use midships_engine::simulation::BEGINNING;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_operations_members::{Command, Group, Kind, Lineage, Order, Role};
@@ -34,6 +35,9 @@ pub struct Server {
     fence: Option<(Moment, bool)>,
     is_preferred: bool,
     is_excluded: bool,
+    /// When its server last restarted, if it has.
+    restarted: Option<Moment>,
+    stopped: Moment,
     pods: u32,
     volumes: u32,
 }
@@ -53,6 +57,7 @@ pub struct Servers {
     pub is_stopping: bool,
     announced: String,
     next_write: u32,
+    now: Moment,
 }
 
 pub fn declined(why: &str) -> Unanswered {
@@ -99,6 +104,8 @@ impl Servers {
             fence: None,
             is_preferred: false,
             is_excluded: false,
+            restarted: None,
+            stopped: BEGINNING,
             pods: 0,
             volumes: 0,
         };
@@ -116,6 +123,7 @@ impl Servers {
             is_stopping: false,
             announced: "g0-0".to_owned(),
             next_write: 0,
+            now: BEGINNING,
         };
         (0..3).for_each(|_| servers.tick(0));
         servers.is_busy = false;
@@ -155,6 +163,7 @@ impl Servers {
 
     /// Replicas copy what the master had at the last tick.
     pub fn tick(&mut self, now: Moment) {
+        self.now = self.now.max(now);
         for index in 0..self.all.len() {
             let (follows, kind) = (self.follows(&self.all[index]), self.kind);
             let source = self
@@ -173,6 +182,7 @@ impl Servers {
                         server.is_preferred,
                     ) = (Pod::Running, None, false, false);
                     server.pods += 1;
+                    server.restarted = Some(now);
                 }
                 (Pod::Running, Some(log)) if !server.is_master && follows => {
                     (server.log, server.is_blank) = (log, false);
@@ -297,6 +307,14 @@ impl Servers {
             });
             (member.is_ready, member.is_claim_deleted) =
                 (server.responds(), server.is_claim_deleted);
+            (member.ready_since, member.has_kept_writes) = match server.restarted {
+                _ if !server.responds() => (None, false),
+                None => (Some(0), true),
+                restarted => (restarted, false),
+            };
+            // Fencing a node replaces its pods, and the new ones do not show when the old ones went down.
+            member.down_since =
+                matches!(server.pod, Pod::Crashing | Pod::Unreachable).then_some(server.stopped);
             member.is_unschedulable = server.pod == Pod::Stranded;
             member.unreachable_node = (server.pod == Pod::Unreachable).then(|| "node".to_owned());
             member.eviction_refusal =
@@ -449,13 +467,23 @@ impl Servers {
         }
     }
 
+    /// The pods that do not respond.
+    pub fn down(&self) -> impl Iterator<Item = &Server> {
+        self.all.iter().filter(|server| !server.responds())
+    }
+
     pub fn is_serving(&self) -> bool {
         self.master(0).is_some()
     }
 
+    pub fn restart(&mut self, pod: &str) {
+        self.get(pod).restarted = Some(self.now);
+    }
+
     pub fn stop(&mut self, pod: &str) {
-        let server = self.get(pod);
+        let (now, server) = (self.now, self.get(pod));
         if server.pod == Pod::Running {
+            server.stopped = now;
             (server.pod, server.fence, server.is_preferred) = (Pod::Crashing, None, false);
         }
     }
@@ -504,7 +532,7 @@ impl Servers {
             .iter_mut()
             .filter(|server| server.pod == Pod::Crashing)
         {
-            (server.pod, has_helped) = (Pod::Running, true);
+            (server.pod, server.restarted, has_helped) = (Pod::Running, Some(self.now), true);
         }
         // Sentinels fail over from a master that has reported the replica role for longer than `down-after-milliseconds`.
         if let Some(master) = self.master(0) {

@@ -110,7 +110,13 @@ impl Vocabulary for Members {
 pub struct Stores;
 
 fn server<'a>(servers: &'a mut Servers, broker: &Broker) -> &'a mut Server {
-    servers.get(&format!("g0-{}", broker.id.unwrap()))
+    let group = broker.name.rsplit('-').next().unwrap();
+    servers.get(&format!("g{group}-{}", broker.id.unwrap()))
+}
+
+/// The name that the RocketMQ chart gives the pod of a master.
+pub fn master_pod(server: &Server) -> String {
+    format!("r-broker-{}-master-0", server.group)
 }
 
 impl Vocabulary for Stores {
@@ -126,14 +132,14 @@ impl Vocabulary for Stores {
         | Query::Staged(broker, _)
         | Query::UnsyncedTopics(broker)) = query
         else {
-            let master = servers.get("g0-0");
-            let unready = Unready {
-                pod: "r-broker-0-master-0".to_owned(),
-                has_new_volume: master.is_blank,
-            };
-            return Ok(Answer::Unready(Vec::from_iter(
-                (!master.responds()).then_some(unready),
-            )));
+            let unready = servers
+                .down()
+                .filter(|it| it.is_master)
+                .map(|master| Unready {
+                    pod: master_pod(master),
+                    has_new_volume: master.is_blank,
+                });
+            return Ok(Answer::Unready(unready.collect()));
         };
         let server = server(servers, broker);
         Ok(match query {

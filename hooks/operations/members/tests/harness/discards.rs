@@ -60,7 +60,7 @@ fn servers(kind: Kind, size: usize, change: Change) -> Servers {
 
 #[test]
 fn data_that_no_other_member_provably_holds_is_discarded_only_with_consent() {
-    let cases: [(Kind, &str, Change, &str); 10] = [
+    let cases: [(Kind, &str, Change, &str); 12] = [
         (Kind::Fixed, "b", |it| ahead(it.member("b")), "bytes ahead"),
         (
             Kind::Monitored,
@@ -99,9 +99,24 @@ fn data_that_no_other_member_provably_holds_is_discarded_only_with_consent() {
             "b",
             |it| {
                 down(it.member("b"));
-                it.member("a").ready_since = Some(6);
+                (it.member("a").has_kept_writes, it.member("b").down_since) = (false, None);
             },
             "has restarted",
+        ),
+        (
+            Kind::Coordinated,
+            "b",
+            |it| {
+                down(it.member("b"));
+                (it.member("a").has_kept_writes, it.member("a").ready_since) = (false, Some(6));
+            },
+            "has restarted",
+        ),
+        (
+            Kind::Elected,
+            "b",
+            |it| it.member("b").lineage = Lineage::default(),
+            "nothing proves",
         ),
         (
             Kind::Fixed,

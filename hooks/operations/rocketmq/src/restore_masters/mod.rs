@@ -7,6 +7,8 @@
 pub mod steps;
 pub mod vocabulary;
 
+use std::collections::BTreeSet;
+
 use midships_client_kubernetes::inventory::Inventory;
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::step::{Limits, Operation, Planning, Problem, Unanswered};
@@ -24,6 +26,8 @@ pub struct RestoreMasters {
     desired: Desired,
     phase: Phase,
     is_patient: bool,
+    /// The masters whose groups `brokers.discardUnreadMessages` covers, if not all.
+    covered: Option<BTreeSet<String>>,
 }
 
 /// The masters that are not ready. Controllers elect another master instead, and a master without replicas has no other copy.
@@ -69,6 +73,7 @@ impl RestoreMasters {
             desired,
             phase,
             is_patient: false,
+            covered: None,
         }
     }
 
@@ -79,7 +84,23 @@ impl RestoreMasters {
             desired,
             phase: Phase::After,
             is_patient: true,
+            covered: None,
         }
+    }
+
+    /// Limits `brokers.discardUnreadMessages` to the groups whose masters are among these pods.
+    #[must_use]
+    pub fn covering(mut self, pods: BTreeSet<String>) -> Self {
+        self.covered = Some(pods);
+        self
+    }
+
+    fn may_give_up(&self, master: &Broker) -> bool {
+        self.desired.drain.discard_unread
+            && self
+                .covered
+                .as_ref()
+                .is_none_or(|pods| pods.contains(&master.pod))
     }
 
     /// The unready masters that may be waiting for a restore, each with whether its volume is newer than the group.
@@ -94,7 +115,7 @@ impl RestoreMasters {
                     .masters()
                     .find(|master| master.pod == unready.pod)?;
                 // During an install the replicas do not respond yet either, and there is nothing to restore.
-                let doubts = unready.has_new_volume || self.desired.drain.discard_unread;
+                let doubts = unready.has_new_volume || self.may_give_up(master);
                 let may_have_messages = replicas(master, &self.desired)
                     .any(|replica| facts.log_end(replica).map_or(doubts, |end| end > 0));
                 may_have_messages.then_some((master, unready.has_new_volume))
@@ -124,40 +145,70 @@ impl RestoreMasters {
             }
             Ok(false) | Err(_) => return Ok(Vec::new()),
         }
-        let replicas = || replicas(master, &self.desired);
-        let started = |log_end| RestoreStep::MasterStarted {
+        let (source, cleared) = match self.source(master, facts) {
+            Ok(None) => return Ok(Vec::new()),
+            Ok(source) => (source, Vec::new()),
+            Err(_) if self.may_give_up(master) => self.salvage(master, facts),
+            Err(problem) => return Err(problem),
+        };
+        let (master, log_end) = (master.clone(), source.as_ref().map_or(0, |it| it.log_end));
+        let cleared = cleared
+            .into_iter()
+            .map(|replica| RestoreStep::ReplicaCleared {
+                master: master.clone(),
+                replica,
+            });
+        let filled = match source {
+            Some(source) => RestoreStep::StoreCopied {
+                master: master.clone(),
+                source,
+            },
+            None => RestoreStep::MasterReleased {
+                master: master.clone(),
+            },
+        };
+        let started = RestoreStep::MasterStarted {
             master: master.clone(),
             log_end,
             seconds: self.desired.patience_seconds,
         };
-        if self.desired.drain.discard_unread {
-            // A replica that is ahead of its master would never replicate again.
-            let ahead =
-                replicas().filter(|replica| facts.log_end(replica).is_ok_and(|end| end > 0));
-            let cleared = ahead.map(|replica| RestoreStep::ReplicaCleared {
-                master: master.clone(),
-                replica: replica.clone(),
-            });
-            return Ok(cleared
-                .chain([
-                    RestoreStep::MasterReleased {
-                        master: master.clone(),
-                    },
-                    started(0),
-                ])
-                .collect());
-        }
-        let Some(source) = self.source(master, facts)? else {
-            return Ok(Vec::new());
+        Ok(cleared.chain([filled, started]).collect())
+    }
+
+    /// The most advanced replica that responds and can read its whole log. A replica that joined later lacks the older files.
+    fn best(&self, master: &Broker, facts: Facts<'_>) -> Option<Source> {
+        let rank = |replica| {
+            Some((
+                facts.log_end(replica).ok()?,
+                facts.parts(replica).ok()?.len(),
+                replica,
+            ))
         };
-        let log_end = source.log_end;
-        Ok(vec![
-            RestoreStep::StoreCopied {
-                master: master.clone(),
-                source,
-            },
-            started(log_end),
-        ])
+        replicas(master, &self.desired)
+            .filter(|replica| facts.unreadable(replica).is_none())
+            .filter_map(rank)
+            .max_by_key(|(log_end, parts, _)| (*log_end, *parts))
+            .map(|(log_end, _, replica)| Source {
+                replica: replica.clone(),
+                log_end,
+            })
+    }
+
+    /// What can still be restored of a group that is given up, and the replicas that could never replicate from that.
+    fn salvage(&self, master: &Broker, facts: Facts<'_>) -> (Option<Source>, Vec<Broker>) {
+        let source = self.best(master, facts).filter(|it| it.log_end > 0);
+        let held = source.as_ref().map_or(0, |it| it.log_end);
+        let conflicts = |replica: &&Broker| {
+            facts.log_end(replica).is_ok_and(|end| end > held)
+                || facts.unreadable(replica).is_some()
+        };
+        (
+            source,
+            replicas(master, &self.desired)
+                .filter(conflicts)
+                .cloned()
+                .collect(),
+        )
     }
 
     /// The replica that holds everything that any replica can serve.
@@ -167,7 +218,9 @@ impl RestoreMasters {
                 format!("broker {}", master.pod),
                 format!("it lost its volume, and {why}"),
                 format!(
-                    "{remedy}, then {Reapply}. To give up the group's messages, upgrade with `brokers.discardUnreadMessages: true`"
+                    "{remedy}, then {Reapply}. To give up the messages of group {} that cannot be restored, upgrade with \
+                     `brokers.discardUnreadMessages: true`",
+                    master.name
                 ),
             )
         };
@@ -184,19 +237,12 @@ impl RestoreMasters {
                 )
             };
             let log_end = facts.log_end(replica).map_err(unavailable)?;
-            // A replica that joined later lacks the older commit log files.
-            candidates.push((
-                log_end,
-                facts.parts(replica).map_err(unavailable)?.len(),
-                replica,
-            ));
+            facts.parts(replica).map_err(unavailable)?;
+            candidates.push((log_end, replica));
         }
-        let intact = candidates
-            .iter()
-            .filter(|(_, _, replica)| facts.unreadable(replica).is_none());
-        let best = intact.max_by_key(|(log_end, parts, _)| (*log_end, *parts));
-        let held = Extent::new(0, best.map_or(0, |(log_end, ..)| log_end.unsigned_abs()));
-        for (log_end, _, replica) in &candidates {
+        let best = self.best(master, facts);
+        let held = Extent::new(0, best.as_ref().map_or(0, |it| it.log_end.unsigned_abs()));
+        for (log_end, replica) in &candidates {
             let bytes = facts.unreadable(replica).unwrap_or(0);
             // Even a replica that can serve nothing shows that the group had messages.
             let served = Extent::new(
@@ -220,10 +266,7 @@ impl RestoreMasters {
                 ));
             }
         }
-        Ok(best.map(|(log_end, _, replica)| Source {
-            replica: (*replica).clone(),
-            log_end: *log_end,
-        }))
+        Ok(best)
     }
 }
 
@@ -279,25 +322,23 @@ impl Operation for RestoreMasters {
 
     fn plan(&self, seen: &Observation) -> Planning<RestoreStep> {
         let facts = Facts(seen);
-        let mut steps = Vec::new();
+        let (mut steps, mut obstacle) = (Vec::new(), None);
         for (master, has_new_volume) in self.suspects(facts) {
             match self.steps(master, has_new_volume, facts) {
                 Ok(own) => steps.extend(own),
-                Err(problem) if self.is_patient => {
-                    return Planning::Wait {
-                        why: format!("{}: {}", problem.object, problem.why),
-                        otherwise: problem,
-                    };
-                }
-                Err(_) => {}
+                Err(problem) => drop(obstacle.get_or_insert(problem)),
             }
         }
-        if steps.is_empty() {
-            Planning::Nothing {
+        // One group's obstacle does not hold up the others. The next plan meets it again.
+        match obstacle.filter(|_| self.is_patient) {
+            _ if !steps.is_empty() => Planning::Steps(steps),
+            Some(problem) => Planning::Wait {
+                why: format!("{}: {}", problem.object, problem.why),
+                otherwise: problem,
+            },
+            None => Planning::Nothing {
                 why: "no master is waiting for a restore".to_owned(),
-            }
-        } else {
-            Planning::Steps(steps)
+            },
         }
     }
 }

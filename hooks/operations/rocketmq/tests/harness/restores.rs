@@ -117,7 +117,7 @@ impl Simulation for Group {
                 has_new_volume: true,
             }))),
             Query::LogEnd(broker) => match (self.store(broker)?.log_end, self.diverged) {
-                (log_end, Some((pod, bytes))) if pod == broker.pod => {
+                (log_end @ 1.., Some((pod, bytes))) if pod == broker.pod => {
                     Answer::Unreadable { log_end, bytes }
                 }
                 (log_end, _) => Answer::LogEnd(log_end),
@@ -158,6 +158,21 @@ impl Simulation for Group {
             Command::Release(master) => drop(self.stores.entry(master.pod).or_default()),
         }
         Ok(())
+    }
+
+    fn requests(&self, command: &Command) -> usize {
+        match command {
+            Command::Copy { parts, .. } => parts.len(),
+            _ => 1,
+        }
+    }
+
+    fn perform_partly(&mut self, now: Moment, command: &Command, requests: usize) {
+        let mut command = command.clone();
+        if let Command::Copy { parts, .. } = &mut command {
+            parts.truncate(requests);
+            self.perform(now, &command).unwrap();
+        }
     }
 
     fn advance(&mut self, _: Moment) {}
@@ -297,22 +312,38 @@ fn a_diverged_replica_is_never_the_source_and_is_passed_over_only_if_another_has
 }
 
 #[test]
-fn the_explicit_field_gives_up_the_messages_on_every_broker() {
-    let steps = ["replica_cleared", "master_released", "master_started"];
-    let end = survives_crashes(
-        Group {
-            precious: None,
-            ..Group::lost()
-        },
-        true,
-        &steps,
-    );
+fn the_explicit_field_gives_up_only_what_cannot_be_restored() {
+    let ends = |group: &Group| [MASTER, BEHIND, AHEAD].map(|pod| group.stores[pod].log_end);
+    let restored = ["store_copied", "master_started"];
     assert_eq!(
-        end.stores
-            .values()
-            .map(|store| store.log_end)
-            .collect::<Vec<_>>(),
-        [0, 0, 0]
+        ends(&survives_crashes(Group::lost(), true, &restored)),
+        [900, 700, 900]
+    );
+    let damaged = Group {
+        diverged: Some((AHEAD, 199)),
+        precious: None,
+        ..Group::lost()
+    };
+    let steps = ["replica_cleared", "store_copied", "master_started"];
+    assert_eq!(
+        ends(&survives_crashes(damaged.clone(), true, &steps)),
+        [700, 700, 0]
+    );
+    let lost = Group {
+        down: Some(BEHIND),
+        ..damaged
+    };
+    let steps = ["replica_cleared", "master_released", "master_started"];
+    assert_eq!(
+        ends(&survives_crashes(lost.clone(), true, &steps)),
+        [0, 700, 0]
+    );
+    let elsewhere = RestoreMasters::patiently(desired(true))
+        .covering(["r-broker-1-master-0".to_owned()].into());
+    let (outcome, end) = run(lost.clone(), &elsewhere);
+    assert!(
+        outcome.problem().is_some() && end.stores == lost.stores,
+        "{outcome}"
     );
 }
 
