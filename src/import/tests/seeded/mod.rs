@@ -1,13 +1,20 @@
-//! Random choices that `MIDSHIPS_SAMPLE` determines. Without it, the tests use a fixed seed and run more cases.
+//! Random choices that `MIDSHIPS_SAMPLE` determines. Without it, the Git commit does, and the tests run more cases.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::process::Command;
 
 use fastrand::Rng;
 
 const VARIABLE: &str = "MIDSHIPS_SAMPLE";
 
 pub fn random() -> Rng {
-    let seed = std::env::var(VARIABLE).unwrap_or_default();
+    let seed = std::env::var(VARIABLE).unwrap_or_else(|_| {
+        let commit = Command::new("git")
+            .args(["rev-parse", "--short=12", "HEAD"])
+            .output();
+        let commit = commit.map(|output| output.stdout).unwrap_or_default();
+        String::from_utf8_lossy(&commit).trim().to_owned()
+    });
     // The test harness shows this line only if the test fails.
     println!("replay this sample with {VARIABLE}='{seed}'");
     let mut hasher = DefaultHasher::new();
