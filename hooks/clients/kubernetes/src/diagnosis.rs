@@ -81,6 +81,10 @@ impl Finding {
                 "check that the Secret, ConfigMap or volume exists and has the expected keys"
             }
             "NodeNotReady" => "restore the node, or remove it from the cluster",
+            "CrashLoopBackOff" if self.message.contains("exited with code 0") => {
+                "after a role change, wait: the kubelet delays each further restart, by up to five minutes. Otherwise read the container's \
+                 log with `kubectl logs --previous`"
+            }
             reason if reason.contains("Image") => "check the image repository, tag and pull Secret",
             _ => {
                 "read the container's log with `kubectl logs --previous`: correct a value that it rejects, or run `doctor` if its data is damaged"

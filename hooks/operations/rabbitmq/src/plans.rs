@@ -74,7 +74,8 @@ impl Context<'_> {
                 .is_some_and(is_unknown)
     }
 
-    /// The number of nodes that Helm applied last, or 0 before the first install. Only the pre-upgrade Job may read it.
+    /// The number of nodes that Helm applied last, or 0 before the first install. If it is unreadable, any node may exist.
+    /// Only the pre-upgrade Job may read it.
     fn applied_replicas(&self) -> Result<u32> {
         let Some(map) = self.cluster.applied()? else {
             return Ok(0);
@@ -82,7 +83,7 @@ impl Context<'_> {
         let file = map.data.get(midships_model::input::DESIRED);
         let file = file.and_then(|text| serde_json::from_str::<Value>(text).ok());
         let replicas = file.and_then(|file| file["values"]["replicas"].as_u64()?.try_into().ok());
-        Ok(replicas.unwrap_or_default())
+        Ok(replicas.unwrap_or(midships_model::rabbitmq::MAX_REPLICAS))
     }
 
     /// A string in the values that Helm applied last. Only the pre-upgrade Job may read them.

@@ -322,13 +322,17 @@ impl Operation for RestoreMasters {
 
     fn plan(&self, seen: &Observation) -> Planning<RestoreStep> {
         let facts = Facts(seen);
-        let (mut steps, mut obstacle) = (Vec::new(), None);
+        let (mut groups, mut obstacle) = (Vec::new(), None);
         for (master, has_new_volume) in self.suspects(facts) {
             match self.steps(master, has_new_volume, facts) {
-                Ok(own) => steps.extend(own),
+                Ok(own) => groups.push(own),
                 Err(problem) => drop(obstacle.get_or_insert(problem)),
             }
         }
+        // Restores precede discards, and a master that fails to load its copy does not hold up another's copy.
+        groups.sort_by_key(|steps| !matches!(steps.first(), Some(RestoreStep::StoreCopied { .. })));
+        let mut steps = groups.concat();
+        steps.sort_by_key(|step| matches!(step, RestoreStep::MasterStarted { .. }));
         // One group's obstacle does not hold up the others. The next plan meets it again.
         match obstacle.filter(|_| self.is_patient) {
             _ if !steps.is_empty() => Planning::Steps(steps),

@@ -121,7 +121,10 @@ impl RestoreStep {
                     format!(
                         "its commit log ends at offset {found}, but the replica's ends at {log_end}"
                     ),
-                    format!("delete the master's PVC and pod, then {Reapply} to restore it again"),
+                    format!(
+                        "delete the master's PVC and pod, then {Reapply} to restore it again. If this repeats, the replica's last \
+                         messages are damaged: delete the replica's pod, so that it drops them too"
+                    ),
                 )),
             },
             Self::StoreCopied { master, .. }

@@ -45,6 +45,8 @@ struct Group {
     down: Option<&'static str>,
     /// A replica that cannot serve this many bytes at the end of its log.
     diverged: Option<(&'static str, u64)>,
+    /// The empty master of another group.
+    second_master: Option<&'static str>,
     /// What the master must start with, and the replicas must keep. Absent if the messages are given up.
     precious: Option<(Store, Store)>,
 }
@@ -110,19 +112,27 @@ impl Simulation for Group {
     type Command = Command;
 
     fn ask(&mut self, _: Moment, query: &Query) -> Result<Answer, Unanswered> {
-        let is_empty = !self.stores.contains_key(MASTER);
+        let is_empty = |pod: &str| !self.stores.contains_key(pod);
         Ok(match query {
-            Query::UnreadyMasters => Answer::Unready(Vec::from_iter(is_empty.then(|| Unready {
-                pod: MASTER.to_owned(),
-                has_new_volume: true,
-            }))),
+            Query::UnreadyMasters => {
+                let pods = [Some(MASTER), self.second_master].into_iter().flatten();
+                let unready = |pod: &str| Unready {
+                    pod: pod.to_owned(),
+                    has_new_volume: true,
+                };
+                Answer::Unready(pods.filter(|pod| is_empty(pod)).map(unready).collect())
+            }
+            // The first master drops a damaged record that its replica still counts.
+            Query::LogEnd(broker) if self.second_master.is_some() && broker.pod == MASTER => {
+                Answer::LogEnd(self.store(broker)?.log_end - 1)
+            }
             Query::LogEnd(broker) => match (self.store(broker)?.log_end, self.diverged) {
                 (log_end @ 1.., Some((pod, bytes))) if pod == broker.pod => {
                     Answer::Unreadable { log_end, bytes }
                 }
                 (log_end, _) => Answer::LogEnd(log_end),
             },
-            Query::IsEmpty(_) => Answer::IsEmpty(is_empty),
+            Query::IsEmpty(master) => Answer::IsEmpty(is_empty(&master.pod)),
             Query::Parts(broker) => Answer::Parts(self.store(broker)?.parts.clone()),
             Query::Staged(_, source) => Answer::Parts(self.staged(source)),
             Query::UnsyncedTopics(broker) => Answer::Topics(self.store(broker)?.topics.clone()),
@@ -201,12 +211,16 @@ impl Simulation for Group {
 }
 
 fn desired(discards: bool) -> Desired {
+    with_groups(1, discards)
+}
+
+fn with_groups(groups: u32, discards: bool) -> Desired {
     let mut values = Values::default();
     (
         values.brokers.groups,
         values.brokers.replicas_per_group,
         values.brokers.discard_unread_messages,
-    ) = (1, 2, discards);
+    ) = (groups, 2, discards);
     let file = json!({"format": 1, "chart": "rocketmq", "chartVersion": "0.3.0", "release": "r", "namespace": "shop", "fullName": "r", "templates": {}, "values": values});
     Desired::of(&serde_json::from_value(file).unwrap(), None)
 }
@@ -345,6 +359,19 @@ fn the_explicit_field_gives_up_only_what_cannot_be_restored() {
         outcome.problem().is_some() && end.stores == lost.stores,
         "{outcome}"
     );
+}
+
+#[test]
+fn a_master_that_fails_to_load_its_copy_does_not_hold_up_another_group() {
+    let (mut start, second) = (Group::lost(), "r-broker-1-master-0");
+    start.second_master = Some(second);
+    let intact = store(50, &["commitlog/0"]);
+    for replica in ["r-broker-1-replica-1-0", "r-broker-1-replica-2-0"] {
+        start.stores.insert(replica.to_owned(), intact.clone());
+    }
+    let (outcome, end) = run(start, &RestoreMasters::patiently(with_groups(2, false)));
+    assert!(outcome.problem().is_some(), "{outcome}");
+    assert_eq!(end.stores.get(second), Some(&intact));
 }
 
 #[test]
