@@ -72,7 +72,7 @@ def demonstrate(trial: Trial, namespace: str) -> dict[str, str]:
         "generated": f"charts in {ROOT / 'charts'}, form schemas in {ROOT / 'schemas'}",
         "name servers": f"1 to {NAME_SERVERS} in {change_seconds:.0f} s, without a broker restart",
         "topic": f"{TOPIC} moved from {source.name} to {target.name} in {transfer_seconds:.0f} s",
-        "messages": f"{figures['sent']} sent, {figures['acknowledged']} acknowledged in {figures['seconds']} s; received {received(figures)}",
+        "messages": f"{figures['sent']} sent, {figures['acknowledged']} acknowledged; received {received(figures)}",
         "lost": str(figures["lost"]),
         "duplicated": str(figures["duplicated"]),
         "send errors": f"{figures['sendErrors']} after the client's own retries",

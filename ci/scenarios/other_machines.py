@@ -23,7 +23,7 @@ VOLUMES = "/api/v1/persistentvolumes"
 KEYS = 100
 WRITE = f'for number in $(seq {KEYS}); do echo "SET key-$number $number"; done | sh /scripts/cli.sh'
 PUT_TOPIC = 17
-TOPIC_FIELDS = {"defaultTopic": "TBW102", "readQueueNums": "1", "writeQueueNums": "1", "perm": "6", "topicFilterType": "SINGLE_TAG", "order": "false"}
+TOPIC_FIELDS = {"defaultTopic": "TBW102", "readQueueNums": "1", "writeQueueNums": "1", "perm": "6", "order": "false"}
 
 
 def restart(release: ChartRelease, component: str, seconds: float = 300) -> None:
@@ -44,12 +44,14 @@ def check_redis_keeps_keys(release: RedisRelease, seconds: float = 300) -> None:
     release.run(release.pod_names()[0], WRITE)
     restart(release, "server", seconds)
     counts = [int(release.cli(pod, "DBSIZE")) for pod in release.pod_names()]
-    release.trial.equal(sum(counts) if release.chart_name == CLUSTER else min(counts), KEYS, f"keys of {release.chart_name} after a restart")
+    kept = sum(counts) if release.chart_name == CLUSTER else min(counts)
+    release.trial.equal(kept, KEYS, f"keys of {release.chart_name} after a restart")
 
 
 def check_broker_keeps_topic(release: Release, seconds: float = 300) -> None:
     """Creates a topic, and finds it after a restart."""
-    release.trial.equal(release.tell("broker-0-master-0", 10911, PUT_TOPIC, {"topic": "kept", **TOPIC_FIELDS}), 0, "response to a new topic")
+    fields = {"topic": "kept", "topicFilterType": "SINGLE_TAG", **TOPIC_FIELDS}
+    release.trial.equal(release.tell("broker-0-master-0", 10911, PUT_TOPIC, fields), 0, "response to a new topic")
     restart(release, "broker", seconds)
     release.trial.check("kept" in asked(release, 0, TOPICS)["topicConfigTable"], "the broker lost its topic in a restart")
 
@@ -66,7 +68,8 @@ def host_directories(trial: Trial) -> None:
 
         rabbitmq = RabbitMQ(trial, namespace, values={"replicas": 1, "persistence": storage, **declared(["orders"])})
         rabbitmq.install()
-        rabbitmq.api("exchanges/%2F/amq.default/publish", "POST", {"routing_key": "orders", "payload": "a", "payload_encoding": "string", "properties": {}})
+        message = {"routing_key": "orders", "payload": "a", "payload_encoding": "string", "properties": {}}
+        rabbitmq.api("exchanges/%2F/amq.default/publish", "POST", message)
         restart(rabbitmq, "server")
         until("the message is still there", lambda: rabbitmq.api("queues/%2F/orders").get("messages") == 1, 60, every=1)
 
@@ -119,7 +122,7 @@ def debian_kernel(trial: Trial) -> None:
         with emulated_node(trial, mode), trial.bed.namespace("accept-debian-kernel") as namespace:
             release = RedisRelease(trial, namespace, "Redis 8.8", values={"persistence": nfs_storage(trial), "server": {"pod": ON_NODE}})
             release.install()
-            facts = release.run(release.pod_names()[0], "stat --file-system --format=%T /data /sys/fs/cgroup; cat /sys/fs/cgroup/memory.max")
+            facts = release.run(release.pod_names()[0], "stat -f --format=%T /data /sys/fs/cgroup; cat /sys/fs/cgroup/memory.max")
             trial.equal(facts.split(), ["nfs", "cgroup2fs", str(256 << 20)], "the volume, the cgroup version and the memory limit")
             check_redis_keeps_keys(release)
 

@@ -227,7 +227,8 @@ def canceled(trial: Trial) -> None:
         store = ObjectStore(trial, namespace)
         east, west = (ClusterSite(trial, namespace, "Redis 8.8", name) for name in ("east", "west"))
         east.prepare(store, "east", age_key(store, "identity"))
-        east.change({"replication": {"role": "Primary"}, "shards": {"replicasPerShard": 0}, "persistence": {"storage": {"size": "100Mi"}}})
+        east.change({"replication": {"role": "Primary"}, "shards": {"replicasPerShard": 0}})
+        east.change({"persistence": {"storage": {"size": "100Mi"}}, "memory": {"percent": 10}})
         east.install()
 
         def following(other: ClusterSite, prefix: str = "") -> dict[str, object]:
@@ -237,18 +238,24 @@ def canceled(trial: Trial) -> None:
         west.change(merged(east.values, {"backup": {"destination": {"prefix": "west"}}, **following(east)}))
         west.install()
         ledger, pod, primary = Ledger(), east.pod_names()[0], {"replication": {"role": "Primary"}}
-        ledger.close(Writer(east))
+
+        def write() -> None:
+            writer, before = Writer(east), east.counters()
+            until("the site accepts writes", lambda: east.counters() != before, 60, every=1)
+            trial.check(bool(ledger.close(writer)["acknowledged"]), "no write was acknowledged")
+
+        write()
         east.run(pod, "for size in 1048576 4096; do dd if=/dev/zero of=/data/ballast-$size bs=$size || true; done")
         trial.check("room for two RDB files" in east.failure("upgrade", following(west)), "the full volume is not named")
         east.run(pod, "rm /data/ballast-*")
 
-        trial.check("cannot follow the other one" in east.failure("upgrade", following(west, "wset")), "the mistyped source is not reported")
+        trial.check("cannot follow the other one" in east.failure("upgrade", following(west, "wset")), "the typo is not reported")
         trial.check("nothing proves" in east.failure("upgrade", primary), "the site was promoted without evidence")
         for round_number in range(3):
             east.succeed("upgrade", following(west))
             if round_number < 2:
                 trial.figure(f"cancellation {round_number + 1}, seconds", round(east.succeed("upgrade", primary)))
-                ledger.close(Writer(east))
+                write()
                 ledger.check(east, "a canceled demotion")
                 west.await_following(3)
         west.succeed("upgrade", primary)

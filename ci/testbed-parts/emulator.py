@@ -108,7 +108,8 @@ def serve(mode: str) -> None:
         with tempfile.TemporaryDirectory() as work:
             shares = {"host": "/", "packages": root, "pki": PKI}
             machine = [
-                *("qemu-system-x86_64", "-accel", "tcg", "-cpu", "max", "-smp", "2", "-m", str(MEMORY_MEGABYTES), "-nographic", "-no-reboot"),
+                *("qemu-system-x86_64", "-accel", "tcg", "-cpu", "max", "-smp", "2", "-m", str(MEMORY_MEGABYTES)),
+                *("-nographic", "-no-reboot"),
                 *("-kernel", root / f"boot/vmlinuz-{kernel_version(root)}", "-initrd", initial_ramdisk(root, Path(work), mode)),
                 *("-append", "console=ttyS0 quiet panic=-1 mitigations=off"),
                 *("-nic", f"tap,model=virtio-net-pci,ifname={TAP},script=no,downscript=no"),

@@ -11,7 +11,7 @@ use crate::commands::Error;
 const MINIKUBE_PROVISIONER: &str = "k8s.io/minikube-hostpath";
 const IS_DEFAULT: &str = "storageclass.kubernetes.io/is-default-class";
 
-/// Checks the release that Helm has planned. An account that may not list nodes or StorageClasses can still install.
+/// Checks the release that Helm has planned. An account that may not list nodes or storage classes can still install.
 pub fn check(tools: &Tools, planned: &Value) -> Result<(), Error> {
     let classes = tools.list(&["storageclasses"]).unwrap_or_default();
     let classes: Vec<&Value> = classes
