@@ -358,6 +358,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: MIDSHIPS_JOB
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['job-name']
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rabbitmq.resources" $.Values.hook.resources | nindent 12 }}

@@ -337,6 +337,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: MIDSHIPS_JOB
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['job-name']
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "redis-sentinel.resources" $.Values.hook.resources | nindent 12 }}

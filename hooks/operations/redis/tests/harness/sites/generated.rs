@@ -208,7 +208,14 @@ fn without_force_at_most_one_site_accepts_writes_and_none_is_lost() {
         let mut hasher = DefaultHasher::new();
         (seed(), case).hash(&mut hasher);
         let (mut random, mut sites) = (Rng::with_seed(hasher.finish()), Sites::new());
-        (0..8).for_each(|_| sites.draw(&mut random));
+        // Most faults need a switchover that has begun, which few random sequences would reach.
+        let kill = random.bool().then(|| random.usize(..40));
+        sites.upgrade(0, &wanted(Standby, sites.jobs), random.bool(), kill);
+        if random.bool() {
+            sites.pass(15_000);
+            sites.upgrade(1, &wanted(Primary, sites.jobs), true, None);
+        }
+        (0..random.u8(..8)).for_each(|_| sites.draw(&mut random));
         sites.recover();
     }
 }
