@@ -6,7 +6,7 @@ from .dead_node import findings, follow
 from .member_operations import act, refuse
 from .release import Release
 from .rocketmq_groups import RUNTIME, asked
-from .rocketmq_lost_master import MASTER, REPLICA, send_to_new_topic, shell
+from .rocketmq_lost_master import MASTER, REPLICA, lose_volume, send_to_new_topic, shell
 from .trial import Trial, scenario, until
 
 FIRST_FILE = "/data/store/commitlog/00000000000000000000"
@@ -69,3 +69,19 @@ def diverged(trial: Trial) -> None:
         act(release, "rebuild", MASTER, "--accept-data-loss")
         for topic in ("kept-1", "kept-2", "next-3", "next-4"):
             trial.check(holds(release, MASTER, topic), f"the rebuilt master lacks {topic}")
+
+
+@scenario("rocketmq-given-up", needs_power=True)
+def given_up(trial: Trial) -> None:
+    """A master loses its volume while its replica holds a partial message. Only the explicit field empties that group."""
+    with trial.bed.namespace("accept-given-up") as namespace:
+        release = Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1}})
+        release.install()
+        lose_message(release, "lost")
+        send_to_new_topic(release, "a-longer-message-than-the-lost-one")
+        send(release, "misaligned")
+        lose_volume(release)
+        release.succeed("upgrade", {"brokers": {"discardUnreadMessages": True}})
+        trial.equal(asked(release, 0, RUNTIME)["table"]["commitLogMaxOffset"], "0", "commit log offset after the discard")
+        release.await_ready()
+        send(release, "afterwards")

@@ -11,7 +11,6 @@ from .chart_release import Helm
 from .kubernetes import ready
 from .load import TOPIC, Load, now
 from .release import Release
-from .rocketmq_groups import RUNTIME, asked
 from .rocketmq_recovery import PUT_TOPIC, SEND_MESSAGE
 from .sabotage import pod_processes
 from .trial import Trial, scenario, until
@@ -96,19 +95,11 @@ def check_restore(release: Release) -> None:
     load.remove()
 
 
-def check_discard(release: Release) -> None:
-    """The explicit field gives up the messages of a replica that cannot read its log, which then follows the empty master."""
-    end = int(asked(release, 0, RUNTIME)["table"]["commitLogMaxOffset"])
+def check_needless_consent(release: Release) -> None:
+    """The explicit field gives up nothing that the replica can restore."""
     lose_volume(release)
-    size = release.values["brokers"]["commitLogFileMegabytes"] << 20
-    file = f"/data/store/commitlog/{end - end % size:020}"
-    shell(release, REPLICA, f"dd if=/dev/zero of={file} bs=1 seek={max(end % size - 600, 0)} count=600 conv=notrunc")
     release.succeed("upgrade", {"brokers": {"discardUnreadMessages": True}})
-    release.trial.equal(asked(release, 0, RUNTIME)["table"]["commitLogMaxOffset"], "0", "commit log offset after the discard")
-    release.await_ready()
-    # A synchronous send succeeds only if the replica acknowledges it.
-    send_to_new_topic(release, "afterwards")
-    until("the replica has it", lambda: "afterwards" in shell(release, REPLICA, "ls /data/store/consumequeue || true"), 30, every=2)
+    release.trial.equal(count_messages(release, "recent"), 1, "messages after an upgrade that allows discards")
 
 
 def lost_master(trial: Trial, version: str) -> Release:
@@ -130,4 +121,4 @@ def both_versions(trial: Trial) -> None:
         trial.equal(result.returncode, 0, f"exit code of helm rollback ({result.stderr[-3000:]})")
         trial.equal(count_messages(release, "recent"), 1, "messages after the second restore")
     with trial.bed.namespace("accept-lost-master-4"):
-        check_discard(lost_master(trial, "4.9.7"))
+        check_needless_consent(lost_master(trial, "4.9.7"))

@@ -217,7 +217,7 @@ fn a_demotion_survives_every_fault() {
         primary(),
         &operation,
         &["recording_sealed"],
-        &["servers_demoted", "recording_sealed"],
+        &["data_saved", "servers_demoted", "recording_sealed"],
     );
 }
 
