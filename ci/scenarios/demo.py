@@ -51,7 +51,8 @@ def demonstrate(trial: Trial, namespace: str) -> dict[str, str]:
     values = merged(defaults(json.loads((ROOT / FORM).read_text())), ANSWERS)
     source = Release(trial, namespace, values["brokers"]["image"]["tag"], name="old", values=values)
     print(f"\n== helm install {source.name} {source.chart[0]}\n   Values of the form {FORM}: {json.dumps(values)}")
-    print("   The demo also sets one name server, small JVMs and a short client refresh interval.", flush=True)
+    print("   The demo also sets one name server, small JVMs and a short client refresh interval.")
+    print("   Progress lines begin with the seconds since this install.", flush=True)
     source.install()
     before, load = source.broker_lives(), Load(source, watched=NAME_SERVERS)
 

@@ -54,6 +54,9 @@ class FirstCommand(unittest.TestCase):
         self.refuses(install, "no cluster is selected", CONTEXT="")
         self.refuses(f"{install} --kube-context down", "connection refused", CONTEXT="")
         self.refuses(install, "connection refused", HELM_KUBECONTEXT="down")
+        self.refuses(f"{install} --kubeconfig=absent.yaml", "absent.yaml does not exist")
+        self.script("kubectl", "echo 'error: context \"typo\" does not exist'; exit 1")
+        self.refuses(f"{install} --kube-context typo", 'there is no context "typo"')
         self.script("helm", "echo v3.9.4+g1")
         self.refuses(install, "Helm 3.14 or later")
         for name in ("kubectl", "helm", "cc", "cargo"):
