@@ -251,6 +251,7 @@ def canceled(trial: Trial) -> None:
 
         trial.check("cannot follow the other one" in east.failure("upgrade", following(west, "wset")), "the typo is not reported")
         trial.check("nothing proves" in east.failure("upgrade", primary), "the site was promoted without evidence")
+        trial.check("its own recording" in east.failure("upgrade", following(east)), "the site accepted itself as its source")
         for round_number in range(3):
             east.succeed("upgrade", following(west))
             if round_number < 2:

@@ -32,8 +32,12 @@ pub(crate) async fn check(client: &Client, place: &Place, pods: &[Pod]) -> Resul
         Ok(journal) => journal,
         Err(StoreFault::Missing { .. }) => return Ok(()),
         Err(fault) => {
+            let why = match fault {
+                StoreFault::Forbidden { why } | StoreFault::Unanswered { why } => why,
+                _ => "the request was interrupted".to_owned(),
+            };
             return Err(Refusal::conflict(format!(
-                "an operation may be unfinished, because the journal cannot be read: {fault:?}; fix that, and try again"
+                "an operation may be unfinished, because the journal cannot be read: {why}; fix that, and try again"
             )));
         }
     };

@@ -73,6 +73,11 @@ fn isolation(conf: &Conf, protected_mode: &Key, series: Series) -> Option<&'stat
     {
         return Some("the source listens only on its loopback interface");
     }
+    if conf.last_words("port").is_some_and(|port| port == ["0"])
+        && conf.last_words("tls-port").is_none()
+    {
+        return Some("the source has no TCP port");
+    }
     // Protected mode is on by default. Before version 7, any `bind` turned it off.
     let is_off =
         protected_mode.boolean() == Some(false) || (series < (7, 0) && addresses.is_some());

@@ -239,6 +239,11 @@ fn a_file_that_admits_only_its_own_host_gets_a_password() {
         ("port 6379", Some("6.2"), "Generated"),
         ("bind 127.0.0.1", Some("6.2"), "Generated"),
         ("protected-mode no\nbind 127.0.0.1 -::1", None, "Generated"),
+        (
+            "protected-mode no\nport 0\nunixsocket /s",
+            None,
+            "Generated",
+        ),
         ("bind 0.0.0.0", Some("6.2"), "None"),
         ("protected-mode no\nbind 127.0.0.1 192.0.2.1", None, "None"),
         ("protected-mode yes\nprotected-mode \"no\"", None, "None"),

@@ -88,7 +88,8 @@ pub fn check_promotion(
         return refuse(
             ROLE,
             "the other site is a primary, or is being promoted",
-            "set replication.role to Standby at one of the sites, with hooks",
+            "if neither site accepts writes, run the promotion again at one site only, first at the other one. To move the role here, \
+             demote the other site once it serves",
         );
     }
     let own = record.handover.as_ref().map(|it| it.chain.as_str());

@@ -485,7 +485,7 @@ impl Simulation for Simulator {
 
     fn perform_partly(&mut self, now: Moment, command: &Command, requests: usize) {
         if let Command::Pod(ordinal, writes) = command {
-            // Nobody receives the response.
+            // The response is lost.
             let _ = self.perform(now, &Command::Pod(*ordinal, writes[..requests].to_vec()));
         }
     }

@@ -165,7 +165,8 @@ pub(super) fn recording_sealed(site: &Site, seen: &Observation) -> Assessment {
         Verdict::Done
     } else {
         wait(format!(
-            "the recorder, deployment/{}-recorder, has not stored the demotion yet",
+            "the recorder, deployment/{}-recorder, has not stored the demotion yet. This site accepts no writes; once the \
+             recorder runs, an upgrade with the role Standby finishes the demotion",
             site.cluster
         ))
     })

@@ -198,6 +198,15 @@ impl SiteOperation {
                     Goal::ServersDemoted { fence: None },
                 ]
             }
+            None if record.promotion.is_some() => {
+                return refuse(
+                    ROLE,
+                    "an upgrade has begun to promote this site",
+                    format!(
+                        "{Upgrade} with replication.role=Primary to finish that, and demote the site afterwards"
+                    ),
+                );
+            }
             None => {
                 let why = if records {
                     "the cluster is not complete"

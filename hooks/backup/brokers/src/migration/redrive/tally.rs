@@ -16,7 +16,7 @@ pub(super) enum Verdict {
     Unconfirmed(u64),
 }
 
-/// The source before the first of several batches. Its two counts lag by different times, so it is not read anew for each batch.
+/// The source before the first of several batches. Its two counts lag by different times, so it is read only once.
 pub(super) struct Tally {
     messages: u64,
     acknowledged: u64,

@@ -104,7 +104,13 @@ fn trouble(seen: &Observation, choice: &Choice) -> Option<Trouble> {
 
 /// An empty source may be a mistyped one.
 fn sees_other_site(seen: &Observation) -> bool {
-    seen.recording.presence.is_some() || !seen.recording.chains.is_empty()
+    (seen.recording.presence.is_some() || !seen.recording.chains.is_empty()) && !is_own(seen)
+}
+
+/// Whether the source is where this site has recorded its own demotion.
+fn is_own(seen: &Observation) -> bool {
+    let own = seen.record.handover.as_ref().map(|it| &it.chain);
+    seen.recording.chains.iter().any(|it| Some(&it.id) == own)
 }
 
 fn interrupted(object: &str, why: String, remedy: &str) -> Trouble {
@@ -145,7 +151,12 @@ pub(super) fn without_chain(seen: &Observation) -> Trouble {
     } else if seen.record.handover.is_some() && !sees_other_site(seen) {
         misconfigured(
             format!(
-                "this site is demoted and keeps its data, but cannot follow the other one: nothing is stored for {}",
+                "this site is demoted and keeps its data, but cannot follow the other one: {} {}",
+                if is_own(seen) {
+                    "the source is its own recording,"
+                } else {
+                    "nothing is stored for"
+                },
                 seen.settings().source
             ),
             CHECK_SOURCE,
@@ -252,7 +263,7 @@ fn ended(seen: &Observation, chain: &Chain) -> Option<Trouble> {
         Some(interrupted(
             "replication.role",
             why,
-            "set it to Primary at one of the sites",
+            "set replication.role to Primary at one of the sites",
         ))
     } else if !last.head.ended.is_empty() {
         let why = format!("the recording has a gap since {time}: {}", last.head.ended);

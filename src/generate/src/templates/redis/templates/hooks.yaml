@@ -71,7 +71,7 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-standby"]
     verbs: [get, patch]
-  # A role change waits until the recorder has stored the last writes, or has told the other site.
+  # A role change waits until the recorder has stored the last writes, or has announced the promotion.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-recorder"]
