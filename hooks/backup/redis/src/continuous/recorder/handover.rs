@@ -58,7 +58,7 @@ pub(super) fn rest(reporter: &Reporter) -> bool {
     }
     if has_rested {
         reporter.update(|status| {
-            (status.drained, status.sealed, status.announced) = (None, None, None)
+            (status.drained, status.sealed, status.announced) = (None, None, None);
         });
         reporter.outcome("handover", &Ok(()));
     }
