@@ -15,6 +15,7 @@ from .rabbitmq_release import RabbitMQ, declared
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
 from .release import Release
 from .rocketmq_groups import TOPICS, asked
+from .rocketmq_lost_master import create_topic
 from .trial import Failed, Trial, scenario, until
 
 NODE, NFS_ADDRESS, NFS_CLASS = "node9", "10.200.0.100", "emulated-nfs"
@@ -22,8 +23,6 @@ ON_NODE = {"nodeSelector": {"kubernetes.io/hostname": NODE}, "tolerations": [{"k
 VOLUMES = "/api/v1/persistentvolumes"
 KEYS = 100
 WRITE = f'for number in $(seq {KEYS}); do echo "SET key-$number $number"; done | sh /scripts/cli.sh'
-PUT_TOPIC = 17
-TOPIC_FIELDS = {"defaultTopic": "TBW102", "readQueueNums": "1", "writeQueueNums": "1", "perm": "6", "order": "false"}
 
 
 def restart(release: ChartRelease, component: str, seconds: float = 300) -> None:
@@ -50,8 +49,7 @@ def check_redis_keeps_keys(release: RedisRelease, seconds: float = 300) -> None:
 
 def check_broker_keeps_topic(release: Release, seconds: float = 300) -> None:
     """Creates a topic, and finds it after a restart."""
-    fields = {"topic": "kept", "topicFilterType": "SINGLE_TAG", **TOPIC_FIELDS}
-    release.trial.equal(release.tell("broker-0-master-0", 10911, PUT_TOPIC, fields), 0, "response to a new topic")
+    create_topic(release, "kept")
     restart(release, "broker", seconds)
     release.trial.check("kept" in asked(release, 0, TOPICS)["topicConfigTable"], "the broker lost its topic in a restart")
 

@@ -34,10 +34,16 @@ def count_messages(release: Release, topic: str, pod: str = MASTER) -> int:
     return len(set(re.findall(r"MSGID: (\w+)", printed)))
 
 
-def send_to_new_topic(release: Release, topic: str, properties: str = "") -> None:
-    """Creates a topic and sends one message to it."""
+def create_topic(release: Release, topic: str) -> dict[str, str]:
+    """Creates a topic with one queue on the first master, and returns its fields."""
     fields = {"topic": topic, "defaultTopic": "TBW102", "readQueueNums": "1", "writeQueueNums": "1", "perm": "6"}
     release.trial.equal(release.tell(MASTER, 10911, PUT_TOPIC, {**fields, "topicFilterType": "SINGLE_TAG", "order": "false"}), 0, topic)
+    return fields
+
+
+def send_to_new_topic(release: Release, topic: str, properties: str = "") -> None:
+    """Creates a topic and sends one message to it."""
+    fields = create_topic(release, topic)
     fields |= {"producerGroup": "shop", "defaultTopicQueueNums": "1", "queueId": "0", "sysFlag": "0", "bornTimestamp": "1", "flag": "0"}
     release.trial.equal(release.tell(MASTER, 10911, SEND_MESSAGE, {**fields, "properties": properties}, "parcel"), 0, f"send to {topic}")
 
