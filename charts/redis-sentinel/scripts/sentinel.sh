@@ -104,6 +104,8 @@ mkfifo "$spoken"
 while IFS= read -r line; do
   printf '%s\n' "${line%% auth-pass *}"
 done <"$spoken" &
+# The FIFO is opened before another child starts: in BusyBox, the exit of a child interrupts a blocked open.
+exec 3>"$spoken"
 # Beside the Sentinel, which takes the place of this shell.
-sh /scripts/watch.sh &
-exec "$server" "$configuration" --sentinel >"$spoken" 2>&1
+sh /scripts/watch.sh 3>&- &
+exec "$server" "$configuration" --sentinel >&3 2>&1 3>&-

@@ -433,6 +433,23 @@ fn a_sentinel_is_who_it_was_and_knows_whom_the_release_has() {
     }
 }
 
+#[test]
+fn a_sentinel_starts_although_a_child_exits_before_its_log_filter_is_ready() {
+    let pod = Pod::new();
+    let script = fs::read_to_string(pod.root.path().join("scripts/sentinel.sh")).unwrap();
+    let late = script.replace(
+        "done <\"$spoken\" &",
+        "done </dev/null\n{ sleep 0.3; timeout 10 cat \"$spoken\"; } &",
+    );
+    assert_ne!(late, script);
+    pod.has("scripts/sentinel.sh", &late);
+    pod.has("scripts/watch.sh", "");
+    for shell in shells() {
+        let output = pod.run(&shell, "w0", 0, ". scripts/sentinel.sh");
+        assert!(output.status.success(), "{shell:?}: {output:?}");
+    }
+}
+
 /// What a Sentinel tells of the master `s1`.
 fn thought(flags: &str) -> String {
     format!("s1.s1-pods.domain\n6379\nflags\n{flags}\nconfig-epoch\n3\n")
