@@ -83,8 +83,13 @@ pub(crate) fn next(
     }
     // Kubernetes keeps a deleted PVC until its pod is gone.
     let deletion = (!member.is_claim_deleted).then(|| Command::DeleteClaim(old.clone()));
+    let mut commands: Vec<_> = deletion.into_iter().chain(eviction).collect();
+    // Controllers cannot be kept from electing a running replica, so its PVC is deleted only once its eviction has been accepted.
+    if group.kind == Kind::Elected && member.is_ready {
+        commands.reverse();
+    }
     Ok(Next::Act(
-        deletion.into_iter().chain(eviction).collect(),
+        commands,
         format!("replacing pod {pod} and PVC {}", old.name),
     ))
 }
@@ -100,6 +105,13 @@ pub(crate) fn exclusion(group: &Group, member: &Member) -> Option<Command> {
 pub(crate) fn is_refilled(group: &Group, member: &Member) -> bool {
     match group.kind {
         Kind::Voters | Kind::Peers => member.is_ready,
+        Kind::Fixed
+            if group
+                .master()
+                .is_ok_and(|master| member.log_start > master.log_start) =>
+        {
+            false
+        }
         _ => member.follows() || (member.is_ready && member.role == Role::Master),
     }
 }

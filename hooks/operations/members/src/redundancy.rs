@@ -147,7 +147,7 @@ fn check_master(group: &Group, master: &Member) -> Result<(), Objection> {
     let caught_up = Extent::new(successor.log_start, u64::MAX);
     discard::check(master.extent(), caught_up, successor.lineage).map_err(|risk| {
         let remedy = match risk {
-            Risk::Older => "wait until the older data has expired",
+            Risk::Older => "run `reconcile` first, which copies the older data to the replica",
             _ => "run the rebuild again when no pod is restarting",
         };
         Objection::new(risk.against(&successor.pod), remedy).acceptable_if(risk == Risk::Older)

@@ -267,6 +267,16 @@ fn a_replica_that_outlives_the_deletion_of_its_pvc_is_never_promoted() {
 }
 
 #[test]
+fn a_replica_that_controllers_could_elect_never_outlives_the_deletion_of_its_pvc() {
+    let mut start = Servers::new(Kind::Elected, 2);
+    start.after_deletion = Some(|it| assert!(!it.member("b").is_ready));
+    assert_eq!(
+        once(&discard("b"), start).0,
+        Outcome::Done { changed: true }
+    );
+}
+
+#[test]
 fn when_every_pvc_is_being_deleted_a_replica_or_a_voter_can_still_be_rebuilt() {
     for kind in [Kind::Monitored, Kind::Fixed, Kind::Voters, Kind::Peers] {
         let start = servers(kind, 3, |it| {
