@@ -46,6 +46,11 @@ def output(command: list[object], **options: object) -> str:
     return result.stdout
 
 
+def commit_seed() -> str:
+    """The seed of a scenario's random choices: MIDSHIPS_SEED, or else the commit."""
+    return os.environ.get("MIDSHIPS_SEED") or output(["git", "rev-parse", "--short=12", "HEAD"], cwd=ROOT).strip()
+
+
 def program(name: str) -> Path:
     """The most recently built binary of that name, from the development or the release profile."""
     found = builds(name)

@@ -11,7 +11,7 @@ from random import Random
 from typing import Any
 
 from .application import render
-from .bed import ROOT, command_result, output
+from .bed import command_result, commit_seed, output
 from .chart_release import ChartRelease
 from .drift_changes import Change, object_change, server_changes
 from .kubernetes import ready
@@ -100,7 +100,7 @@ class Drill:
 
     def run(self) -> None:
         """Checks the healthy release, and makes the draws."""
-        seed = os.environ.get("MIDSHIPS_SEED") or output(["git", "rev-parse", "--short=12", "HEAD"], cwd=ROOT).strip()
+        seed = commit_seed()
         random, servers, failures = Random(f"{seed} {self.release.chart_name}"), list[Change](), 0
         self.trial.note(f"MIDSHIPS_SEED={seed}")
         self.engineer.is_healthy()

@@ -3,22 +3,20 @@
 from __future__ import annotations
 
 import json
-import os
 import secrets
 import signal
 import subprocess
 import time
 from collections import Counter
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from .bed import CI, output
 from .console_messages import search_and_resend
+from .java_program import JavaProgram, java_program
 from .on_call_engineer import Engineer
 from .release import Release
 from .rocketmq_proxy import GRPC
@@ -33,41 +31,10 @@ COUNT = 1500
 BATCH = 32
 
 
-@dataclass
-class Shopkeeper:
-    """The running Java program."""
-
-    process: subprocess.Popen[str]
-
-    def __call__(self, *words: object) -> list[str]:
-        """Runs one of its commands."""
-        assert self.process.stdin
-        assert self.process.stdout
-        print(*words, file=self.process.stdin, flush=True)
-        said = ""
-        for line in self.process.stdout:
-            if line.startswith("="):
-                return line.split()[1:]
-            said += line
-        raise Failed(f"the Java client has ended at {words}: {said[-3000:]}")
-
-    def receives(self, group: str, expected: set[str]) -> Counter[str]:
-        """Waits until a group has accepted these messages, and returns all that it has accepted."""
-        until(f"{group} has accepted {len(expected)} messages", lambda: expected <= set(self("accepted", group)), 180, 0.5)
-        return Counter(self("accepted", group))
-
-
-@contextmanager
-def shopkeeper(release: Release, keys: dict[str, str], home: Path) -> Iterator[Shopkeeper]:
-    """Compiles and starts the Java program in the cluster's network."""
-    libraries = Path(output([CI / "load/build"]).strip()) / "lib/*"
-    output(["javac", "-cp", libraries, "-d", home, Path(__file__).with_name("Shopkeeper.java")])
-    options = ["-Xmx200m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dtls.enable=true", f"-Duser.home={home}"]
-    options.append("-Drocketmq.client.rebalance.waitInterval=2000")
-    command = release.bed.net("java", *options, "-cp", f"{home}:{libraries}", "Shopkeeper", release.name_server(0), release.proxy(GRPC))
-    environment = {**os.environ, "ACCESS_KEY": keys["accessKey"], "SECRET_KEY": keys["secretKey"]}
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment) as process:
-        yield Shopkeeper(process)
+def shopkeeper(release: Release, keys: dict[str, str], home: Path) -> AbstractContextManager[JavaProgram]:
+    """Starts the Java program with TLS and the keys."""
+    environment = {"ACCESS_KEY": keys["accessKey"], "SECRET_KEY": keys["secretKey"], "JDK_JAVA_OPTIONS": "-Dtls.enable=true"}
+    return java_program(release.bed, home, ["Shopkeeper", release.name_server(0), release.proxy(GRPC)], environment)
 
 
 @dataclass
@@ -111,7 +78,7 @@ def finds(trial: Trial, ask: Commands, ids: list[str]) -> None:
     trial.check("\\u{1b}[2J<b>early-0early-0" in text and "\x1b" not in text, "a compressed body is printed, with its escape as text")
 
 
-def resends(trial: Trial, ask: Commands, shop: Shopkeeper) -> None:
+def resends(trial: Trial, ask: Commands, shop: JavaProgram) -> None:
     """Resends with the Job killed once."""
     release, early = ask.engineer.release, names(TOPIC, "early", COUNT)
     refusal = ask("resend", f"--group {BILLING}", 10)
@@ -133,7 +100,7 @@ def resends(trial: Trial, ask: Commands, shop: Shopkeeper) -> None:
     trial.equal(ask("message", "--key early-7")["messages"][0]["groups"][BILLING], "resent", "the state of a resent message")
 
 
-def resets(trial: Trial, ask: Commands, shop: Shopkeeper) -> None:
+def resets(trial: Trial, ask: Commands, shop: JavaProgram) -> None:
     """Resets to a time between two batches, and undoes a reset to the start."""
     time.sleep(0.01)
     moment = datetime.now(UTC).isoformat(timespec="milliseconds")
@@ -156,7 +123,7 @@ def resets(trial: Trial, ask: Commands, shop: Shopkeeper) -> None:
     trial.equal(Counter(shop("accepted", REPORTS)), Counter(late), "what the group reads after the reset")
 
 
-def pops(trial: Trial, ask: Commands, shop: Shopkeeper) -> None:
+def pops(trial: Trial, ask: Commands, shop: JavaProgram) -> None:
     """A gRPC consumer has a retry topic of its own."""
     ask.await_dead_letters(MOBILE, 3)
     listed = ask("dead-letters", f"--group {MOBILE}")["messages"]
@@ -169,7 +136,7 @@ def pops(trial: Trial, ask: Commands, shop: Shopkeeper) -> None:
     trial.equal([group["group"] for group in ask("groups", "")["groups"]], before, "the groups after the resend")
 
 
-def in_the_console(trial: Trial, ask: Commands, shop: Shopkeeper) -> None:
+def in_the_console(trial: Trial, ask: Commands, shop: JavaProgram) -> None:
     """One search and one resend in Chromium."""
     release = ask.engineer.release
     assert isinstance(release, Release)

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from .bed import merged
-from .dead_node import findings
+from .dead_node import findings, follow
 from .guide import Guide
+from .member_operations import act
 from .release import Release
 from .rocketmq_controllers import ELECTED
 from .rocketmq_lost_master import count_messages, shell
@@ -36,7 +37,7 @@ def controllers_outage(trial: Trial) -> None:
 
 @scenario("rocketmq-controllers-lost")
 def controllers_lost(trial: Trial) -> None:
-    """5.4.0: `doctor` reports a lost controller volume, the guide keeps the messages, and a group without its in-sync volumes is reset."""
+    """5.4.0: `doctor` reports a lost controller volume, its command keeps the messages, and a group without its in-sync volumes is reset."""
     values = merged(ELECTED, {"controllers": {"count": 1}, "brokers": {"groups": 1}})
     with trial.bed.namespace("accept-controllers-lost") as namespace:
         release = Release(trial, namespace, "5.4.0", values=values)
@@ -45,47 +46,39 @@ def controllers_lost(trial: Trial) -> None:
         for command in (f"updateTopic -c {release.full_name} -r 1 -w 1", *["sendMessage -p parcel"] * MESSAGES):
             shell(release, BROKERS[0], f"sh /scripts/cli.sh {command} -t orders")
         trial.equal(count_messages(release, "orders", BROKERS[0]), MESSAGES, "messages before the loss")
-        register_again(release, guide)
+        register_again(release)
         reset_group(release, guide)
 
 
-def register_again(release: Release, guide: Guide) -> None:
-    """Loses the controller's volume and restarts the brokers. After the procedure, the refilled replica alone has every message."""
-    trial = release.trial
+def lose_controller(release: Release) -> None:
+    """Replaces the volume of the only controller."""
     scale(release, "controller", 0)
-    trial.bed.api.delete("persistentvolumeclaims", release.namespace, f"data-{release.full_name}-controller-0")
+    release.bed.api.delete("persistentvolumeclaims", release.namespace, f"data-{release.full_name}-controller-0")
     scale(release, "controller", 1)
     until("doctor reports the group while its master serves", lambda: "group-unregistered" in findings(release), 120, 3)
+
+
+def register_again(release: Release) -> None:
+    """Recovers under a running master, and again after an empty broker has registered first. The replica then has every message."""
+    trial = release.trial
+    lose_controller(release)
+    follow(release, "group-unregistered")
+    release.helm_test()
+    before = release.broker_lives()
+    act(release, "recover-controllers")
+    trial.equal(release.broker_lives(), before, "brokers after a second run")
+    lose_controller(release)
     scale(release, "broker", 0)
+    trial.bed.api.delete("persistentvolumeclaims", release.namespace, f"data-{release.full_name}-{BROKERS[1]}")
     scale(release, "broker", 1)
     release.await_ready(240)
-    trial.check({"group-unregistered", "no-master"} <= findings(release).keys(), "doctor does not explain the outage")
-    trial.check("commitLogMaxOffset" in guide.run("commitLogMaxOffset"), "the guide does not show the end of the commit log")
-    register_kept_broker(release, guide)
-    trial.note("the step runs a second time by mistake")
-    guide.run("rm brokerIdentity")
-    release.await_ready(240)
-    until("the controllers wait for the removed ID", lambda: "wait for pod" in str(findings(release).get("no-master")), 120, 3)
-    guide.run("-bn $name")
-    register_kept_broker(release, guide)
-    queues = [line.split()[2:4] for line in guide.run("topicStatus").splitlines() if line.startswith(release.namespace)]
-    trial.equal(queues, [["0", str(MESSAGES)]], "the first and last offset of each queue")
-    guide.run("--replicas=1")
-    until("the replica's pod exists", lambda: len(release.pods("broker")) == len(BROKERS), 60)
-    release.await_ready(240)
+    follow(release, "group-unregistered")
     release.helm_test()
     trial.equal(list(findings(release)), [], "findings after the procedure")
     release.scale_stateful_sets(f"{release.full_name}-broker-0-0", 0)
     until("the master's pod is gone", lambda: len(release.pods("broker")) == 1, 120)
     until("the replica is elected", lambda: "no-master" not in findings(release), 120, 3)
     trial.equal(count_messages(release, "orders", BROKERS[1]), MESSAGES, "messages of the refilled replica")
-
-
-def register_kept_broker(release: Release, guide: Guide) -> None:
-    """Runs the step that resets the kept broker's ID, and waits until that broker is the master."""
-    guide.run("rm brokerIdentity")
-    release.await_ready(240)
-    until("the kept broker is the master", lambda: "no-master" not in findings(release), 120, 3)
 
 
 def reset_group(release: Release, guide: Guide) -> None:

@@ -5,10 +5,14 @@
 . /scripts/store.sh
 . /scripts/empty-master.sh
 . /scripts/epoch.sh
+. /scripts/orders.sh
 # As process 1, the shell would ignore the signal while it waits.
 trap 'exit 143' TERM
 require_data_node brokers
+await_registration
 discard_marked_store
+mark_new_replica
+merge_seed
 await_restore
 # Controllers know a broker by its address, and shared name servers would route the original's clients to the copy.
 if [ -z "${MIDSHIPS_BROKER_ID:-}" ] || ! grep -q -F "${MIDSHIPS_HOST%-broker-*}-name-server" /config/brokers/name-servers; then
@@ -105,6 +109,7 @@ elif [ "$signs" = yes ]; then
   flags="$flags -Drocketmq.acl.plain.file=$(printf '%s' "$home" | sed 's,/[^/]*,/..,g')$credentials/plain_acl.yml"
 fi
 
+: >/var/rocketmq/unlisted
 end_own_epoch
 mkdir -p /data/store/commitlog
 pause_retention

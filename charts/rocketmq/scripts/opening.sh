@@ -1,7 +1,9 @@
-# The startup probe of a master whose sends wait for a replica: it starts closed, and is opened here when a replica is connected.
+# The startup probe of a master, which passes when producers can find it.
+# One whose sends wait for a replica starts closed, and is opened here when a replica is connected.
 # A replica looks for its master every five seconds, and clients wait three for an answer.
 set -u
 . /scripts/asking.sh
+. /scripts/registration.sh
 
 # Whether this pod has a socket of its own port in a state: 0A listens, 01 is connected.
 has_socket() {
@@ -13,6 +15,8 @@ if ! has_socket "$port" 0A; then
   echo "the broker is not listening on port $port yet"
   exit 1
 fi
+
+require_registration || exit 1
 
 # Only now is it certain that the start has left its mark. A kubelet that was restarted probes again, and must not open a master that an
 # operation has closed since.

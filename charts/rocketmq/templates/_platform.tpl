@@ -46,6 +46,16 @@
   {{- end }}
 {{- end }}
 {{- $_ := set .midships "fastStartup" $isFast }}
+{{- /* Whether every master's startup probe waits for the name servers to list it. A release keeps this too. */}}
+{{- $isListed := and $isFast (or $isLive (ne .midships.hookVersion "0.4")) }}
+{{- if $installed }}
+  {{- $isListed = dig "data" "manifest.json" "{}" $installed | fromJson | dig "probesRegistration" false }}
+{{- else if and $isLive .Release.IsUpgrade }}
+  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (print $name "-broker-0-" (ternary "0" "master" .Values.controllers.enabled)) }}
+  {{- $isListed = first .spec.template.spec.containers | dig "startupProbe" "exec" "" | empty | not }}
+  {{- end }}
+{{- end }}
+{{- $_ := set .midships "probesRegistration" $isListed }}
 {{- $_ := set .midships "openShift" (eq .Values.platform.openShift "Enabled" (ternary "Auto" "" $assignsIds)) }}
 {{- $_ := set .midships "serviceMesh" (eq .Values.platform.serviceMesh "Enabled" (ternary "Auto" "" $hasMesh)) }}
 {{- /* helmfile renders every release as an install, with a cluster, before it runs kustomize. */}}

@@ -332,6 +332,12 @@
             periodSeconds: {{ ternary 1 2 $.midships.fastStartup }}
             timeoutSeconds: 60
             failureThreshold: {{ ternary 2 1 $.midships.fastStartup | mul (div (add (int $.Values.brokers.pod.startupSeconds) 31) 2) }}
+            {{- else if and $.midships.probesRegistration (or (eq $number 0) $.Values.controllers.enabled) }}
+            exec:
+              command: ["sh", "/scripts/opening.sh"]
+            periodSeconds: {{ ternary 1 5 $.midships.fastStartup }}
+            timeoutSeconds: 60
+            failureThreshold: {{ ternary 5 1 $.midships.fastStartup | mul (div (add (int $.Values.brokers.pod.startupSeconds) 4) 5) }}
             {{- else }}
             tcpSocket:
               port: {{ $port }}

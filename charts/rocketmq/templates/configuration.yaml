@@ -88,8 +88,12 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/namespace.sh" | trimSuffix "\n") "    ${1}" }}
   opening.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/opening.sh" | trimSuffix "\n") "    ${1}" }}
+  orders.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/orders.sh" | trimSuffix "\n") "    ${1}" }}
   proxy.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/proxy.sh" | trimSuffix "\n") "    ${1}" }}
+  registration.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/registration.sh" | trimSuffix "\n") "    ${1}" }}
   remoting.bash: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/remoting.bash" | trimSuffix "\n") "    ${1}" }}
   remoting.sh: |

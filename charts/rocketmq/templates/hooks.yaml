@@ -792,7 +792,7 @@ data:
   {{- end }}
   desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.5.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
-  manifest.json: {{ pick .midships "legacyDefaults" "fastStartup" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
+  manifest.json: {{ pick .midships "legacyDefaults" "fastStartup" "probesRegistration" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.5.0\",\"pullPolicy\":\"IfNotPresent\"}},\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
@@ -1465,7 +1465,7 @@ data:
   {{- end }}
   desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.5.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
-  manifest.json: {{ pick .midships "legacyDefaults" "fastStartup" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
+  manifest.json: {{ pick .midships "legacyDefaults" "fastStartup" "probesRegistration" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.5.0\",\"pullPolicy\":\"IfNotPresent\"}},\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---

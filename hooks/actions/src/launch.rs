@@ -36,6 +36,9 @@ pub enum Action {
     Rebalance,
     /// Replace a pod's volume, and refill it from its peers.
     Rebuild,
+    /// Register RocketMQ brokers with controllers that have lost their volumes. The console does not offer it.
+    #[serde(skip)]
+    RecoverControllers,
 }
 
 /// Starts an action, and returns the name of its Job. With `accepts_loss`, a rebuild may discard data that only its pods hold.
@@ -60,7 +63,12 @@ async fn launch(
 ) -> Result<String> {
     let client = client(api, place)?;
     let (applied, mut pods) = futures::try_join!(place.applied(api), place.objects::<Pod>(api))?;
-    let needed = (action != Action::Reconcile).then_some(("this action needs", 3));
+    let minor = if action == Action::RecoverControllers {
+        5
+    } else {
+        3
+    };
+    let needed = (action != Action::Reconcile).then_some(("this action needs", minor));
     check_release(&applied, needed)?;
     if names.len() > 1 || accepts_loss {
         check_release(
@@ -81,7 +89,7 @@ async fn launch(
         None,
     );
     match (action, targets.first()) {
-        (Action::Reconcile | Action::Rebalance, Some(_)) => {
+        (Action::Reconcile | Action::Rebalance | Action::RecoverControllers, Some(_)) => {
             return Err(Refusal::conflict(
                 "pod: this action applies to the whole release; omit it",
             ));
@@ -114,14 +122,14 @@ async fn launch(
         (Action::Rebuild, Some(_)) => {
             arguments.extend(claim_arguments(&client, &targets).await?);
             arguments.push(format!("{FLAG}rebuild"));
-            arguments.extend(accepts_loss.then(|| "--accept-data-loss".to_owned()));
-            let claims: Vec<_> = targets.iter().map(|pod| format!("data-{pod}")).collect();
-            rules = Some(json!([
-                {"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": claims, "verbs": ["delete"]},
-                {"apiGroups": [""], "resources": ["pods/eviction"], "resourceNames": targets, "verbs": ["create"]}
-            ]));
+            rules = Some(rebuild_rules(&targets));
+        }
+        (Action::RecoverControllers, None) => {
+            arguments.push(format!("{FLAG}recover-controllers"));
+            rules = Some(recovery_rules(&release, &pods)?);
         }
     }
+    arguments.extend((accepts_loss && rules.is_some()).then(|| "--accept-data-loss".to_owned()));
     if takes_turns {
         arguments.extend(
             failed_upgrade(&client, &release)
@@ -130,19 +138,52 @@ async fn launch(
         );
     }
     let job = create_job(&client, place, arguments).await?;
-    if let Some(rules) = rules
+    if let Some((need, rules)) = rules
         && let Err(refusal) =
             lend(&client, &job, &format!("{}-after", place.full_name), rules).await
     {
         client.delete_job(&job.name_any()).await?;
         return Err(Refusal {
-            detail: format!(
-                "a rebuild needs permission to delete the PVC and to create Roles and RoleBindings: {refusal}"
-            ),
+            detail: format!("{need} and to create Roles and RoleBindings: {refusal}"),
             ..refusal
         });
     }
     Ok(job.name_any())
+}
+
+/// The start of a refusal, and the RBAC rules that an action's Job needs beyond those of the release.
+type Rules = (&'static str, Value);
+
+fn rebuild_rules(pods: &BTreeSet<String>) -> Rules {
+    let claims: Vec<_> = pods.iter().map(|pod| format!("data-{pod}")).collect();
+    let rules = json!([
+        {"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": claims, "verbs": ["delete"]},
+        {"apiGroups": [""], "resources": ["pods/eviction"], "resourceNames": pods, "verbs": ["create"]}
+    ]);
+    ("a rebuild needs permission to delete the PVC", rules)
+}
+
+fn recovery_rules(release: &Desired<Value>, pods: &[Pod]) -> Result<Rules> {
+    if release.values["controllers"]["enabled"] != true {
+        return Err(Refusal::conflict(
+            "this release has no RocketMQ controllers; use `reconcile` to repair it",
+        ));
+    }
+    let brokers = pods
+        .iter()
+        .filter(|pod| component_of(&pod.metadata).as_deref() == Some("broker"));
+    let names: Vec<_> = brokers.map(ResourceExt::name_any).collect();
+    // A rule without names would cover every pod of the namespace.
+    if names.is_empty() {
+        return Err(Refusal::conflict(
+            "no broker pod exists; start the brokers first",
+        ));
+    }
+    let rules = json!([{"apiGroups": [""], "resources": ["pods/exec"], "resourceNames": names, "verbs": ["get", "create"]}]);
+    Ok((
+        "the recovery needs permission to exec into the brokers",
+        rules,
+    ))
 }
 
 /// Starts a Job that runs a journaled task of the release's family, such as a resend, and returns its name. `request` is the task's

@@ -46,6 +46,11 @@ fn probe_version(
     let asking =
         format!("own=127.0.0.1:10911; permit() {{ : >\"permitted-$1\"; {takes_commands}; }}\n");
     fs::write(root.join("asking.sh"), asking).unwrap();
+    fs::write(
+        root.join("registration.sh"),
+        "require_registration() { :; }",
+    )
+    .unwrap();
     fs::write(root.join("tcp"), sockets.concat()).unwrap();
     if let Some(mark) = mark {
         fs::write(root.join("started-closed"), mark).unwrap();

@@ -34,6 +34,7 @@ impl Pod {
         for place in [
             "/data",
             "/config/",
+            "/var/rocketmq/",
             "/scripts/",
             "/etc/",
             "/dev/termination-log",
@@ -192,7 +193,7 @@ fn the_time_series_module_is_told_of_each_new_topology_before_8_10() {
 /// Runs commands in which `replica` and `master` are the restore's script on two volumes.
 fn restore(pod: &Pod, commands: &str) -> Output {
     let script = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../../hooks/hook/src/families/rocketmq/restore/store.sh");
+        .join("../../hooks/hook/src/families/rocketmq/store/store.sh");
     let script = fs::read_to_string(script)
         .unwrap()
         .replace("data=/data", "data=$PWD/$volume")
@@ -287,6 +288,132 @@ fn a_restore_stages_no_truncated_archive_and_replaces_no_store() {
         .success()
     );
     assert_eq!(pod.read("master/store/lock"), "new\n");
+}
+
+#[test]
+fn a_staged_queue_is_cut_and_padded_at_any_offset_of_any_file() {
+    const PER_FILE: u8 = 3;
+    let name = |first: u8| {
+        format!(
+            "master/restore/s/consumequeue/t/0/{:020}",
+            u32::from(first) * 20
+        )
+    };
+    for (from, to) in (0..=6).flat_map(|from| (from..=10).map(move |to| (from, to))) {
+        let files = [0, 3, 6].map(|first| {
+            let entries =
+                (first..first + PER_FILE).flat_map(|offset| [char::from(b'a' + offset); 20]);
+            (name(first), entries.collect::<String>())
+        });
+        let pod = Pod::new(
+            &files
+                .each_ref()
+                .map(|(name, text)| (name.as_str(), text.as_str())),
+        );
+        printed(&restore(
+            &pod,
+            &format!("master set-ends restore/s t/0 {from} {to}"),
+        ));
+        for first in [0, 3, 6, 9] {
+            let entry = |offset: u8| match from {
+                _ if offset >= to => [0; 20],
+                0 => std::array::from_fn(|byte| u8::from(byte == 11)),
+                _ => [b'a' + offset.min(from - 1); 20],
+            };
+            // A queue without messages needs only its last file.
+            let exists = first < to && (from > 0 || to <= first + PER_FILE);
+            let expected: Vec<_> = (first..first + PER_FILE)
+                .filter(|_| exists)
+                .flat_map(entry)
+                .collect();
+            assert_eq!(
+                pod.read(&name(first)).as_bytes(),
+                expected,
+                "{from}..{to}, file {first}"
+            );
+        }
+    }
+}
+
+const ORDERS: &str = "charts/rocketmq/scripts/orders.sh";
+
+#[test]
+fn a_seed_is_merged_after_an_interruption_anywhere_but_never_into_another_log() {
+    for (first, commands) in (0..12).map(|commands| ("2", commands)).chain([("1", 99)]) {
+        let pod = Pod::new(&[
+            ("data/seed/.first", first),
+            ("data/seed/checkpoint", "seed"),
+            ("data/seed/commitlog/0", "seed"),
+            ("data/seed/consumequeue/t/0/0", "seed"),
+            ("data/store/commitlog/2", "own"),
+            ("data/store/consumequeue/t/0/0", "own"),
+        ]);
+        let killed = format!(
+            r#"left={commands}; step() {{ [ $((left -= 1)) -ge 0 ] || exit; command "$@"; }}
+               mv() {{ step mv "$@"; }}; rm() {{ step rm "$@"; }}; merge_seed"#
+        );
+        pod.run(ORDERS, None, &killed);
+        printed(&pod.run(ORDERS, None, "merge_seed; [ ! -e data/seed ]"));
+        let found = [
+            "checkpoint",
+            "commitlog/0",
+            "consumequeue/t/0/0",
+            "commitlog/2",
+        ]
+        .map(|it| pod.read(&format!("data/store/{it}")));
+        let expected = if first == "2" {
+            ["seed", "seed", "seed", "own"]
+        } else {
+            ["", "", "own", "own"]
+        };
+        assert_eq!(found, expected, "after {commands} commands");
+    }
+}
+
+#[test]
+fn a_hold_ends_when_a_broker_has_run_since() {
+    for (older, starts) in [("store/lock", false), ("hold", true)] {
+        let pod = Pod::new(&[("data/hold", "0 0 9"), ("data/store/lock", "")]);
+        let commands = format!(
+            "touch -t 202001010000 data/{older}; sleep() {{ exit; }}; await_registration; echo started"
+        );
+        assert_eq!(
+            printed(&pod.run(ORDERS, None, &commands)).contains("started"),
+            starts
+        );
+    }
+}
+
+#[test]
+fn a_master_is_ready_only_when_each_name_server_that_responds_lists_it() {
+    let (lists, lacks) = (
+        r#"echo 'brokerAddrTable{0:"m:1"}'"#,
+        r#"echo 'brokerAddrTable{0:"m:11"}'"#,
+    );
+    let late = format!("if [ -e told-own:1 ]; then {lists}; else {lacks}; fi");
+    for (first, second, permission, is_ready) in [
+        (lists, lists, 6, true),
+        (lists, "false", 6, true),
+        (lists, lacks, 6, false),
+        ("false", "false", 6, false),
+        (lists, &late, 6, true),
+        (lists, &late, 4, false),
+    ] {
+        let pod = Pod::new(&[
+            ("config/brokers/name-servers", "a;b"),
+            ("var/rocketmq/unlisted", ""),
+        ]);
+        let commands = format!(
+            r"ask() {{ case $1.$2 in a.*) {first};; b.*) {second};; *.25) : >told-$1;; *) printf 'brokerId=0\nbrokerPermission={permission}';; esac; }}
+              own=own:1 advertised_host=m MIDSHIPS_HOST=m; require_registration"
+        );
+        let output = pod.run("charts/rocketmq/scripts/registration.sh", None, &commands);
+        assert_eq!(
+            output.status.success(),
+            is_ready,
+            "{first}, {second}: {output:?}"
+        );
+    }
 }
 
 /// Starts broker 1 while the second of two controllers answers with each of `records` in turn. Returns whether it started, and its log.

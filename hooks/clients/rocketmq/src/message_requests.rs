@@ -79,6 +79,15 @@ pub enum MessageRequest {
         /// The offset of the message that is consumed next.
         offset: u64,
     },
+    /// 30 and 31: one end of a queue, or 0 if the queue has never had a message.
+    Bound {
+        /// The topic, which need not be configured.
+        topic: String,
+        /// The queue ID.
+        queue: u32,
+        /// Whether it asks for the offset of the next message, instead of the first one's.
+        is_end: bool,
+    },
 }
 
 /// The response to a [`MessageRequest`].
@@ -87,7 +96,7 @@ pub enum MessageRequest {
 pub enum MessageReply {
     /// For `Pull`, `Query` and `View`.
     Messages(Vec<StoredMessage>),
-    /// For `Search`.
+    /// For `Search` and `Bound`.
     Offset(u64),
     /// For `Send` and `ResetOffset`.
     Stored,
@@ -98,7 +107,9 @@ pub enum MessageReply {
 impl fmt::Display for MessageRequest {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Pull { topic, .. } => write!(formatter, "reading topic `{topic}`"),
+            Self::Pull { topic, .. } | Self::Bound { topic, .. } => {
+                write!(formatter, "reading topic `{topic}`")
+            }
             Self::Query { topic, .. } | Self::Search { topic, .. } => {
                 write!(formatter, "searching topic `{topic}`")
             }
@@ -123,6 +134,34 @@ fn properties(message: &StoredMessage) -> String {
         let _ = write!(text, "{name}{NAME_END}{value}{PROPERTY_END}");
     }
     text
+}
+
+fn send(message: &StoredMessage, opaque: i32) -> Frame {
+    // The names are those of `SendMessageRequestHeaderV2`. `j` is the number of failures, and `l` their limit.
+    let header = request(
+        310,
+        opaque,
+        &[
+            ("a", &TOOLS_GROUP),
+            ("b", &message.topic),
+            ("c", &"TBW102"),
+            ("d", &1),
+            ("e", &message.queue),
+            ("f", &(message.system_flag & BODY_FLAGS)),
+            ("g", &message.born),
+            ("h", &message.flag),
+            ("i", &properties(message)),
+            ("j", &0),
+            ("k", &false),
+            ("l", &1),
+            ("m", &false),
+        ],
+    );
+    Frame {
+        version: CLIENT_VERSION,
+        body: message.body.clone(),
+        ..header
+    }
 }
 
 impl MessageRequest {
@@ -167,37 +206,20 @@ impl MessageRequest {
                     ("endTimestamp", until),
                 ],
             ),
+            Self::Bound {
+                topic,
+                queue,
+                is_end,
+            } => frame(
+                if *is_end { 30 } else { 31 },
+                &[("topic", topic), ("queueId", queue)],
+            ),
             Self::View { log_offset } => frame(33, &[("offset", log_offset)]),
             Self::Search { topic, queue, time } => frame(
                 29,
                 &[("topic", topic), ("queueId", queue), ("timestamp", time)],
             ),
-            Self::Send(message) => {
-                // The names are those of `SendMessageRequestHeaderV2`. `j` is the number of failures, and `l` their limit.
-                let header = frame(
-                    310,
-                    &[
-                        ("a", &TOOLS_GROUP),
-                        ("b", &message.topic),
-                        ("c", &"TBW102"),
-                        ("d", &1),
-                        ("e", &message.queue),
-                        ("f", &(message.system_flag & BODY_FLAGS)),
-                        ("g", &message.born),
-                        ("h", &message.flag),
-                        ("i", &properties(message)),
-                        ("j", &0),
-                        ("k", &false),
-                        ("l", &1),
-                        ("m", &false),
-                    ],
-                );
-                Frame {
-                    version: CLIENT_VERSION,
-                    body: message.body.clone(),
-                    ..header
-                }
-            }
+            Self::Send(message) => send(message, opaque),
             Self::IsOrdered { group, client } => frame(
                 307,
                 &[
@@ -233,7 +255,7 @@ impl MessageRequest {
             (0, Self::Pull { .. } | Self::Query { .. } | Self::View { .. }) => {
                 message::read_stored(&frame.body).map(MessageReply::Messages)
             }
-            (0, Self::Search { .. }) => {
+            (0, Self::Search { .. } | Self::Bound { .. }) => {
                 let offset = frame
                     .fields
                     .get("offset")

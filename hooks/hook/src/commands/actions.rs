@@ -48,6 +48,16 @@ pub enum Request {
         #[command(flatten)]
         confirmation: Confirmation,
     },
+    /// Register RocketMQ brokers with controllers that have lost their volumes.
+    RecoverControllers {
+        #[command(flatten)]
+        named: Named,
+        /// Continue although no broker of a group has all of its messages. Without it, the refusal names what would be lost
+        #[arg(long)]
+        accept_data_loss: bool,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
 }
 
 /// Starts the Job and follows it. The Job continues if this process ends.
@@ -58,6 +68,7 @@ pub fn run(request: &Request) -> Exit {
         Request::Switchover { named, to } => (named, Action::Switchover, to.as_deref()),
         Request::Rebalance(named) => (named, Action::Rebalance, None),
         Request::Rebuild { named, .. } => (named, Action::Rebuild, None),
+        Request::RecoverControllers { named, .. } => (named, Action::RecoverControllers, None),
     };
     let (pods, accepts_loss): (Vec<_>, _) = match request {
         Request::Rebuild {
@@ -65,6 +76,9 @@ pub fn run(request: &Request) -> Exit {
             accept_data_loss,
             ..
         } => (pod.iter().map(String::as_str).collect(), *accept_data_loss),
+        Request::RecoverControllers {
+            accept_data_loss, ..
+        } => (Vec::new(), *accept_data_loss),
         _ => (Vec::from_iter(pod), false),
     };
     with_release(
@@ -89,14 +103,33 @@ pub fn run(request: &Request) -> Exit {
 }
 
 fn confirm(request: &Request, place: &Place) -> Result<(), Problem> {
-    let Request::Rebuild {
-        pod,
-        accept_data_loss,
-        confirmation,
-        ..
-    } = request
-    else {
-        return Ok(());
+    let release = confirmation::release(&place.full_name, &place.namespace);
+    let (effect, accept_data_loss, confirmation) = match request {
+        Request::Rebuild {
+            pod,
+            accept_data_loss,
+            confirmation,
+            ..
+        } => (
+            format!(
+                "This deletes the PVC of pod {} of {release}, and refills a new one from the pod's peers.",
+                pod.join(", ")
+            ),
+            accept_data_loss,
+            confirmation,
+        ),
+        Request::RecoverControllers {
+            accept_data_loss,
+            confirmation,
+            ..
+        } => (
+            format!(
+                "This restarts each broker group of {release} that its controllers do not know, one group at a time."
+            ),
+            accept_data_loss,
+            confirmation,
+        ),
+        _ => return Ok(()),
     };
     if !confirmation.is_needed() {
         return Ok(());
@@ -106,9 +139,5 @@ fn confirm(request: &Request, place: &Place) -> Result<(), Problem> {
     } else {
         "The Job refuses to discard data that no other pod has."
     };
-    confirmation::ask(&format!(
-        "This deletes the PVC of pod {} of {}, and refills a new one from the pod's peers.\n{loss}",
-        pod.join(", "),
-        confirmation::release(&place.full_name, &place.namespace)
-    ))
+    confirmation::ask(&format!("{effect}\n{loss}"))
 }

@@ -26,6 +26,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
             "switchover",
             "rebalance",
             "rebuild",
+            "recover-controllers",
             "reconcile",
             "unlock",
         ],

@@ -9,7 +9,9 @@ use midships_questions_releases::Place;
 use midships_questions_releases::doctor::{Depth, examine_to};
 
 use crate::kubernetes::connection::run_command;
-use crate::kubernetes::lookup::{self, GUARD_JOURNAL, Person, RESTORE_JOURNAL, absent, read};
+use crate::kubernetes::lookup::{
+    self, COPIES_JOURNAL, GUARD_JOURNAL, Person, RESTORE_JOURNAL, absent, read,
+};
 use crate::output::exit::Exit;
 use crate::output::log;
 
@@ -58,7 +60,12 @@ async fn describe(
             held(&lease),
             journal::describe(&stored).trim_end()
         ));
-        for section in [GUARD_JOURNAL, RESTORE_JOURNAL, ACTION_JOURNAL] {
+        for section in [
+            GUARD_JOURNAL,
+            RESTORE_JOURNAL,
+            COPIES_JOURNAL,
+            ACTION_JOURNAL,
+        ] {
             let stored = Store::new(client.clone(), full_name)
                 .section(section)
                 .read_journal()

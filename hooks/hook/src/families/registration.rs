@@ -13,6 +13,7 @@ use serde_json::Value;
 
 use crate::backup::subject::Subject;
 use crate::engine::adapter::{Adapter, Work};
+use crate::engine::execution::Execution;
 use crate::engine::log_saver::LogSaver;
 use crate::engine::members::Servers;
 use crate::engine::session::Session;
@@ -187,6 +188,16 @@ pub trait Release {
     /// Before a scale-in, compares the data of the servers that it removes with that of the remaining ones.
     fn check_scale_in(&self, _access: &Access) -> Result<(), Failure> {
         Ok(())
+    }
+
+    /// Registers the servers with controllers that have lost their volumes.
+    fn recover_controllers(
+        &self,
+        _access: &Access,
+        _accepts_loss: bool,
+        _execution: &Execution<'_>,
+    ) -> Result<(), Failure> {
+        Err(Failure::Usage("this release has no controllers".to_owned()))
     }
 
     /// Runs the family's checks before a first install, when no server exists yet.

@@ -53,8 +53,8 @@ pub struct Requested {
     /// The UID of each PVC that a rebuild discards
     #[arg(long, hide = true, required_if_eq("action", "rebuild"))]
     pub claim: Vec<String>,
-    /// Whether a rebuild may give up data
-    #[arg(long, hide = true, requires = "claim")]
+    /// Whether the action may give up data
+    #[arg(long, hide = true, requires = "action")]
     pub accept_data_loss: bool,
     /// The start time of an upgrade that has failed, and that the action need not wait for
     #[arg(long, hide = true)]
@@ -72,6 +72,7 @@ pub enum Action {
     Rebalance,
     Rebuild,
     Restart,
+    RecoverControllers,
     /// Runs instead of the stages
     Task,
 }

@@ -18,6 +18,8 @@ use crate::output::log;
 pub const GUARD_JOURNAL: &str = "guards.";
 /// The same for the restore of RocketMQ masters.
 pub const RESTORE_JOURNAL: &str = "restore.";
+/// The journal section of the seeds of RocketMQ replicas and the recovery of controllers.
+pub const COPIES_JOURNAL: &str = "copies.";
 /// What the name of a journal's `ConfigMap` ends with, after the cluster's full name.
 const JOURNAL: &str = "-journal";
 

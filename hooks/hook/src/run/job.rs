@@ -264,6 +264,11 @@ impl<'a> Run<'a> {
             Stage::Preflight => self.release.preflight(self.file.values(), self.access)?,
             Stage::RecordReconciled => record_reconciled(self),
             Stage::RecordSuccess => record_success(self)?,
+            Stage::RecoverControllers => self.release.recover_controllers(
+                self.access,
+                self.requested.accept_data_loss,
+                &self.execution(),
+            )?,
             Stage::Refill => refill(self)?,
             Stage::RefuseStopped => Err(Problem::new(
                 "stopped",

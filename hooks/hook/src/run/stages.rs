@@ -38,6 +38,7 @@ pub enum Stage {
     Preflight,
     RecordReconciled,
     RecordSuccess,
+    RecoverControllers,
     Refill,
     RefuseStopped,
     Reopen,
@@ -183,6 +184,13 @@ const REBALANCE: &[Stage] = &[CheckCredentials, RequireNoPlan, Operate];
 /// `rebuild`. [`Discard`] decides per member whether an unfinished plan forbids it.
 const REBUILD: &[Stage] = &[CheckCredentials, Discard, Refill];
 
+/// `recover-controllers`. An unfinished plan does not forbid it, since that may be waiting for a master.
+const RECOVER_CONTROLLERS: &[Stage] = &[
+    CheckCredentials,
+    RecoverControllers,
+    Done("the controllers know every broker group"),
+];
+
 /// A topic transfer, which has no servers of its own, and the pre-delete hook.
 const OPERATION: &[Stage] = &[AwaitSecrets, Operate];
 
@@ -226,6 +234,7 @@ impl Situation {
             (.., Some(Action::Switchover)) => SWITCHOVER,
             (.., Some(Action::Rebalance)) => REBALANCE,
             (.., Some(Action::Rebuild)) => REBUILD,
+            (.., Some(Action::RecoverControllers)) => RECOVER_CONTROLLERS,
             (.., Some(Action::Restart)) => return [&[RequireNoPlan], POST_UPGRADE].concat(),
             (State::New, ..) => PRE_INSTALL,
             (State::Stopped, Phase::Before, _) => PRE_UPGRADE_STOPPED,

@@ -76,6 +76,12 @@ impl Broker {
             .any(|elected| self.is_at(&elected.address))
     }
 
+    /// Whether the controllers have a broker at its address in their record of its group.
+    #[must_use]
+    pub fn is_known_to(&self, election: &Election) -> bool {
+        election.brokers().any(|known| self.is_at(&known.address))
+    }
+
     /// Whether a name server that says this lists it under its address, and its id if that is known.
     #[must_use]
     pub fn is_registered(&self, info: &ClusterInfo) -> bool {

@@ -2,6 +2,7 @@
 
 pub mod add_brokers;
 pub mod change_name_servers;
+pub mod copies;
 mod creation;
 pub mod declare_topics;
 pub mod desired;

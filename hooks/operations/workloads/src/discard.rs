@@ -18,6 +18,12 @@ impl Extent {
     pub fn new(start: u64, end: u64) -> Self {
         Self { start, end }
     }
+
+    /// Whether it has older data than `other`, and no gap separates the two.
+    #[must_use]
+    pub fn leads_up_to(self, other: Self) -> bool {
+        self.start < other.start && other.start <= self.end
+    }
 }
 
 /// Whether two logs have the same content at the offsets that both hold. Equal offsets do not show that.

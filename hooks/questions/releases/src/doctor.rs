@@ -30,6 +30,7 @@ mod rendered;
 mod rocketmq;
 mod rocketmq_drift;
 mod rocketmq_elections;
+mod rocketmq_offsets;
 mod rocketmq_routes;
 mod rocketmq_survey;
 mod rollout;
@@ -284,6 +285,13 @@ async fn examine_rocketmq(
     }
     let (groups, stuck) = found.known("consumers", consumers).unwrap_or_default();
     rocketmq::examine_consumers(seen, &groups, &stuck, found);
+    if is_thorough {
+        let overruns = bounded(rocketmq_offsets::query(seen, access)).await;
+        let overruns = found
+            .known("consumer offsets", overruns)
+            .unwrap_or_default();
+        rocketmq_offsets::examine(seen, &overruns, found);
+    }
     Ok(())
 }
 

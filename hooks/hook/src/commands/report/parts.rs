@@ -21,7 +21,7 @@ use serde_json::Value;
 
 use super::archive::Archive;
 use crate::commands::logs::{CONCURRENCY, MAX_BYTES, TIMEOUT};
-use crate::kubernetes::lookup::{GUARD_JOURNAL, Person, RESTORE_JOURNAL, unread};
+use crate::kubernetes::lookup::{COPIES_JOURNAL, GUARD_JOURNAL, Person, RESTORE_JOURNAL, unread};
 
 const LOG_LINES: u32 = 5_000;
 
@@ -143,7 +143,7 @@ fn belongs(object: &str, full_name: &str, releases: &BTreeSet<String>) -> bool {
 }
 
 async fn journals(archive: &mut Archive, api: &Person, place: &Place) -> io::Result<()> {
-    for section in ["", GUARD_JOURNAL, RESTORE_JOURNAL] {
+    for section in ["", GUARD_JOURNAL, RESTORE_JOURNAL, COPIES_JOURNAL] {
         let name = format!("journal.{section}txt");
         let mut store = Store::new(api.client.clone(), &place.full_name).section(section);
         let read = store.read_journal().await;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::future::join_all;
 use midships_client_kubernetes as kubernetes;
 use midships_client_rocketmq as client;
 use midships_engine::step::Unanswered;
@@ -51,15 +52,53 @@ impl Rocketmq {
         &self.client
     }
 
+    /// A broker's reply to a request.
+    pub async fn call(
+        &self,
+        broker: &Broker,
+        request: client::Request,
+    ) -> Result<client::Reply, Unanswered> {
+        let answer = self.client.call(&broker.address, &request).await;
+        answer
+            .map(|answer| answer.reply)
+            .map_err(|error| error.unanswered(&broker.address))
+    }
+
+    /// The leading controller, and its record of a group.
+    pub async fn election<'a>(
+        &self,
+        controllers: &'a [String],
+        group: &str,
+    ) -> Result<(&'a String, Option<client::Election>), Unanswered> {
+        let request = client::Request::Elections {
+            groups: [group.to_owned()].into(),
+        };
+        let responses = join_all(
+            controllers
+                .iter()
+                .map(|controller| self.client.call(controller, &request)),
+        )
+        .await;
+        let found = controllers
+            .iter()
+            .zip(responses)
+            .find_map(|(controller, response)| match response.ok()?.reply {
+                client::Reply::Elections(Some(mut elections)) => {
+                    Some((controller, elections.remove(group)))
+                }
+                _ => None,
+            });
+        found.ok_or_else(|| Unanswered {
+            object: "the controllers".to_owned(),
+            why: "none of them leads, which needs a majority".to_owned(),
+        })
+    }
+
     /// What a broker reports about its commit log.
     pub async fn commit_log(&self, broker: &Broker) -> Result<CommitLog, Unanswered> {
-        let answer = self
-            .client
-            .call(&broker.address, &client::Request::RuntimeInformation)
-            .await;
-        let log = match answer
-            .map_err(|error| error.unanswered(&broker.address))?
-            .reply
+        let log = match self
+            .call(broker, client::Request::RuntimeInformation)
+            .await?
         {
             client::Reply::Runtime(table) => CommitLog::of(&table),
             _ => None,

@@ -42,26 +42,12 @@ impl RocketmqMembers {
 
     /// The leading controller, and what it knows of a broker's group.
     async fn election(&self, broker: &Broker) -> Option<(&String, Election)> {
-        let request = Request::Elections {
-            groups: [broker.name.clone()].into(),
-        };
-        let responses = join_all(
-            self.desired
-                .controllers
-                .iter()
-                .map(|controller| self.client().call(controller, &request)),
-        )
-        .await;
-        self.desired
-            .controllers
-            .iter()
-            .zip(responses)
-            .find_map(|(controller, response)| match response.ok()?.reply {
-                Reply::Elections(Some(mut elections)) => {
-                    Some((controller, elections.remove(&broker.name)?))
-                }
-                _ => None,
-            })
+        let (leader, election) = self
+            .servers
+            .election(&self.desired.controllers, &broker.name)
+            .await
+            .ok()?;
+        Some((leader, election?))
     }
 
     async fn describe(
@@ -73,15 +59,7 @@ impl RocketmqMembers {
         member.is_mirrored = broker.is_master() && self.desired.synchronous;
         // Controllers have no setting for that.
         member.is_excluded = true;
-        let ask = async |request| {
-            Some(
-                self.client()
-                    .call(&broker.address, &request)
-                    .await
-                    .ok()?
-                    .reply,
-            )
-        };
+        let ask = async |request| self.servers.call(broker, request).await.ok();
         // The settings come first, so that an offset is never older than the fence that it is judged with.
         let (Reply::Configuration(settings), Reply::Runtime(runtime)) = (
             ask(Request::BrokerConfiguration).await?,

@@ -15,6 +15,7 @@ mod renewal;
 pub mod restore;
 mod scripts;
 mod service_address;
+mod store;
 mod tls;
 mod wanted;
 

@@ -1,26 +1,29 @@
 //! What `run`, `plan` and `backup` need to know about a RocketMQ release.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use midships_engine::runner::Surveys;
 use midships_engine::step::Problem;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
 use midships_operations_guards::Workload;
-use midships_operations_rocketmq::restore_masters::restorable;
+use midships_operations_rocketmq::copies::Task;
 use midships_operations_rocketmq::steps::RocketmqStep;
 use midships_operations_rocketmq::transfer_topic::TransferTopic;
 use midships_operations_rocketmq::transfer_topic::wish::Wish;
 use midships_operations_rocketmq::{Desired, release};
+use midships_questions_releases::long_stop;
 use serde_json::Value;
 
 use super::adapter::{Rocketmq, addresses};
 use super::copies::Copies;
 use super::members::RocketmqMembers;
-use super::restore::{Restores, Restoring};
+use super::restore::{Restores, Restoring, StoreOperations};
 use super::wanted::Wanted;
 use super::{backup, credentials, preflight, renewal, tls};
 use crate::backup::subject::Subject;
 use crate::engine::adapter::Work;
+use crate::engine::execution::Execution;
 use crate::engine::members::Servers;
 use crate::engine::session::Session;
 use crate::families::registration::{Context, Release};
@@ -164,26 +167,49 @@ impl Release for Wanted {
         }
         let place = desired.place();
         let (namespace, full_name) = (place.0.to_owned(), place.1.to_owned());
-        let replicated = match &desired {
-            Self::Rocketmq { file, revision, .. } => Some(Desired::of(file, *revision))
-                .filter(|desired| restorable(desired).next().is_some()),
-            Self::TopicTransfer(_) => None,
-        };
         let given_up = context.given_up.cloned();
         let consents_to_loss = given_up.is_some();
-        let session = context.session((&namespace, &full_name), family.clone(), move |phase| {
+        let stores = store_operations(&desired, family.clone(), given_up);
+        let session = context.session((&namespace, &full_name), family, move |phase| {
             work(&desired, phase, consents_to_loss)
         })?;
-        Ok(match replicated {
-            Some(desired) => Box::new(Restoring {
+        Ok(match stores {
+            Some(stores) => Box::new(Restoring {
                 session,
-                restores: Restores::new(desired, given_up),
-                namespace,
-                servers: family,
+                stores,
+                scope: context.scope,
             }),
             None => session,
         })
     }
+
+    fn recover_controllers(
+        &self,
+        access: &Access,
+        accepts_loss: bool,
+        execution: &Execution<'_>,
+    ) -> Result<(), Failure> {
+        store_operations(self, of_rocketmq(self, access, false, true)?, None)
+            .map_or(Ok(()), |stores| {
+                stores.finish(Task::RecoverControllers { accepts_loss }, execution)
+            })
+    }
+}
+
+fn store_operations(
+    wanted: &Wanted,
+    servers: Rocketmq,
+    given_up: Option<BTreeSet<String>>,
+) -> Option<StoreOperations> {
+    let Wanted::Rocketmq { file, revision, .. } = wanted else {
+        return None;
+    };
+    Some(StoreOperations {
+        restores: Restores::new(Desired::of(file, *revision), given_up),
+        namespace: file.namespace.clone(),
+        servers,
+        retention: long_stop::retention(&serde_json::json!(file.values)),
+    })
 }
 
 fn work(wanted: &Wanted, phase: Phase, consents_to_loss: bool) -> Work<RocketmqStep> {

@@ -9,15 +9,18 @@ use midships_engine::runner;
 use midships_engine::step::{Problem, Step};
 use midships_engine::world::{Interrupted, LeaseRecord};
 use midships_operations_members::{Kind, MemberOperation, Request};
+use midships_operations_rocketmq::copies::{CopyOperation, Task};
 use midships_operations_rocketmq::{Desired, Phase as Hook};
 use serde_json::{Value, json};
 
+use super::copies::Copies;
 use super::release::{Ask, Ending, Other, Release};
 use super::servers::Pod;
 use super::world::{Members, Process, Stage as World, Stores, Vocabulary, master_pod};
 use crate::engine::succession::{Succession, Trigger};
 use crate::engine::tenure::Hold;
-use crate::families::rocketmq::restore::Restores;
+use crate::families::registration::Scope;
+use crate::families::rocketmq::restore::{Restores, tasks};
 use crate::input::arguments::{Action, Phase};
 use crate::output::failure::Failure;
 use crate::run::consent::{self, Circumstances, Consent, Origin};
@@ -28,7 +31,7 @@ use crate::run::stages::{self, Situation, Stage, State};
 const MAIN: &str = "";
 
 /// Two groups with one replica each.
-static BROKERS: LazyLock<Desired> = LazyLock::new(|| {
+pub static BROKERS: LazyLock<Desired> = LazyLock::new(|| {
     let mut document = crate::input::desired::tests::document();
     (
         document["fullName"],
@@ -81,6 +84,13 @@ impl Job<'_> {
         self.run::<Members, _>(&self.operation(request).during(self.open_plan(None)), false)
     }
 
+    fn finish(&self, task: Task) -> Result<(), Failure> {
+        let mut desired = BROKERS.clone();
+        desired.digest.clone_from(&self.process.identity);
+        let operation = CopyOperation::new(task, desired);
+        (0..2).try_for_each(|_| self.run::<Copies, _>(&operation, false))
+    }
+
     fn open_plan(&self, own: Option<&str>) -> Option<Problem> {
         open_plan(self.process.release.journal.borrow().get(MAIN)?, own)
     }
@@ -106,11 +116,19 @@ impl Job<'_> {
             desired.drain.discard_unread = is_set;
             desired.digest.clone_from(&self.process.identity);
             let restores = Restores::new(desired, self.consent.given_up.clone());
-            return if self.phase == Phase::After && !is_scheduled {
-                restores.finish(|restore| self.run::<Stores, _>(restore, false))
+            if self.phase == Phase::After && !is_scheduled {
+                restores.finish(|restore| self.run::<Stores, _>(restore, false))?;
             } else {
-                self.run::<Stores, _>(&restores.now(Hook::Before), false)
+                self.run::<Stores, _>(&restores.now(Hook::Before), false)?;
+            }
+            let scope = match self.ask {
+                _ if self.phase != Phase::After => return Ok(()),
+                Ask::Action(Action::Reconcile) => Scope::Reconcile,
+                _ => Scope::Usual,
             };
+            // The operations in between wait for the pods.
+            release.pass(1000);
+            return tasks(scope).iter().try_for_each(|task| self.finish(*task));
         }
         let discards = is_set && self.consent.given_up.is_some();
         let mut servers = release.servers();
@@ -155,6 +173,9 @@ impl Job<'_> {
                     .find(|server| server.responds() && server.is_claim_deleted);
                 doomed.map_or(Ok(()), |server| Err(doomed_volume(&server.name).into()))
             }
+            (Stage::RecoverControllers, _) => self.finish(Task::RecoverControllers {
+                accepts_loss: false,
+            }),
             (Stage::Switchover, _) => self.act(Request::Switchover(None)),
             (Stage::StopWrites, _) => self.act(Request::Stop),
             (Stage::Discard, Ask::Rebuild(pod, accepts_loss)) => {

@@ -1,9 +1,10 @@
 //! Crosses every action with every state of every family, on simulated servers.
 //!
-//! The stage lists, the consent, the order of Jobs, the engine, the member operations and the restore of RocketMQ masters are the real
+//! The stage lists, the consent, the order of Jobs, the engine, the member operations and those on RocketMQ's stores are the real
 //! ones. The families' other operations have their own harnesses, so here they are reduced to what they would delete.
 //! `MIDSHIPS_SAMPLE`, or else the commit, seeds the load, a second failure and a killed Job.
 
+mod copies;
 mod job;
 mod release;
 mod servers;
@@ -47,6 +48,7 @@ fn asks(family: &Family) -> Vec<Ask> {
     plain
         .into_iter()
         .chain(rebuilds)
+        .chain((family.kind == Kind::Elected).then_some(Ask::Action(Action::RecoverControllers)))
         .chain([Ask::Heal, Ask::Stop, Ask::Upgrade(None)])
         .collect()
 }
@@ -102,6 +104,9 @@ fn take_way_out(release: &Release, ask: &Ask, problem: &Problem) -> Option<Ask> 
             .is_stranded(problem.object.trim_start_matches("pod ")))
     {
         let broken = release.servers().recover();
+        if release.servers().all.iter().any(|it| !it.is_registered) {
+            release.run(&Ask::Action(Action::RecoverControllers));
+        }
         broken.into_iter().for_each(rebuild);
         release.run(&Ask::Action(Action::Reconcile));
     } else if let (true, Ask::Rebuild(pod, false)) = (says(&["--accept-data-loss"]), ask) {

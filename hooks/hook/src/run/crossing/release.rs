@@ -33,9 +33,11 @@ pub enum State {
     MastersEmpty,
     PlanOpen,
     ScaleInSkipped,
+    ReplicaPartial,
+    ControllersLost,
 }
 
-pub const STATES: [State; 17] = [
+pub const STATES: [State; 19] = [
     State::Healthy,
     State::ReplicaDown,
     State::MasterDown,
@@ -53,6 +55,8 @@ pub const STATES: [State; 17] = [
     State::MastersEmpty,
     State::PlanOpen,
     State::ScaleInSkipped,
+    State::ReplicaPartial,
+    State::ControllersLost,
 ];
 
 /// What a user or the schedule asks for.
@@ -229,7 +233,9 @@ impl Release {
             // The servers of a standby apply one recording.
             State::ReplicaDiverged if kind == Kind::Peers => return None,
             // Elsewhere the replica is reset when its node returns, so its writes are those that any failover loses.
-            State::ReplicaAheadAndStranded | State::MastersEmpty if !self.family.restores => {
+            State::ReplicaAheadAndStranded | State::MastersEmpty | State::ReplicaPartial
+                if !self.family.restores =>
+            {
                 return None;
             }
             State::ReplicaAhead | State::ReplicaDiverged | State::ReplicaAheadAndStranded => {
@@ -255,6 +261,12 @@ impl Release {
                 servers.get("g1-0").lose_volume();
                 servers.stop("g0-1");
             }
+            State::ReplicaPartial => servers.get(replica?).log_start = 2,
+            State::ControllersLost if kind != Kind::Elected => return None,
+            State::ControllersLost => servers
+                .all
+                .iter_mut()
+                .for_each(|it| it.is_registered = false),
             State::ReplicaEmpty => servers.get(replica?).lose_volume(),
             State::MasterEmpty => servers.get(replica.and(Some("g0-0"))?).lose_volume(),
             State::EvictionRefused => servers.has_budget = false,

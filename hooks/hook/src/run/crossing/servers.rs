@@ -8,6 +8,7 @@ use midships_engine::simulation::BEGINNING;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_operations_members::{Command, Group, Kind, Lineage, Order, Role};
+use midships_operations_rocketmq::copies::vocabulary::Volume;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Pod {
@@ -28,6 +29,12 @@ pub struct Server {
     pub pod: Pod,
     pub is_master: bool,
     pub log: Vec<u32>,
+    /// How many of those writes precede the first one that it holds.
+    pub log_start: usize,
+    /// What the operations on RocketMQ's stores see on its volume.
+    pub volume: Volume,
+    /// Whether the controllers know it.
+    pub is_registered: bool,
     /// A new volume, on which no server has started.
     pub is_blank: bool,
     pub is_claim_deleted: bool,
@@ -69,7 +76,7 @@ pub fn declined(why: &str) -> Unanswered {
 
 impl Server {
     pub fn responds(&self) -> bool {
-        self.pod == Pod::Running && !self.is_blank
+        self.pod == Pod::Running && !self.is_blank && self.volume.held.is_none()
     }
 
     pub fn claim(&self) -> String {
@@ -86,6 +93,8 @@ impl Server {
 
     pub fn lose_volume(&mut self) {
         (self.log, self.is_blank, self.is_claim_deleted) = (Vec::new(), true, false);
+        (self.log_start, self.volume) = (0, Volume::default());
+        self.volume.is_new = true;
         self.volumes += 1;
     }
 }
@@ -99,6 +108,9 @@ impl Servers {
             pod: Pod::Running,
             is_master: index == 0 && kind != Kind::Peers,
             log: Vec::new(),
+            log_start: 0,
+            volume: Volume::default(),
+            is_registered: true,
             is_blank: false,
             is_claim_deleted: false,
             fence: None,
@@ -145,7 +157,7 @@ impl Servers {
     }
 
     /// On a standby, the most advanced server stands for the recording, which may have nothing more.
-    fn master(&self, group: usize) -> Option<&Server> {
+    pub fn master(&self, group: usize) -> Option<&Server> {
         let mut responding = self
             .all
             .iter()
@@ -184,7 +196,12 @@ impl Servers {
                     server.pods += 1;
                     server.restarted = Some(now);
                 }
+                _ if server.volume.held.is_some() => {}
                 (Pod::Running, Some(log)) if !server.is_master && follows => {
+                    // An empty RocketMQ replica starts at the newest commit log file.
+                    if kind == Kind::Fixed && server.log.is_empty() {
+                        server.log_start = log.len().saturating_sub(1);
+                    }
                     (server.log, server.is_blank) = (log, false);
                 }
                 // A RocketMQ replica continues at its own offset, whatever precedes it.
@@ -341,6 +358,7 @@ impl Servers {
                 };
                 let is_in_sync = match self.kind {
                     Kind::Peers => self.all.iter().any(has_copy),
+                    _ if !server.is_registered => false,
                     kind => self.follows(server) || (kind == Kind::Fixed && master.is_some()),
                 };
                 member.role = if server.is_master {
@@ -348,6 +366,7 @@ impl Servers {
                 } else {
                     Role::Replica { is_in_sync }
                 };
+                member.log_start = server.log_start as u64;
                 member.offset = Some(server.log.len() as u64);
                 let differs = master.is_some_and(|master| {
                     master
@@ -362,8 +381,11 @@ impl Servers {
                     Lineage::Shared
                 };
                 member.fenced_until = server.fence.map(|(until, _)| until);
-                (member.is_preferred, member.is_favorite, member.is_excluded) =
-                    (server.is_preferred, server.is_preferred, server.is_excluded);
+                (member.is_preferred, member.is_favorite, member.is_excluded) = (
+                    server.is_preferred,
+                    server.is_preferred,
+                    server.is_excluded || self.kind == Kind::Elected,
+                );
             }
         }
         group.announced = Some(self.announced.clone());
@@ -429,7 +451,7 @@ impl Servers {
             self.all
                 .iter()
                 .filter(|server| is_counted(server))
-                .flat_map(|server| server.log.clone())
+                .flat_map(|server| server.log.iter().skip(server.log_start).copied())
                 .collect()
         };
         let (kept, given_up) = (

@@ -109,7 +109,7 @@ impl Vocabulary for Members {
 
 pub struct Stores;
 
-fn server<'a>(servers: &'a mut Servers, broker: &Broker) -> &'a mut Server {
+pub fn server<'a>(servers: &'a mut Servers, broker: &Broker) -> &'a mut Server {
     let group = broker.name.rsplit('-').next().unwrap();
     servers.get(&format!("g{group}-{}", broker.id.unwrap()))
 }
@@ -159,6 +159,7 @@ impl Vocabulary for Stores {
             Command::Copy { .. } => {}
             Command::Activate { master, source, .. } => {
                 server(servers, master).log = server(servers, &source.replica).log.clone();
+                server(servers, master).log_start = server(servers, &source.replica).log_start;
                 server(servers, master).is_blank = false;
             }
             Command::Clear(source) => server(servers, &source.replica).log.clear(),

@@ -56,16 +56,19 @@ pub fn skip_restarts(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     marks.collect()
 }
 
-/// Marks pods with the template that they run, before a chart older than 0.4.0 is replaced. Its hook cannot tell that a new startup period
-/// needs no restart, so after a revert to that chart only this mark keeps the pods running.
+/// Marks pods with the template that they run, before a chart with other startup probes is replaced. Its hook cannot tell that they
+/// need no restart, so after a revert to that chart only this mark keeps the pods running.
 pub fn allow_revert(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let old = rollout
         .applied
         .as_ref()
         .and_then(|applied| applied.desired.as_ref());
     let is_due = rollout.rendering.keeps_pods
-        && old.is_some_and(|old| !old.has_hook_since(4))
-        && rollout.desired.has_hook_since(4);
+        && old.is_some_and(|old| {
+            let passes =
+                |minor| !old.has_hook_since(minor) && rollout.desired.has_hook_since(minor);
+            passes(4) || (old.chart == midships_model::rocketmq::CHART && passes(5))
+        });
     if !is_due {
         return Vec::new();
     }

@@ -22,7 +22,12 @@ fn containers(spec: &mut PodSpec) -> impl Iterator<Item = &mut Container> {
 }
 
 /// Expresses each startup probe as one per second, as charts since 0.4.0 do. The time that it allows stays the same.
+/// Since 0.5.0, a script replaces the TCP probe of a RocketMQ master, which makes no difference to a pod that has started.
 pub(super) fn ignore_startup_period(spec: &mut PodSpec) {
+    let broker = containers(spec).find(|container| container.name == "broker");
+    if let Some(probe) = broker.and_then(|broker| broker.startup_probe.as_mut()) {
+        (probe.exec, probe.tcp_socket, probe.timeout_seconds) = (None, None, None);
+    }
     for probe in containers(spec).filter_map(|container| container.startup_probe.as_mut()) {
         if let (Some(period), Some(failures)) =
             (&mut probe.period_seconds, &mut probe.failure_threshold)
@@ -192,6 +197,20 @@ mod tests {
         assert!(same(pod(5, 60), pod(1, 300), &rollout));
         assert!(same(pod(1, 300), pod(5, 60), &rollout));
         assert!(!same(pod(5, 60), pod(1, 600), &rollout));
+    }
+
+    #[test]
+    fn the_registration_probe_restarts_no_broker() {
+        let rollout = example(1, &Value::Null);
+        let pod = |name: &str, probe: Value| json!({"spec": {"containers": [{"name": name, "startupProbe": probe}]}});
+        for (name, expected) in [("broker", true), ("sidecar", false)] {
+            let old = pod(name, json!({"tcpSocket": {"port": 1}, "timeoutSeconds": 1}));
+            let new = pod(
+                name,
+                json!({"exec": {"command": ["sh"]}, "timeoutSeconds": 60}),
+            );
+            assert_eq!(same(old, new, &rollout), expected);
+        }
     }
 
     #[test]

@@ -7,6 +7,7 @@
 pub mod steps;
 pub mod vocabulary;
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use midships_client_kubernetes::inventory::Inventory;
@@ -180,7 +181,10 @@ impl RestoreMasters {
         let rank = |replica| {
             Some((
                 facts.log_end(replica).ok()?,
-                facts.parts(replica).ok()?.len(),
+                (
+                    Reverse(facts.log_start(replica)),
+                    facts.parts(replica).ok()?.len(),
+                ),
                 replica,
             ))
         };
@@ -243,6 +247,20 @@ impl RestoreMasters {
         let best = self.best(master, facts);
         let held = Extent::new(0, best.as_ref().map_or(0, |it| it.log_end.unsigned_abs()));
         for (log_end, replica) in &candidates {
+            let own = Extent::new(facts.log_start(replica), log_end.unsigned_abs());
+            if let Some(best) = best
+                .as_ref()
+                .filter(|_| facts.unreadable(replica).is_none())
+                && own.leads_up_to(Extent::new(facts.log_start(&best.replica), held.end))
+            {
+                return Err(refusal(
+                    format!(
+                        "replica {} has older messages that the most advanced one, {}, has not received yet",
+                        replica.pod, best.replica.pod
+                    ),
+                    "fix that replica if the log above says why it cannot receive them".to_owned(),
+                ));
+            }
             let bytes = facts.unreadable(replica).unwrap_or(0);
             // Even a replica that can serve nothing shows that the group had messages.
             let served = Extent::new(

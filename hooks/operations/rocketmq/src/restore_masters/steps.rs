@@ -1,7 +1,7 @@
 //! The journaled steps of a restore.
 
 use midships_engine::remedy::Remedy::Reapply;
-use midships_engine::step::{Direction, Limits, Problem, Step, Unanswered, Verdict};
+use midships_engine::step::{Direction, Limits, Problem, Seen, Step, Unanswered, Verdict};
 use midships_operations_workloads::verdict::{act, remembering};
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +11,7 @@ use crate::desired::Broker;
 /// How many topics share one copy. Commit log and index files are large, and are copied one at a time.
 const TOPICS_PER_COPY: usize = 200;
 /// A copy is bounded by the Job's deadline.
-const COPY_SECONDS: u64 = 24 * 3600;
+pub(crate) const COPY_SECONDS: u64 = 24 * 3600;
 /// How long a pod may be unavailable during a copy. Kubernetes restarts a container within five minutes.
 const SILENCE_MILLISECONDS: i64 = 15 * 60 * 1000;
 const SILENT_SINCE: &str = "silentSince";
@@ -57,6 +57,30 @@ pub enum RestoreStep {
 
 type Assessment = Result<Verdict<Command>, Unanswered>;
 
+/// The first of the missing parts, as many as share one copy.
+pub(crate) fn next_parts(mut missing: Vec<String>) -> Vec<String> {
+    let topics = missing
+        .iter()
+        .take(TOPICS_PER_COPY)
+        .take_while(|part| part.starts_with("consumequeue/"));
+    missing.truncate(topics.count().max(1));
+    missing
+}
+
+/// Waits for a pod. With a `remedy`, it fails after [`SILENCE_MILLISECONDS`].
+pub(crate) fn await_pod<Q: Ord, A, C>(
+    seen: &Seen<Q, A>,
+    Unanswered { object, why }: Unanswered,
+    remedy: Option<&str>,
+) -> Verdict<C> {
+    let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
+    let since = seen.memory.get(SILENT_SINCE).copied().unwrap_or(now);
+    match remedy.filter(|_| now - since > SILENCE_MILLISECONDS) {
+        Some(remedy) => Verdict::Fail(Problem::new(object, why, remedy)),
+        None => remembering(format!("{object}: {why}"), SILENT_SINCE, since),
+    }
+}
+
 fn copy(master: &Broker, source: &Source, facts: Facts<'_>) -> Assessment {
     let replica = &source.replica;
     if facts.log_end(replica)? != source.log_end {
@@ -94,16 +118,11 @@ fn copy(master: &Broker, source: &Source, facts: Facts<'_>) -> Assessment {
             why,
         ));
     }
-    let topics = missing
-        .iter()
-        .take(TOPICS_PER_COPY)
-        .take_while(|part| part.starts_with("consumequeue/"))
-        .count();
     Ok(act(
         [Command::Copy {
             master,
             source,
-            parts: missing.into_iter().take(topics.max(1)).collect(),
+            parts: next_parts(missing),
         }],
         why,
     ))
@@ -201,19 +220,14 @@ impl Step for RestoreStep {
         if direction == Direction::Undoing {
             return Verdict::Done;
         }
-        self.judge(Facts(seen))
-            .unwrap_or_else(|Unanswered { object, why }| {
-                let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
-                let since = seen.memory.get(SILENT_SINCE).copied().unwrap_or(now);
-                if matches!(self, Self::StoreCopied { .. }) && now - since > SILENCE_MILLISECONDS {
-                    return Verdict::Fail(Problem::new(
-                        object,
-                        why,
-                        format!("get the pod running, then {Reapply} to resume the copy"),
-                    ));
-                }
-                remembering(format!("{object}: {why}"), SILENT_SINCE, since)
-            })
+        self.judge(Facts(seen)).unwrap_or_else(|reason| {
+            let remedy = format!("get the pod running, then {Reapply} to resume the copy");
+            await_pod(
+                seen,
+                reason,
+                matches!(self, Self::StoreCopied { .. }).then_some(&remedy),
+            )
+        })
     }
 
     fn undoable(&self) -> bool {

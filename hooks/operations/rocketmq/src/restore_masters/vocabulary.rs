@@ -56,6 +56,13 @@ pub enum Answer {
         /// How many bytes before that it cannot serve.
         bytes: u64,
     },
+    /// To [`Query::LogEnd`], from a broker whose log starts within the retention period.
+    Partial {
+        /// Where its commit log starts.
+        log_start: u64,
+        /// Where it ends.
+        log_end: i64,
+    },
 }
 
 /// A master that is not ready.
@@ -134,12 +141,23 @@ impl<'a> Facts<'a> {
 
     pub fn log_end(self, broker: &Broker) -> Result<i64, Unanswered> {
         self.read(&Query::LogEnd(broker.clone()), |answer| {
-            if let Answer::LogEnd(end) | Answer::Unreadable { log_end: end, .. } = answer {
+            if let Answer::LogEnd(end)
+            | Answer::Partial { log_end: end, .. }
+            | Answer::Unreadable { log_end: end, .. } = answer
+            {
                 Some(*end)
             } else {
                 None
             }
         })
+    }
+
+    /// Where a broker's log starts, or 0 if it has everything that is retained.
+    pub fn log_start(self, broker: &Broker) -> u64 {
+        match self.0.answer(&Query::LogEnd(broker.clone())) {
+            Some(Ok(Answer::Partial { log_start, .. })) => *log_start,
+            _ => 0,
+        }
     }
 
     /// How many bytes at the end of its log a broker cannot serve, if any.

@@ -7,6 +7,7 @@
 )]
 
 mod change_name_servers;
+mod copies;
 mod faults;
 mod groups;
 mod removals;

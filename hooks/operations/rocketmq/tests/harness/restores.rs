@@ -45,6 +45,8 @@ struct Group {
     down: Option<&'static str>,
     /// A replica that cannot serve this many bytes at the end of its log.
     diverged: Option<(&'static str, u64)>,
+    /// Where the log of the most advanced replica starts, if it is partial.
+    partial: Option<u64>,
     /// The empty master of another group.
     second_master: Option<&'static str>,
     /// What the master must start with, and the replicas must keep. Absent if the messages are given up.
@@ -130,7 +132,10 @@ impl Simulation for Group {
                 (log_end @ 1.., Some((pod, bytes))) if pod == broker.pod => {
                     Answer::Unreadable { log_end, bytes }
                 }
-                (log_end, _) => Answer::LogEnd(log_end),
+                (log_end, _) => match self.partial.filter(|_| broker.pod == AHEAD) {
+                    Some(log_start) => Answer::Partial { log_start, log_end },
+                    None => Answer::LogEnd(log_end),
+                },
             },
             Query::IsEmpty(master) => Answer::IsEmpty(is_empty(&master.pod)),
             Query::Parts(broker) => Answer::Parts(self.store(broker)?.parts.clone()),
@@ -210,7 +215,7 @@ impl Simulation for Group {
     }
 }
 
-fn desired(discards: bool) -> Desired {
+pub fn desired(discards: bool) -> Desired {
     with_groups(1, discards)
 }
 
@@ -387,4 +392,16 @@ fn a_new_group_is_left_to_start_by_itself() {
         &RestoreMasters::patiently(desired(false)),
     );
     assert_eq!(outcome, Outcome::Done { changed: false });
+}
+
+#[test]
+fn a_partial_replica_is_the_source_only_if_no_other_can_give_it_the_older_messages() {
+    for (log_start, is_restored) in [(700, false), (701, true)] {
+        let start = Group {
+            partial: Some(log_start),
+            ..Group::lost()
+        };
+        let (outcome, end) = run(start, &RestoreMasters::patiently(desired(false)));
+        assert_eq!(end.stores.contains_key(MASTER), is_restored, "{outcome}");
+    }
 }

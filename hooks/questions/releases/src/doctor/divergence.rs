@@ -15,6 +15,7 @@ use crate::access::Access;
 use crate::api::Result;
 use crate::commit_log::{self, CommitLog};
 use crate::families::rocketmq::{RocketmqPods, connect};
+use crate::long_stop;
 
 const AT_ONCE: usize = 8;
 /// How much of the newest data is compared. A rebuild and a scale-in compare everything.
@@ -30,6 +31,8 @@ pub(super) enum Difference {
     /// The replica cannot index this many bytes.
     Unindexed(u64),
     Content,
+    /// The master retains this many bytes from before the replica's log.
+    Partial(u64),
 }
 
 /// The pods of a replica and of its master, and the result of their comparison.
@@ -65,6 +68,7 @@ pub(super) async fn query(
         });
     let compared = pairs.map(async |(replica, master)| {
         let difference = Box::pin(compare(
+            seen,
             &pods,
             client,
             (&replica.0, replica.1),
@@ -77,6 +81,7 @@ pub(super) async fn query(
 }
 
 async fn compare(
+    seen: &Observation,
     pods: &RocketmqPods,
     client: Option<&Client>,
     replica: (&str, &BrokerState),
@@ -116,9 +121,12 @@ async fn compare(
         }
         None => Ok(false),
     };
+    let now = seen.now.as_millisecond().unsigned_abs();
+    let start = copy.retained_start(long_stop::retention(&seen.desired.values), now);
     match differs {
         Ok(true) => Ok(Some(Difference::Content)),
         _ if copy.end > original.end => Ok(Some(Difference::Ahead(copy.end - original.end))),
+        _ if start > original.start => Ok(Some(Difference::Partial(start - original.start))),
         differs => differs.map(|_| None),
     }
 }
@@ -133,6 +141,14 @@ pub(super) fn examine(seen: &Observation, pairs: Vec<Pair>, found: &mut Diagnosi
             seen.cli("rebuild", &format!("{replica} --accept-data-loss")),
         );
         let (evidence, remedy) = match difference {
+            Difference::Partial(bytes) => {
+                found.add(
+                    Kind::ReplicaPartial,
+                    format!("pod {replica} lacks the oldest {} MiB of messages, which only its master {master} may have", bytes >> 20),
+                    seen.reconcile("Copy them to the replica, which then restarts once."),
+                );
+                continue;
+            }
             Difference::Ahead(bytes) => (
                 format!(
                     "pod {replica} has {bytes} bytes of messages that its master {master} has lost"

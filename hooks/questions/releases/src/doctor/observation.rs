@@ -75,6 +75,8 @@ pub(super) struct Unready {
     pub probe: Option<String>,
     /// Whether it waits for a hook to replace its lost data.
     pub has_lost_volume: bool,
+    /// Whether it is a RocketMQ broker that waits for `recover-controllers`.
+    pub is_held: bool,
     /// The line of its log which says that its files are damaged.
     pub damage: Option<String>,
 }
@@ -530,8 +532,14 @@ async fn unready(client: &Client, pod: &Pod) -> Unready {
     let probe = failed
         .max_by_key(|event| event.last_timestamp.as_ref().map(|time| time.0))
         .and_then(|event| event.message);
+    let broker_logs = async |phrase| {
+        component_of(&pod.metadata).as_deref() == Some("broker")
+            && client.log_mentions(&name, "broker", &[phrase]).await
+    };
     Unready {
         damage,
+        is_held: broker_logs("waiting to be registered with the controllers").await
+            && !broker_logs("registering with the controllers").await,
         has_lost_volume: logs.contains(&true)
             || probe
                 .as_ref()

@@ -1,7 +1,7 @@
 //! Findings from the controllers' record of each RocketMQ broker group.
 
 use super::catalog::Kind;
-use super::finding::Diagnosis;
+use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use super::rocketmq::no_master;
 use super::rocketmq_survey::Survey;
@@ -13,15 +13,15 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
         let (group, pod) = (&broker.name, &broker.pod);
         match survey.view().leader(&desired.controllers, group) {
             // A new broker that is still starting has not registered yet.
-            Ok((_, None)) if seen.is_ready(pod) => {
-                let advice = "If the controllers lost their volumes, keep the broker volumes and register the group again. \
-                    See \"The controller volumes are lost\" in the RocketMQ troubleshooting guide.";
+            Ok((_, record))
+                if seen.unready.get(pod).is_some_and(|it| it.is_held)
+                    || (seen.is_ready(pod) && !record.is_some_and(|it| broker.is_known_to(it))) =>
+            {
+                let advice = "If the controllers lost their volumes, register the group again. This restarts its brokers and keeps their messages.";
                 found.add(
                     Kind::GroupUnregistered,
-                    format!(
-                        "the controllers have no record of {group}, so they cannot elect its master"
-                    ),
-                    seen.read_log(advice, pod),
+                    format!("the controllers have no record of pod {pod} in {group}, so they cannot elect it"),
+                    Remedy::fix(advice, seen.cli("recover-controllers", "")),
                 );
             }
             Ok((_, Some(election)))

@@ -1,28 +1,35 @@
-//! Runs the restore of masters that lost their volumes, before the operations that would wait for them.
+//! Runs the operations on the brokers' stores: restores precede the operations that would wait for a master, and seeds follow them.
 
+mod activation;
 mod adapter;
+mod copies;
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use midships_client_kubernetes::Store;
 use midships_engine::journal::Journal;
 use midships_engine::runner::{self, Surveys};
-use midships_engine::step::{Planning, Problem};
+use midships_engine::step::{Operation, Planning, Problem, Step};
 use midships_engine::world::World;
+use midships_operations_rocketmq::copies::{CopyOperation, Task};
 use midships_operations_rocketmq::restore_masters::{RestoreMasters, restorable};
 use midships_operations_rocketmq::{Desired, Phase, release};
 
 use self::adapter::Stores;
+use self::copies::Brokers;
 use super::adapter::Rocketmq;
-use crate::engine::adapter::Work;
+use crate::engine::adapter::{Adapter, Work};
 use crate::engine::execution::Execution;
 use crate::engine::session::Session;
 use crate::engine::world::RealWorld;
+use crate::families::registration::Scope;
 use crate::input::arguments;
 use crate::kubernetes::connection::identity;
-use crate::kubernetes::lookup::RESTORE_JOURNAL;
+use crate::kubernetes::lookup::{COPIES_JOURNAL, RESTORE_JOURNAL};
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
+use crate::output::log;
 
 /// Restricts `brokers.discardUnreadMessages` to the pods that the user has given up, if any.
 #[derive(Clone)]
@@ -58,45 +65,122 @@ impl Restores {
     }
 }
 
-/// The session of a release whose masters have replicas.
-pub struct Restoring {
-    /// The release's other operations.
-    pub session: Box<dyn Session>,
+/// The tasks that follow a release's other operations, in order.
+pub fn tasks(scope: Scope) -> &'static [Task] {
+    match scope {
+        Scope::Reconcile => &[Task::SeedReplicas, Task::RewindOffsets],
+        Scope::HealingRestarts | Scope::Refill => &[Task::SeedReplicas],
+        Scope::Usual => &[Task::SeedNewReplicas],
+        Scope::Rebalance => &[],
+    }
+}
+
+/// The operations on the stores of a release's brokers.
+pub struct StoreOperations {
     /// Its desired state, with the user's consent.
     pub restores: Restores,
     /// Its namespace.
     pub namespace: String,
     /// The connection to its servers.
     pub servers: Rocketmq,
+    /// How long its brokers keep messages.
+    pub retention: Duration,
 }
 
-impl Restoring {
-    /// The restore has its own journal, since an unfinished plan of another operation may be waiting for the master.
-    fn world(&self, execution: &Execution<'_>) -> Result<RealWorld<Stores>, Failure> {
+/// Whether an operation has work or is waiting for some. It takes the lease only then.
+fn is_needed<F, O>(mut world: RealWorld<F>, operation: &O) -> bool
+where
+    F: Adapter,
+    O: Operation<Step: Step<Query = F::Query, Answer = F::Answer, Command = F::Command>>,
+{
+    world.glance();
+    let journal = world
+        .read_journal()
+        .ok()
+        .and_then(|stored| Journal::verify(&stored).ok());
+    journal.is_some_and(|journal| journal.open().is_some())
+        || !matches!(
+            runner::plan_once(&mut world, operation),
+            Ok(Planning::Nothing { .. })
+        )
+}
+
+fn carry_out<F, O>(
+    world: RealWorld<F>,
+    operation: &O,
+    execution: &Execution<'_>,
+) -> Result<(), Failure>
+where
+    F: Adapter,
+    O: Operation<Step: Step<Query = F::Query, Answer = F::Answer, Command = F::Command>>
+        + Clone
+        + 'static,
+{
+    let boxed = || vec![Box::new(operation.clone()) as _];
+    // A waiting broker would count as a server that cannot start.
+    let execution = Execution {
+        ends_on_stall: false,
+        ..*execution
+    };
+    let work = Work::<O::Step> {
+        operations: boxed(),
+        repairs: boxed(),
+        surveys: Surveys::InTurn,
+    };
+    execution.carry_out(world, &work)
+}
+
+impl StoreOperations {
+    /// These operations have their own journals, since an unfinished plan of another one may be waiting for them.
+    fn world<F: Adapter>(
+        &self,
+        (section, adapter): (&'static str, fn(Rocketmq, Desired, Duration) -> F),
+        execution: &Execution<'_>,
+    ) -> Result<RealWorld<F>, Failure> {
         let desired = &self.restores.desired;
-        let stores = Stores::new(self.servers.clone(), desired.clone());
-        let store = |client| Store::new(client, &desired.full_name).section(RESTORE_JOURNAL);
-        RealWorld::connect(execution.clock, &self.namespace, store, stores)
+        let adapter = adapter(self.servers.clone(), desired.clone(), self.retention);
+        let store = |client| Store::new(client, &desired.full_name).section(section);
+        RealWorld::connect(execution.clock, &self.namespace, store, adapter)
     }
 
-    /// Whether the operation has work or is waiting for some. It takes the lease only then.
     fn is_needed(
         &self,
         operation: &RestoreMasters,
         execution: &Execution<'_>,
     ) -> Result<bool, Failure> {
-        let mut world = self.world(execution)?;
-        world.glance();
-        let journal = world
-            .read_journal()
-            .ok()
-            .and_then(|stored| Journal::verify(&stored).ok());
-        let is_open = journal.is_some_and(|journal| journal.open().is_some());
-        Ok(is_open
-            || !matches!(
-                runner::plan_once(&mut world, operation),
-                Ok(Planning::Nothing { .. })
-            ))
+        Ok(is_needed(
+            self.world((RESTORE_JOURNAL, Stores::new), execution)?,
+            operation,
+        ))
+    }
+
+    /// The operation of a task, if it has work.
+    fn due(&self, task: Task, execution: &Execution<'_>) -> Result<Option<CopyOperation>, Failure> {
+        let mut desired = self.restores.desired.clone();
+        desired.digest = identity(execution.clock);
+        let (operation, world) = (
+            CopyOperation::new(task, desired),
+            self.world((COPIES_JOURNAL, Brokers::new), execution)?,
+        );
+        Ok(is_needed(world, &operation).then_some(operation))
+    }
+
+    /// Runs a task until it has no work. Each plan covers the brokers that it can, so only the last reports the others.
+    pub fn finish(&self, task: Task, execution: &Execution<'_>) -> Result<(), Failure> {
+        for _ in &self.restores.desired.brokers {
+            let Some(operation) = self.due(task, execution)? else {
+                break;
+            };
+            carry_out(
+                self.world((COPIES_JOURNAL, Brokers::new), execution)?,
+                &operation,
+                execution,
+            )?;
+            if execution.is_scheduled {
+                break;
+            }
+        }
+        Ok(())
     }
 
     fn restore(
@@ -104,25 +188,21 @@ impl Restoring {
         operation: &RestoreMasters,
         execution: &Execution<'_>,
     ) -> Result<(), Failure> {
-        let boxed = || vec![Box::new(operation.clone()) as _];
-        // The waiting master would count as a server that cannot start.
-        let execution = Execution {
-            ends_on_stall: false,
-            ..*execution
-        };
-        execution.carry_out(
-            self.world(&execution)?,
-            &Work {
-                operations: boxed(),
-                repairs: boxed(),
-                surveys: Surveys::InTurn,
-            },
+        // The restore refuses only the group whose replicas could not be merged.
+        if let Err(failure) = self.finish(Task::MergeReplicas, execution) {
+            let Some(problem) = failure.problem() else {
+                return Err(failure);
+            };
+            log::note(&format!("WARNING: {}", log::told(problem)));
+        }
+        carry_out(
+            self.world((RESTORE_JOURNAL, Stores::new), execution)?,
+            operation,
+            execution,
         )
     }
-}
 
-impl Session for Restoring {
-    fn run(self: Box<Self>, execution: &Execution<'_>) -> Result<(), Failure> {
+    fn restore_masters(&self, execution: &Execution<'_>) -> Result<(), Failure> {
         let mut restores = self.restores.clone();
         // Each run plans again, since the replicas may have changed. What is staged stays usable.
         restores.desired.digest = identity(execution.clock);
@@ -163,7 +243,47 @@ impl Session for Restoring {
                 })?;
             }
         }
-        self.session.run(execution)
+        Ok(())
+    }
+}
+
+/// The session of a release with brokers.
+pub struct Restoring {
+    /// The release's other operations.
+    pub session: Box<dyn Session>,
+    /// Those that precede and follow them.
+    pub stores: StoreOperations,
+    /// Which operations run.
+    pub scope: Scope,
+}
+
+impl Session for Restoring {
+    fn run(self: Box<Self>, execution: &Execution<'_>) -> Result<(), Failure> {
+        let stores = &self.stores;
+        let has_replicas = restorable(&stores.restores.desired).next().is_some();
+        if has_replicas {
+            stores.restore_masters(execution)?;
+        }
+        self.session.run(execution)?;
+        if execution.phase != arguments::Phase::After {
+            return Ok(());
+        }
+        let has_partial_replica = || {
+            Ok::<_, Failure>(has_replicas && stores.due(Task::SeedReplicas, execution)?.is_some())
+        };
+        for &task in tasks(self.scope) {
+            if task != Task::SeedNewReplicas {
+                stores.finish(task, execution)?;
+            } else if has_partial_replica()? {
+                stores.finish(task, execution)?;
+                if has_partial_replica()? {
+                    log::note(
+                        "WARNING: a replica lacks older messages of its master; `doctor` names it, and `reconcile` copies them",
+                    );
+                }
+            }
+        }
+        Ok(())
     }
 
     fn plan(self: Box<Self>, phases: &[arguments::Phase]) -> Exit {

@@ -1,15 +1,19 @@
 # Starts a broker when its name is known, with the name server list of this moment.
-<% from "macros" import closedMark, versionFile %>
+<% from "macros" import closedMark, unlistedMark, versionFile %>
 . /scripts/java.sh
 . /scripts/credentials.sh
 . /scripts/asking.sh
 . /scripts/store.sh
 . /scripts/empty-master.sh
 . /scripts/epoch.sh
+. /scripts/orders.sh
 # As process 1, the shell would ignore the signal while it waits.
 trap 'exit 143' TERM
 require_data_node brokers
+await_registration
 discard_marked_store
+mark_new_replica
+merge_seed
 await_restore
 # Controllers know a broker by its address, and shared name servers would route the original's clients to the copy.
 if [ -z "${MIDSHIPS_BROKER_ID:-}" ] || ! grep -q -F "${MIDSHIPS_HOST%-broker-*}-name-server" /config/brokers/name-servers; then
@@ -106,6 +110,7 @@ elif [ "$signs" = yes ]; then
   flags="$flags -Drocketmq.acl.plain.file=$(printf '%s' "$home" | sed 's,/[^/]*,/..,g')$credentials/<< accounts.key >>"
 fi
 
+: ><< unlistedMark >>
 end_own_epoch
 mkdir -p /data/store/commitlog
 pause_retention

@@ -38,10 +38,10 @@ await_restore() {
   [ -z "$reported" ] || true 2>/dev/null >/dev/termination-log || true
 }
 
-# Deletes a replica's store if the hook has marked it, which only brokers.discardUnreadMessages allows.
+# Deletes a replica's store if the hook has marked it.
 discard_marked_store() {
   if [ -e /data/discard-store ]; then
-    echo 'deleting the messages of this replica, because brokers.discardUnreadMessages is true'
+    echo 'deleting the messages of this replica, as the hook has ordered'
     rm -rf /data/store
     rm /data/discard-store
   fi

@@ -1,0 +1,212 @@
+"""RocketMQ without controllers: replicas are whole copies, and the queue offsets of a restored master never go back."""
+
+from __future__ import annotations
+
+import re
+import signal
+import tempfile
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from random import Random
+
+from .bed import commit_seed
+from .dead_node import findings, follow
+from .java_program import JavaProgram, java_program
+from .load import now
+from .member_operations import act, refuse
+from .release import Release
+from .rocketmq_client import Server
+from .rocketmq_lost_master import MASTER, REPLICA, lose_volume, shell
+from .sabotage import pod_processes
+from .trial import Trial, scenario, until
+
+PUT_OFFSET, RUNTIME, OFFSETS = 15, 28, 43
+# The topics of each consumer group. No group reads `filler`.
+GROUPS = {"steady": ["busy"], "ledger": ["idle", "retried"], "late": ["unread", "busy", "delayed"]}
+TOPICS = ["busy", "idle", "retried", "unread", "delayed", "filler"]
+VALUES = {
+    "brokers": {"groups": 1, "storage": {"size": "2Gi"}},
+    "topics": [{"name": topic, "queues": 1} for topic in TOPICS],
+    "consumerGroups": [{"name": group} for group in GROUPS],
+}
+# Level 7 is three minutes.
+DELAYS = {"4.9.7": "DELAY=7", "5.4.0": "TIMER_DELAY_SEC=180"}
+
+
+@dataclass
+class Group:
+    """One broker group and its Java client."""
+
+    release: Release
+    client: JavaProgram
+    random: Random
+
+    @property
+    def replicas(self) -> list[str]:
+        """The pods of the replicas, without the release's prefix."""
+        return [f"broker-0-replica-{number + 1}-0" for number in range(self.release.values["brokers"]["replicasPerGroup"])]
+
+    def server(self, pod: str) -> Server:
+        """The broker of a pod."""
+        return Server(f"{self.release.full_name}-{pod.removesuffix('-0')}.{self.release.namespace}.svc.cluster.local:10911")
+
+    def sent(self, *topics: str) -> set[str]:
+        """The keys of the acknowledged messages of some topics."""
+        return {key for key in self.client("sent") if key.partition("-")[0] in topics}
+
+    def consume(self, group: str, lost: frozenset[str] = frozenset()) -> None:
+        """Runs a group until it has accepted every message of its topics."""
+        self.client("consume", group, ",".join(GROUPS[group]))
+        self.client.receives(group, self.sent(*GROUPS[group]) - lost)
+        self.client("stop", group)
+
+    def fill_file(self) -> None:
+        """Moves all messages so far out of the newest commit log file."""
+        self.client("send", "filler", self.random.randint(35, 60), 500_000)
+
+    def await_replication(self) -> None:
+        """Waits until every replica's log ends where the master's does."""
+        ends = lambda: {re.findall(r'commitLogMaxOffset":"(\d+)', self.server(pod).call(RUNTIME))[0] for pod in [MASTER, *self.replicas]}  # noqa: E731
+        until("the replicas have caught up", lambda: len(ends()) == 1, 120, 1)
+
+    def check_copies(self, topics: list[str]) -> None:
+        """Each replica has the master's log and queue files, byte for byte."""
+        queues = " ".join(f"consumequeue/{topic}/*/*" for topic in topics)
+        # A broker allocates the next commit log file ahead of time.
+        script = f'cd /data/store; for f in commitlog/*; do [ -z "$(head -c 8 $f | tr -d "\\0")" ] || md5sum $f; done; md5sum {queues}'
+        until(
+            "the replicas equal the master", lambda: len({shell(self.release, pod, script) for pod in [MASTER, *self.replicas]}) == 1, 60, 3
+        )
+
+    def replace_by_hand(self, pod: str) -> None:
+        """Replaces a replica's volume without a hook, which leaves it partial."""
+        release, name = self.release, f"{self.release.full_name}-{pod}"
+        old = release.broker_lives()[name][0]
+        release.bed.api.delete("persistentvolumeclaims", release.namespace, f"data-{name}")
+        release.bed.api.delete("pods", release.namespace, name, seconds_of_grace=1)
+        until("the pod is replaced", lambda: release.broker_lives().get(name, (old,))[0] != old, 120)
+        release.await_ready(240)
+
+    def rebuild(self) -> None:
+        """Rebuilds a replica, and kills the Job during the copy."""
+        begun = now()
+        with ThreadPoolExecutor() as pool:
+            rebuild = pool.submit(act, self.release, "rebuild", self.random.choice(self.replicas))
+            copied = r"older messages.* [1-9]\d* of \d+ parts copied"
+            until(
+                "a part has been copied",
+                lambda: (rebuild.done() and rebuild.result()) or re.search(copied, self.release.hook_logs(begun)),
+                300,
+                0.5,
+            )
+            [job] = pod_processes(self.release, "job-name", "midships-hook")
+            job.signal(signal.SIGKILL)
+            rebuild.result()
+
+    def add_replica(self) -> None:
+        """Adds a replica by an upgrade."""
+        self.release.succeed("upgrade", {"brokers": {"replicasPerGroup": len(self.replicas) + 1}})
+
+    def lose_replica(self) -> None:
+        """Loses a replica's volume, and follows `doctor`."""
+        self.replace_by_hand(self.random.choice(self.replicas))
+        follow(self.release, "replica-partial")
+
+    def lose_master(self) -> str:
+        """Loses the master's volume, and returns the log of its restore."""
+        self.await_replication()
+        lose_volume(self.release)
+        return act(self.release, "reconcile")
+
+
+@contextmanager
+def installed(trial: Trial, version: str) -> Iterator[Group]:
+    """A group whose idle topics and retry queue have been consumed."""
+    trial.note(f"MIDSHIPS_SEED={commit_seed()}")
+    with trial.bed.namespace(f"accept-{trial.scenario}") as namespace, tempfile.TemporaryDirectory() as home:
+        release = Release(trial, namespace, version, values=VALUES)
+        release.install()
+        with java_program(release.bed, Path(home), ["Courier", release.name_server(0)]) as client:
+            group = Group(release, client, Random(f"{commit_seed()} {version}"))
+            for topic in GROUPS["ledger"]:
+                client("send", topic, 20, 100)
+            group.consume("ledger")
+            yield group
+
+
+def copies(version: str, trial: Trial) -> None:
+    """In a seeded order and under load, replicas are rebuilt, added and lost, and the master is lost. Every message is delivered."""
+    with installed(trial, version) as group:
+        client, release = group.client, group.release
+        client("consume", "steady", "busy")
+        client("send", "delayed", 3, 100, DELAYS[version])
+        changes: list[Callable[[], None]] = group.random.sample([group.rebuild, group.add_replica, group.lose_replica], 3)
+        losses = {group.random.choice(changes[:-1]), changes[-1]}
+        for change in changes:
+            trial.note(change.__name__)
+            client("send", "unread", group.random.randint(1, 30), 100)
+            group.fill_file()
+            master = release.broker_lives()[f"{release.full_name}-{MASTER}"]
+            client("flow", "busy")
+            change()
+            trial.equal(client("pause"), [], "failed sends during the copy")
+            trial.equal(release.broker_lives()[f"{release.full_name}-{MASTER}"], master, "the master's pod and restarts")
+            group.check_copies(["busy", "idle", "unread", "%RETRY%ledger"])
+            if change in losses:
+                trial.check("WARNING" not in group.lose_master(), "the restore from a whole copy warns")
+                for topic in GROUPS["ledger"]:
+                    client("send", topic, group.random.randint(1, 30), 100)
+                group.consume("ledger")
+        client.receives("steady", group.sent("busy"))
+        group.consume("late")
+        oldest = min(group.sent("idle"))
+        trial.equal(client("find", "idle", oldest), [oldest], "a search by key in the first commit log file")
+        trial.equal({"replica-partial", "replica-diverged", "offset-beyond-end"} & findings(release).keys(), set(), "findings")
+
+
+def queue_offsets(version: str, trial: Trial) -> None:
+    """A restore from a partial replica that is behind its consumers counts what it lacks, and no group skips a later message."""
+    with installed(trial, version) as group:
+        client, release = group.client, group.release
+        commit = lambda pod, name, topic, offset: group.server(pod).call(
+            PUT_OFFSET, consumerGroup=name, topic=topic, queueId=0, commitOffset=offset
+        )  # noqa: E731
+        client("send", "unread", 25, 100)
+        commit(MASTER, "late", "unread", 0)
+        before_the_replica = frozenset(group.sent("unread"))
+        group.fill_file()
+        client("send", "unread", 2, 100)
+        client("send", "busy", 3, 100)
+        group.consume("steady")
+        group.replace_by_hand(REPLICA)
+        until("the replica has the consumer offsets", lambda: "idle@ledger" in group.server(REPLICA).call(OFFSETS), 120, 2)
+        refuse(release, "`reconcile` first", "rebuild", MASTER)
+        lose_volume(release)
+        # The group has read six messages that the master had not replicated.
+        commit(REPLICA, "steady", "busy", 9)
+        log = act(release, "reconcile")
+        trial.check(
+            "At least 25 unread messages cannot be restored" in log, f"the restore does not count the unread messages: {log[-3000:]}"
+        )
+        for topic, count in (("idle", 30), ("retried", 5), ("busy", 4)):
+            client("send", topic, count, 100)
+        for name in GROUPS:
+            group.consume(name, before_the_replica)
+        group.check_copies(["busy"])
+
+        commit(MASTER, "ledger", "idle", 1000)
+        client("send", "idle", 3, 100)
+        follow(release, "offset-beyond-end")
+        group.consume("ledger")
+        trial.check("offset-beyond-end" not in findings(release), "the offset is still beyond the end")
+
+
+for run in (copies, queue_offsets):
+    for suffix, tag in (("", "5.4.0"), ("-4-9-7", "4.9.7")):
+        variant = partial(run, tag)
+        variant.__doc__ = f"{tag}: {run.__doc__}"
+        scenario(f"rocketmq-{run.__name__.replace('_', '-')}{suffix}", needs_power=True)(variant)

@@ -1,0 +1,134 @@
+//! Turns the staged copy of a replica's store into its master's store, in which no queue offset goes back.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use midships_client_kubernetes::{Client, Reason, Store};
+use midships_operations_rocketmq::copies::queue_ends::{Continuation, describe_unread};
+use midships_operations_rocketmq::restore_masters::vocabulary::Source;
+use midships_operations_rocketmq::{Broker, Desired};
+
+use crate::families::rocketmq::adapter::Rocketmq;
+use crate::families::rocketmq::store::files::{Copied, Files};
+use crate::families::rocketmq::store::queues;
+use crate::kubernetes::connection::identity;
+use crate::output::clock::Clock;
+use crate::output::log;
+
+/// A broker writes its consumer offsets to disk every five seconds.
+const OFFSET_FLUSH: Duration = Duration::from_secs(6);
+
+/// The directory on the master's volume that collects the parts of a source.
+pub fn stage(source: &Source) -> String {
+    format!("restore/{}-{}", source.replica.pod, source.log_end)
+}
+
+/// The members of the topic table in `topics.json`. Topic names consist of characters that mean nothing to `sed` here.
+fn topic_members(topics: &BTreeMap<String, u32>) -> String {
+    let member = |(name, queues)| {
+        format!(
+            r#""{name}":{{"topicName":"{name}","readQueueNums":{queues},"writeQueueNums":{queues},"perm":6}}"#
+        )
+    };
+    let members = topics.iter().map(member);
+    members.collect::<Vec<_>>().join(",")
+}
+
+/// The last command of a restore.
+pub struct Activation {
+    pub client: Client,
+    pub servers: Rocketmq,
+    pub desired: Desired,
+    pub retention: Duration,
+    pub master: Broker,
+    pub source: Source,
+}
+
+impl Activation {
+    /// `expired` are the staged parts to drop, and `topics` those to add to the configuration.
+    pub async fn run(self, expired: Vec<String>, topics: BTreeMap<String, u32>) -> Copied {
+        self.continue_queues().await?;
+        let (files, stage) = (Files(&self.client, &self.master), stage(&self.source));
+        let name = files
+            .receive(&self.source.replica, "send-metadata", &[], &stage)
+            .await?;
+        let members = topic_members(&topics);
+        files
+            .edit(&["activate", &name, &stage, &members], &expired)
+            .await
+            .map(drop)
+    }
+
+    async fn continue_queues(&self) -> Copied {
+        let (servers, replica) = (&self.servers, &self.source.replica);
+        let log = servers.commit_log(replica).await?;
+        let positions = queues::positions(servers, replica).await?;
+        if log.retained_start(self.retention, Clock::start().now()) > 0 {
+            self.warn(&format!(
+                "{} is restored from {}, whose commit log starts within the retention period. {}",
+                self.master.pod,
+                replica.pod,
+                describe_unread(&positions)
+            ))
+            .await;
+        }
+        let is_editable = !Files(&self.client, replica)
+            .edit(&["volume"], &[])
+            .await?
+            .contains("database");
+        let plan = Continuation::of(&positions, log.start, is_editable);
+        for other in &self.desired.brokers {
+            if plan.outdates_replicas() && other.name == replica.name && !other.is_master() {
+                let marked = Files(&self.client, other).edit(&["mark-stale"], &[]).await;
+                // With consent, a restore continues without the replicas that are down.
+                if other == replica || !self.desired.drain.discard_unread {
+                    marked?;
+                }
+            }
+        }
+        if !plan.padded.is_empty() {
+            log::note(&format!(
+                "{} queues of {} continue after their highest committed offset",
+                plan.padded.len(),
+                self.master.pod
+            ));
+            queues::set_ends(
+                Files(&self.client, &self.master),
+                &stage(&self.source),
+                &plan.padded,
+            )
+            .await?;
+        }
+        for position in &plan.lowered {
+            queues::commit(servers, replica, position, position.offset).await?;
+        }
+        if let [first, ..] = &plan.lowered[..] {
+            self.warn(&format!(
+                "{} consumer offsets were moved back to the ends of queues that cannot be extended, such as that of group {} in topic \
+                 {}. Restart those consumers",
+                plan.lowered.len(),
+                first.group,
+                first.queue.0
+            ))
+            .await;
+            tokio::time::sleep(OFFSET_FLUSH).await;
+        }
+        Ok(())
+    }
+
+    /// Also leaves an Event, because Helm deletes a Job that succeeds.
+    async fn warn(&self, text: &str) {
+        log::note(&format!("WARNING: {text}"));
+        let store = Store::new(self.client.clone(), &self.desired.full_name);
+        if let Err(error) = store
+            .create_event(
+                Reason::ConfigurationWarning,
+                text,
+                &identity(Clock::start()),
+            )
+            .await
+        {
+            log::note(&format!("WARNING: cannot create an Event: {error}"));
+        }
+    }
+}

@@ -1,0 +1,322 @@
+//! Carries out the queries and commands that seed replicas, rewind offsets and register groups.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use midships_client_kubernetes::Client;
+use midships_client_rocketmq::{Reply, Request};
+use midships_engine::step::Unanswered;
+use midships_engine::world::CommandFault;
+use midships_operations_members::{Group, Kind, Lineage};
+use midships_operations_rocketmq::copies::queue_ends::Position;
+use midships_operations_rocketmq::copies::vocabulary::{
+    Answer, Command, Log, Pod, Query, Seed, Volume,
+};
+use midships_operations_rocketmq::view::ID_SETTING;
+use midships_operations_rocketmq::{Broker, Desired};
+use midships_questions_releases::commit_log::{self, CommitLog};
+
+use crate::engine::adapter::{Adapter, CallFault as _};
+use crate::engine::background::Background;
+use crate::engine::members::Members;
+use crate::families::rocketmq::adapter::Rocketmq;
+use crate::families::rocketmq::store::files::{Copied, Files, Transfers, fault};
+use crate::families::rocketmq::store::queues;
+use crate::output::clock::Clock;
+use crate::output::log;
+
+/// How much of the newest data is compared. A query must end before the lease does.
+const WINDOW: u64 = 64 << 20;
+/// The disk usage above which a broker stops indexing messages.
+const FULL_PERCENT: u64 = 90;
+
+type Reading = Background<Result<Vec<Position>, Unanswered>>;
+
+/// The brokers of a release.
+pub struct Brokers {
+    servers: Rocketmq,
+    desired: Desired,
+    retention: Duration,
+    transfers: Transfers<Command>,
+    /// Reading the offsets takes two requests per queue, so the result is kept until one of them is changed.
+    positions: RefCell<BTreeMap<String, Reading>>,
+}
+
+fn stage(seed: &Seed) -> String {
+    format!("restore/{}-{}", seed.donor.pod, seed.start)
+}
+
+/// Parses the output of the script's command `volume`.
+fn volume(lines: &BTreeSet<String>) -> Volume {
+    let numbers = |key: &str| -> Vec<u64> {
+        let words = lines.iter().filter_map(|line| line.strip_prefix(key));
+        words
+            .flat_map(str::split_whitespace)
+            .filter_map(|word| word.parse().ok())
+            .collect()
+    };
+    let mut volume = Volume::default();
+    volume.has_scripts = lines.contains("scripts");
+    volume.is_new = lines.contains("new-replica");
+    volume.has_stale_queues = lines.contains("stale-queues");
+    volume.has_stage = lines.contains("restore");
+    volume.has_seed = lines.contains("seed");
+    volume.id = numbers("id ").first().and_then(|id| (*id).try_into().ok());
+    volume.epoch = numbers("epoch ").first().copied().unwrap_or(0);
+    if let [used, free] = numbers("kibibytes ")[..] {
+        volume.room = ((used + free) / 100 * FULL_PERCENT)
+            .saturating_sub(used)
+            .saturating_mul(1024);
+    }
+    if let [start, retained_start, end] = numbers("held ")[..] {
+        let log = volume.held.insert(Log::default());
+        (log.start, log.retained_start, log.end) = (start, retained_start, end);
+    }
+    volume
+}
+
+/// Stages parts of a running donor. An entry that it appends to a queue meanwhile may arrive torn, so such queues are cut.
+async fn copy(client: Client, servers: Rocketmq, seed: Box<Seed>, parts: Vec<String>) -> Copied {
+    let (files, stage) = (Files(&client, &seed.replica), stage(&seed));
+    let ends = || async {
+        let paths = Files(&client, &seed.donor)
+            .edit(&["queues"], &parts)
+            .await?;
+        let queues = paths
+            .iter()
+            .filter_map(|path| queues::queue_at(path))
+            .collect();
+        queues::bounds(&servers, &seed.donor, queues, true).await
+    };
+    let before = ends().await?;
+    let name = files.receive(&seed.donor, "send", &parts, &stage).await?;
+    let mut cuts = BTreeMap::new();
+    for (queue, after) in ends().await? {
+        let end = before.get(&queue).copied().unwrap_or(0);
+        cuts.extend((end != after).then_some((queue, end..end)));
+    }
+    queues::set_ends(files, &format!("restore/incoming-{name}"), &cuts).await?;
+    files.edit(&["stage", &name, &stage], &[]).await.map(drop)
+}
+
+async fn seal(client: Client, seed: Box<Seed>) -> Copied {
+    let (files, stage) = (Files(&client, &seed.replica), stage(&seed));
+    let name = files
+        .receive(&seed.donor, "send-other-queues", &[], &stage)
+        .await?;
+    let first = format!("{:020}", seed.start);
+    files
+        .edit(&["seal", &name, &stage, &first], &[])
+        .await
+        .map(drop)
+}
+
+impl Brokers {
+    pub fn new(servers: Rocketmq, desired: Desired, retention: Duration) -> Self {
+        Self {
+            servers,
+            desired,
+            retention,
+            transfers: Transfers::new(),
+            positions: RefCell::default(),
+        }
+    }
+
+    async fn log(&self, broker: &Broker) -> Result<Log, Unanswered> {
+        let (report, mut log) = (self.servers.commit_log(broker).await?, Log::default());
+        (log.start, log.end, log.boot) = (report.start, report.end, report.boot);
+        log.retained_start = report.retained_start(self.retention, Clock::start().now());
+        Ok(log)
+    }
+
+    async fn lineage(
+        &self,
+        client: &Client,
+        logs: &[(Broker, Log); 2],
+    ) -> Result<Lineage, Unanswered> {
+        let [(copy, _), (holder, _)] = logs;
+        let [own, other] = logs.each_ref().map(|(_, log)| {
+            let mut report = CommitLog::default();
+            (report.start, report.end) = (log.start, log.end);
+            report
+        });
+        // A replica that diverged before the window has stopped indexing. Controllers truncate such a log instead.
+        if holder.is_master() {
+            let earlier = self.servers.commit_log(copy).await?;
+            if earlier.unindexed > 0 {
+                let master = self.servers.commit_log(holder).await?;
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                if self
+                    .servers
+                    .commit_log(copy)
+                    .await?
+                    .is_stuck_since(&earlier, &master)
+                {
+                    return Ok(Lineage::Diverged);
+                }
+            }
+        }
+        match commit_log::differ(
+            client,
+            [(&holder.pod, &other), (&copy.pod, &own)],
+            WINDOW,
+            &|_, _| {},
+        )
+        .await
+        {
+            Ok(true) => Ok(Lineage::Diverged),
+            Ok(false) => Ok(Lineage::Shared),
+            Err(refusal) => Err(fault(copy, refusal.to_string())),
+        }
+    }
+
+    async fn pod(&self, client: &Client, broker: &Broker) -> Result<Pod, Unanswered> {
+        let mut groups = [Group::new("", Kind::Fixed, [broker.pod.clone()])];
+        let read = Members::read_objects(client, &self.desired.full_name, &mut groups).await;
+        read.map_err(|error| error.unanswered())?;
+        let mut pod = Pod::default();
+        if let Some(member) = groups[0].member(&broker.pod) {
+            (pod.is_ready, pod.is_claim_deleted) = (member.is_ready, member.is_claim_deleted);
+        }
+        Ok(pod)
+    }
+
+    async fn positions(&self, broker: &Broker) -> Result<Option<Vec<Position>>, Unanswered> {
+        let (servers, own) = (self.servers.clone(), broker.clone());
+        let start = || Background::spawn(async move { queues::positions(&servers, &own).await });
+        let mut reading = self
+            .positions
+            .borrow_mut()
+            .entry(broker.pod.clone())
+            .or_insert_with(start)
+            .clone();
+        let read = reading.result().await.transpose();
+        read.inspect_err(|_| drop(self.positions.borrow_mut().remove(&broker.pod)))
+    }
+
+    async fn rewind(&self, broker: &Broker, position: &Position) -> Copied {
+        self.positions.borrow_mut().remove(&broker.pod);
+        let (group, (topic, queue)) = (position.group.clone(), position.queue.clone());
+        let (old, new) = (position.offset, position.stored.start);
+        let note = format!(
+            "moved group {group} from offset {old} to {new} in queue {queue} of topic {topic}"
+        );
+        let request = Request::ConsumerOffset {
+            group,
+            topic,
+            queue,
+        };
+        if self.servers.call(broker, request).await? == Reply::Offset(Some(old)) {
+            queues::commit(&self.servers, broker, position, new).await?;
+            log::note(&note);
+        }
+        Ok(())
+    }
+
+    async fn forget(&self, broker: &Broker, ids: BTreeSet<i64>) -> Copied {
+        let (leader, _) = self
+            .servers
+            .election(&self.desired.controllers, &broker.name)
+            .await?;
+        let (cluster, group) = (broker.cluster.clone(), broker.name.clone());
+        let forgotten = self
+            .servers
+            .client()
+            .call(
+                leader,
+                &Request::ForgetBrokers {
+                    cluster,
+                    group,
+                    ids,
+                },
+            )
+            .await;
+        forgotten
+            .map(drop)
+            .map_err(|error| error.unanswered(leader))
+    }
+
+    async fn hold(&self, files: Files<'_>, boot: u64) -> Copied {
+        let log = self.log(files.1).await?;
+        if log.boot == boot {
+            files
+                .run(&[
+                    "hold",
+                    &format!("{} {} {}", log.start, log.retained_start, log.end),
+                ])
+                .await?;
+        }
+        Ok(())
+    }
+}
+
+fn unsupported(what: &impl std::fmt::Debug) -> Unanswered {
+    Unanswered {
+        object: format!("{what:?}"),
+        why: "this hook does not support it".to_owned(),
+    }
+}
+
+impl Adapter for Brokers {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+
+    async fn ask(&self, client: &Client, query: &Query) -> Result<Answer, Unanswered> {
+        let files = |broker| Files(client, broker);
+        Ok(match query {
+            Query::Log(broker) => Answer::Log(self.log(broker).await?),
+            Query::IsMaster(broker) => match self
+                .servers
+                .call(broker, Request::BrokerConfiguration)
+                .await?
+            {
+                Reply::Configuration(settings) => {
+                    Answer::IsMaster(settings.get(ID_SETTING).is_some_and(|id| id == "0"))
+                }
+                _ => return Err(fault(broker, "it did not report its configuration")),
+            },
+            Query::Volume(broker) => Answer::Volume(volume(&files(broker).run(&["volume"]).await?)),
+            Query::Pod(broker) => Answer::Pod(self.pod(client, broker).await?),
+            Query::Lineage(logs) => Answer::Lineage(Box::pin(self.lineage(client, logs)).await?),
+            Query::Parts(broker) => Answer::Paths(files(broker).run(&["parts", "store"]).await?),
+            Query::Staged(seed) => {
+                Answer::Paths(files(&seed.replica).run(&["staged", &stage(seed)]).await?)
+            }
+            Query::Queues(broker) => Answer::Paths(files(broker).run(&["used-queues"]).await?),
+            Query::Record(group) => Answer::Record(
+                self.servers
+                    .election(&self.desired.controllers, group)
+                    .await?
+                    .1,
+            ),
+            Query::Positions(broker) => Answer::Positions(self.positions(broker).await?),
+            _ => return Err(unsupported(query)),
+        })
+    }
+
+    async fn perform(&self, client: &Client, command: &Command) -> Result<(), CommandFault> {
+        let run = async |broker: Broker, verb| Files(client, &broker).run(&[verb]).await.map(drop);
+        let performed = match command.clone() {
+            Command::Copy(seed, parts) => {
+                let copy = copy(client.clone(), self.servers.clone(), seed, parts);
+                self.transfers.run(command, Box::pin(copy)).await
+            }
+            Command::Seal(seed) => {
+                self.transfers
+                    .run(command, Box::pin(seal(client.clone(), seed)))
+                    .await
+            }
+            Command::Restart(broker) => run(broker, "load-seed").await,
+            Command::Settle(broker) => run(broker, "settle").await,
+            Command::Hold(broker, boot) => self.hold(Files(client, &broker), boot).await,
+            Command::Forget(broker, ids) => self.forget(&broker, ids).await,
+            Command::Register(broker) => run(broker, "register").await,
+            Command::Empty(broker) => run(broker, "register-empty").await,
+            Command::Rewind(broker, position) => self.rewind(&broker, &position).await,
+            _ => Err(unsupported(command)),
+        };
+        performed.map_err(CommandFault::Unanswered)
+    }
+}

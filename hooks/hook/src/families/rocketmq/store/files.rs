@@ -1,0 +1,130 @@
+//! Runs `store.sh` in the brokers' containers, and streams archives between them.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use midships_client_kubernetes::{Client, TIMEOUT};
+use midships_engine::step::Unanswered;
+use midships_operations_rocketmq::Broker;
+
+use crate::engine::background::Background;
+
+const SCRIPT: &str = include_str!("store.sh");
+const CONTAINER: &str = "broker";
+/// Moving parts into place includes a `sync`.
+const EDIT_TIMEOUT: Duration = Duration::from_mins(10);
+/// How often a copy is started before its failure is final. The engine cannot count these, since each outlasts its command.
+const TRIES: u32 = 5;
+
+pub type Copied = Result<(), Unanswered>;
+type Lines = Result<BTreeSet<String>, Unanswered>;
+
+fn script(words: &[&str], rest: &[String]) -> Vec<String> {
+    let words = ["sh", "-c", SCRIPT, "store.sh"].iter().chain(words);
+    words
+        .map(|word| (*word).to_owned())
+        .chain(rest.iter().cloned())
+        .collect()
+}
+
+pub fn fault(broker: &Broker, why: impl Into<String>) -> Unanswered {
+    Unanswered {
+        object: format!("pod {}", broker.pod),
+        why: why.into(),
+    }
+}
+
+/// The files on one broker's volume.
+#[derive(Clone, Copy)]
+pub struct Files<'a>(pub &'a Client, pub &'a Broker);
+
+impl Files<'_> {
+    async fn exec(self, command: Vec<String>, timeout: Duration) -> Lines {
+        let output = self.0.exec(&self.1.pod, CONTAINER, &command, timeout).await;
+        let output = output.map_err(|error| error.unanswered())?;
+        match output.complaint() {
+            Some(why) => Err(fault(self.1, why)),
+            None => Ok(output.stdout.lines().map(str::to_owned).collect()),
+        }
+    }
+
+    /// Runs a command of the script within the engine's time limit, and returns its lines.
+    pub async fn run(self, words: &[&str]) -> Lines {
+        self.exec(script(words, &[]), TIMEOUT).await
+    }
+
+    /// Runs a command that may take minutes, with the further arguments `rest`.
+    pub async fn edit(self, words: &[&str], rest: &[String]) -> Lines {
+        self.exec(script(words, rest), EDIT_TIMEOUT).await
+    }
+
+    /// Receives the archive that `verb` writes on another broker, and drops what was staged elsewhere than in `stage`. Returns the name
+    /// under which it has arrived, only if all of it was sent.
+    pub async fn receive(
+        self,
+        from: &Broker,
+        verb: &str,
+        parts: &[String],
+        stage: &str,
+    ) -> Result<String, Unanswered> {
+        let name = jiff::Timestamp::now().as_nanosecond().to_string();
+        let (packing, unpacking) = (
+            script(&[verb], parts),
+            script(&["receive", &name, stage], &[]),
+        );
+        let (sender, receiver) = self
+            .0
+            .pipe((&from.pod, &packing), (&self.1.pod, &unpacking), CONTAINER)
+            .await
+            .map_err(|error| error.unanswered())?;
+        for (broker, output) in [(self.1, receiver), (from, Some(sender))] {
+            if let Some(why) = output.and_then(|output| output.complaint()) {
+                return Err(fault(broker, why));
+            }
+        }
+        Ok(name)
+    }
+}
+
+struct Transfer<C> {
+    command: C,
+    task: Background<Copied>,
+    failures: u32,
+    /// Whether the engine has been given its result.
+    is_reported: bool,
+}
+
+/// The copy that is running, or the last one if it failed.
+pub struct Transfers<C>(RefCell<Option<Transfer<C>>>);
+
+impl<C: Clone + PartialEq> Transfers<C> {
+    pub fn new() -> Self {
+        Self(RefCell::new(None))
+    }
+
+    /// Starts a copy, or waits for it again. It is no failure if the copy is still running when the time of a command is over.
+    pub async fn run(
+        &self,
+        command: &C,
+        start: impl Future<Output = Copied> + Send + 'static,
+    ) -> Copied {
+        let mut transfer = match self.0.take() {
+            // Two copies would delete each other's files, so a new one waits.
+            Some(running) if !running.is_reported => running,
+            Some(failed) if failed.command == *command && failed.failures >= TRIES => failed,
+            ended => Transfer {
+                command: command.clone(),
+                task: Background::spawn(start),
+                is_reported: false,
+                failures: ended
+                    .filter(|it| it.command == *command)
+                    .map_or(0, |it| it.failures + 1),
+            },
+        };
+        let result = transfer.task.result().await;
+        transfer.is_reported = result.is_some();
+        self.0.replace(Some(transfer));
+        result.unwrap_or(Ok(()))
+    }
+}

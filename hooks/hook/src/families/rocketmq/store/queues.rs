@@ -1,0 +1,136 @@
+//! Reads where a broker's queues end and where its consumer groups are, and sets the ends of staged queues.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use futures::{StreamExt, TryStreamExt, stream};
+use midships_client_rocketmq::{MessageReply, MessageRequest, Reply, Request};
+use midships_engine::step::Unanswered;
+use midships_operations_rocketmq::Broker;
+use midships_operations_rocketmq::copies::queue_ends::{Position, Queue};
+
+use super::files::{Copied, Files, fault};
+use crate::engine::adapter::CallFault as _;
+use crate::families::rocketmq::adapter::Rocketmq;
+
+const AT_ONCE: usize = 8;
+/// The arguments of a command are part of its URL.
+const QUEUES_PER_COMMAND: usize = 200;
+
+/// The queue in a directory of a store.
+pub fn queue_at(path: &str) -> Option<Queue> {
+    let (topic, id) = path.strip_prefix("consumequeue/")?.split_once('/')?;
+    Some((topic.to_owned(), id.parse().ok()?))
+}
+
+/// The first offset of each queue, or the offset of its next message.
+pub async fn bounds(
+    servers: &Rocketmq,
+    broker: &Broker,
+    queues: BTreeSet<Queue>,
+    is_end: bool,
+) -> Result<BTreeMap<Queue, u64>, Unanswered> {
+    let ask = |(topic, queue): Queue| async move {
+        let request = MessageRequest::Bound {
+            topic: topic.clone(),
+            queue,
+            is_end,
+        };
+        match servers
+            .client()
+            .call_for_messages(&broker.address, &request)
+            .await
+        {
+            Ok(MessageReply::Offset(offset)) => Ok(((topic, queue), offset)),
+            Ok(_) => Err(fault(broker, "it did not report a queue's offset")),
+            Err(error) => Err(error.unanswered(&broker.address)),
+        }
+    };
+    stream::iter(queues)
+        .map(ask)
+        .buffer_unordered(AT_ONCE)
+        .try_collect()
+        .await
+}
+
+/// The committed offsets of the groups and topics that a broker has.
+pub async fn positions(servers: &Rocketmq, broker: &Broker) -> Result<Vec<Position>, Unanswered> {
+    let (
+        Reply::ConsumerOffsets(offsets),
+        Reply::TopicConfigurations(table),
+        Reply::SubscriptionGroups(known),
+    ) = (
+        servers.call(broker, Request::ConsumerOffsets).await?,
+        servers.call(broker, Request::TopicConfigurations).await?,
+        servers.call(broker, Request::SubscriptionGroups).await?,
+    )
+    else {
+        return Err(fault(broker, "it did not report its consumer offsets"));
+    };
+    let mut positions = Vec::new();
+    for (group, topics) in &offsets.groups {
+        // A deleted group or topic leaves its offsets behind.
+        let exists = known.groups.contains_key(group)
+            || midships_client_rocketmq::system::is_system_group(group);
+        for (topic, queues) in topics
+            .iter()
+            .filter(|(topic, _)| exists && table.topics.contains_key(*topic))
+        {
+            positions.extend(queues.iter().filter_map(|(id, offset)| {
+                Some(Position::new(
+                    group,
+                    (topic.clone(), *id),
+                    (*offset).try_into().ok()?,
+                    0..0,
+                ))
+            }));
+        }
+    }
+    let queues: BTreeSet<_> = positions.iter().map(|it| it.queue.clone()).collect();
+    let starts = bounds(servers, broker, queues.clone(), false).await?;
+    let ends = bounds(servers, broker, queues, true).await?;
+    for position in &mut positions {
+        let [start, end] = [&starts, &ends].map(|it| it.get(&position.queue).copied().unwrap_or(0));
+        position.stored = start..end;
+    }
+    Ok(positions)
+}
+
+/// Commits an offset for the group of a position.
+pub async fn commit(
+    servers: &Rocketmq,
+    broker: &Broker,
+    position: &Position,
+    offset: u64,
+) -> Copied {
+    let (group, (topic, queue)) = (position.group.clone(), position.queue.clone());
+    let request = Request::PutConsumerOffset {
+        group,
+        topic,
+        queue,
+        offset,
+    };
+    servers.call(broker, request).await.map(drop)
+}
+
+/// Cuts each queue in a directory of the volume at the start of its range, and pads it up to the end.
+pub async fn set_ends(
+    files: Files<'_>,
+    directory: &str,
+    ends: &BTreeMap<Queue, Range<u64>>,
+) -> Copied {
+    let mut arguments = Vec::new();
+    for ((topic, id), entries) in ends {
+        arguments.push([
+            format!("{topic}/{id}"),
+            entries.start.to_string(),
+            entries.end.to_string(),
+        ]);
+    }
+    for chunk in arguments.chunks(QUEUES_PER_COMMAND) {
+        files
+            .edit(&["set-ends", directory], chunk.as_flattened())
+            .await?;
+    }
+    Ok(())
+}

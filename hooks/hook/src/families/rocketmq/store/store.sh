@@ -1,0 +1,295 @@
+# File operations on a broker's volume for restores, seeds and the recovery of controllers.
+# The hook runs it through pods/exec: store.sh COMMAND [ARGUMENT...]
+# shellcheck shell=sh
+set -eu
+data=/data
+command="$1"
+shift
+
+# Prints the parts of the store in the current directory.
+parts() {
+  for part in commitlog/* consumequeue/* index/*; do
+    [ ! -e "$part" ] || is_database "${part%/*}" || printf '%s\n' "$part"
+  done
+}
+
+# Whether a directory is a RocksDB database. Its files fit together only as of one moment, so it is sent whole, with the metadata.
+is_database() {
+  [ -f "$1/CURRENT" ]
+}
+
+# Prints what changes in the databases of the store when they flush or compact. An append to a write-ahead log leaves a copy usable.
+database_state() {
+  for current in */CURRENT */*/CURRENT; do
+    [ -f "$current" ] || continue
+    ls "${current%/*}"
+    cat "$current"
+    wc -c "${current%/*}"/MANIFEST-*
+  done
+}
+
+# Writes an archive whose last member is the lock file, by which the receiver knows that the archive is complete.
+pack() {
+  if tar --version 2>/dev/null | grep -q GNU; then
+    # Most of a store is holes. Exit code 1 means that the broker rewrote a file, which it does atomically.
+    tar --sparse -cf - "$@" lock || [ $? = 1 ]
+  else
+    tar -cf - "$@" lock
+  fi
+}
+
+# The same, but it fails if a database has changed meanwhile.
+pack_databases() {
+  before="$(database_state)"
+  pack "$@"
+  if [ "$(database_state)" != "$before" ]; then
+    echo 'a RocksDB database changed while it was being copied' >&2
+    exit 1
+  fi
+}
+
+# Enters the directory that was received under the name $1, if it is complete.
+enter_received() {
+  cd "$data/restore/incoming-$1"
+  # The receiver may still be flushing.
+  for _ in 1 2 3 4 5 6 7 8 9 10; do
+    [ -f received ] || sleep 1
+  done
+  if [ ! -f lock ] || [ ! -f received ]; then
+    echo 'the archive is incomplete' >&2
+    exit 1
+  fi
+}
+
+# Moves what was received into the stage $1, and drops the other parts that are named.
+complete_stage() {
+  stage="$data/$1"
+  shift
+  rm lock received
+  for part in "$@" *; do
+    rm -rf "${stage:?}/$part"
+    [ ! -e "$part" ] || mv "$part" "$stage"
+  done
+  # Crash recovery deletes each index file that is newer than the checkpoint's third time, but indexes only the newest messages again.
+  [ ! -f "$stage/checkpoint" ] || printf '\177' | dd of="$stage/checkpoint" bs=1 seek=16 conv=notrunc 2>/dev/null
+  sync
+}
+
+# Sets the length of the file $1 to $2 bytes.
+resize() {
+  dd if=/dev/null of="$1" bs=1 seek="$2" 2>/dev/null
+}
+
+# Cuts the queue in the directory $1 at the offset $2, and pads it up to $3. A file has $entries entries of 20 bytes.
+set_end() {
+  queue="$1" offset="$2" padding="$data/restore/padding"
+  mkdir -p "$queue"
+  last="$queue/$(printf %020d $(((offset - 1) / entries * entries * 20)))"
+  is_after=false
+  [ "$offset" -gt 0 ] || is_after=true
+  for file in "$queue"/*; do
+    if "$is_after"; then
+      rm -f "$file"
+    elif [ "$file" = "$last" ]; then
+      resize "$file" $((((offset - 1) % entries + 1) * 20))
+      resize "$file" $((entries * 20))
+      is_after=true
+    fi
+  done
+  [ "$offset" -lt "$3" ] || return 0
+  if [ "$offset" = 0 ]; then
+    # One byte at the start of the commit log, which has expired.
+    printf '\0\0\0\0\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\0' >"$padding"
+    offset=$((($3 - 1) / entries * entries))
+  else
+    # Commit log offsets must not decrease within a queue, so its last entry is repeated.
+    dd if="$last" of="$padding" bs=20 skip=$(((offset - 1) % entries)) count=1 2>/dev/null
+  fi
+  copies=1
+  while [ "$copies" -lt $(($3 - offset)) ]; do
+    cat "$padding" "$padding" >"$padding.new"
+    mv "$padding.new" "$padding"
+    copies=$((copies * 2))
+  done
+  while [ "$offset" -lt "$3" ]; do
+    file="$queue/$(printf %020d $((offset / entries * entries * 20)))" count=$((entries - offset % entries))
+    [ "$count" -le $(($3 - offset)) ] || count=$(($3 - offset))
+    dd if="$padding" of="$file" bs=20 seek=$((offset % entries)) count="$count" 2>/dev/null
+    resize "$file" $((entries * 20))
+    offset=$((offset + count))
+  done
+}
+
+# Whether the start script holds the broker back.
+is_held() {
+  # shellcheck disable=SC3013
+  [ -e "$data/held" ] && ! [ "$data/store/lock" -nt "$data/held" ]
+}
+
+# Adds the JSON members $1 to the topic table, with a new version so that replicas fetch it.
+add_topics() {
+  table=config/topics.json
+  if [ -f "$table" ]; then
+    sed "s/\"topicConfigTable\": *{/&$1,/; s/\"timestamp\": *[0-9]*/\"timestamp\":$(date +%s)000/" "$table" >"$table.new"
+    mv "$table.new" "$table"
+  else
+    mkdir -p config
+    printf '{"topicConfigTable":{%s}}' "$1" >"$table"
+  fi
+}
+
+case "$command" in
+  is-empty)
+    [ -n "$(ls -A "$data/store" 2>/dev/null)" ] || echo empty
+    ;;
+  parts) # DIRECTORY
+    if cd "$data/$1" 2>/dev/null; then parts; fi
+    ;;
+  staged) # STAGE
+    if cd "$data/$1" 2>/dev/null; then
+      parts
+      [ ! -f checkpoint ] || echo checkpoint
+    fi
+    ;;
+  volume)
+    cd "$data"
+    [ ! -f /scripts/orders.sh ] || echo scripts
+    for mark in new-replica stale-queues restore seed; do
+      [ ! -e "$mark" ] || echo "$mark"
+    done
+    if is_database store/consumequeue || is_database store/consumequeue_rocksdb; then echo database; fi
+    if is_held; then echo "held $(cat held)"; fi
+    echo "id $(cut -d '#' -f 3 store/brokerIdentity 2>/dev/null)"
+    echo "epoch $(sed -n '$s/-.*//p' store/epochFileCheckpoint 2>/dev/null)"
+    # A part that is still arriving counts as missing, so its space counts as free.
+    arriving="$(du -sk restore/incoming-* 2>/dev/null | head -n 1 | cut -f 1)"
+    df -Pk . | tail -n 1 | { read -r _ _ used free _ && echo "kibibytes $((used - ${arriving:-0})) $((free + ${arriving:-0}))"; }
+    ;;
+  used-queues)
+    cd "$data/store"
+    [ ! -d consumequeue ] || find consumequeue -mindepth 3 -type f | sed 's,/[^/]*$,,'
+    ;;
+  recent-topics)
+    cd "$data/store"
+    # Where RocksDB holds the topic table, it cannot be edited.
+    if [ -d consumequeue ] && [ ! -d config/topics ] && ! is_database consumequeue; then
+      set --
+      [ ! -f config/topics.json ] || set -- -newer config/topics.json
+      find consumequeue -mindepth 1 -maxdepth 1 "$@"
+    fi
+    ;;
+  queues) # DIRECTORY...
+    cd "$data/store"
+    find "$@" -mindepth 1 -maxdepth 1
+    ;;
+  send) # PART...
+    cd "$data/store"
+    pack "$@"
+    ;;
+  send-metadata)
+    cd "$data/store"
+    for entry in *; do
+      case "$entry" in
+        commitlog | index | lock) ;;
+        consumequeue) ! is_database "$entry" || set -- "$@" "./$entry" ;;
+        *) set -- "$@" "./$entry" ;;
+      esac
+    done
+    pack_databases "$@"
+    ;;
+  send-other-queues)
+    cd "$data/store"
+    for entry in *consumequeue*; do
+      if [ -d "$entry" ] && { [ "$entry" != consumequeue ] || is_database "$entry"; }; then set -- "$@" "./$entry"; fi
+    done
+    if [ $# = 0 ]; then pack; else pack_databases "$@"; fi
+    ;;
+  receive) # NAME STAGE
+    for other in "$data"/restore/*; do
+      [ "$other" = "$data/$2" ] || rm -rf "$other"
+    done
+    mkdir -p "$data/restore/incoming-$1" "$data/$2/commitlog" "$data/$2/consumequeue" "$data/$2/index"
+    cd "$data/restore/incoming-$1"
+    tar -xf -
+    sync
+    : >received
+    ;;
+  stage) # NAME STAGE
+    enter_received "$1"
+    { parts && ls checkpoint 2>/dev/null; } | while IFS= read -r part; do
+      [ -e "$data/$2/$part" ] || mv "$part" "$data/$2/$part"
+    done
+    ;;
+  activate) # NAME STAGE TOPICS EXPIRED...
+    enter_received "$1"
+    [ -z "$3" ] || add_topics "$3"
+    name="$2"
+    shift 3
+    complete_stage "$name" "$@"
+    # This fails if a broker has started on the volume.
+    [ ! -e "$data/store" ] || rmdir "$data/store"
+    mv "$stage" "$data/store"
+    rm -rf "$data/restore"
+    ;;
+  set-ends) # DIRECTORY [TOPIC/ID FROM TO]...
+    case "$1" in
+      restore/incoming-*) enter_received "${1#*-}" ;;
+      *) cd "$data/$1" ;;
+    esac
+    shift
+    sample="$(find consumequeue -type f -size +0 | head -n 1)" entries=300000
+    [ -z "$sample" ] || entries=$(($(wc -c <"$sample") / 20))
+    while [ $# -gt 0 ]; do
+      set_end "consumequeue/$1" "$2" "$3"
+      shift 3
+    done
+    ;;
+  seal) # NAME STAGE FIRST_FILE
+    enter_received "$1"
+    # A repeated command finds an empty stage.
+    if [ -f "$data/$2/checkpoint" ] && [ ! -e "$data/seed" ]; then
+      echo "$3" >"$data/$2/.first"
+      complete_stage "$2"
+      mv "$stage" "$data/seed"
+    fi
+    rm -rf "$data/restore"
+    ;;
+  load-seed)
+    [ ! -d "$data/seed" ] || kill 1
+    ;;
+  settle)
+    rm -rf "$data/restore" "$data/new-replica"
+    ;;
+  mark-stale)
+    # Staged queues are those of the lost master.
+    rm -rf "$data/restore" "$data/seed"
+    : >"$data/stale-queues"
+    ;;
+  hold) # NOTE
+    echo "$1" >"$data/hold.new"
+    mv "$data/hold.new" "$data/hold"
+    kill 1
+    ;;
+  register)
+    is_held || exit 0
+    cd "$data/store"
+    rm -f brokerIdentity* epochFileCheckpoint*
+    # One entry without a checksum: the whole log belongs to epoch 0, which precedes those of the new controllers.
+    [ -z "$(ls commitlog)" ] || printf '1\n0\n0-0\n' >epochFileCheckpoint
+    rm "$data/held"
+    ;;
+  register-empty)
+    is_held || exit 0
+    : >"$data/discard-store"
+    rm "$data/held"
+    ;;
+  clear)
+    # The start script deletes the store when the container restarts.
+    : >"$data/discard-store"
+    kill 1
+    ;;
+  release)
+    rm -rf "$data/restore"
+    mkdir -p "$data/store/commitlog"
+    ;;
+esac

@@ -1,0 +1,133 @@
+//! The queries and commands that seed RocketMQ replicas and register groups, on the simulated servers.
+
+use std::collections::BTreeSet;
+
+use midships_client_rocketmq::{ElectedBroker, Election};
+use midships_engine::step::Unanswered;
+use midships_engine::world::CommandFault;
+use midships_operations_members::Lineage;
+use midships_operations_rocketmq::Broker;
+use midships_operations_rocketmq::copies::CHECKPOINT;
+use midships_operations_rocketmq::copies::vocabulary::{self, Answer, Command, Log, Query};
+
+use super::job::BROKERS;
+use super::servers::{Pod, Server, Servers, declined};
+use super::world::{Vocabulary, server};
+
+pub struct Copies;
+
+fn responding<'a>(servers: &'a mut Servers, broker: &Broker) -> Result<&'a mut Server, Unanswered> {
+    Some(server(servers, broker))
+        .filter(|it| it.responds())
+        .ok_or_else(|| declined("connection refused"))
+}
+
+fn log(server: &Server) -> Log {
+    let mut log = Log::default();
+    (log.start, log.end) = (server.log_start as u64, server.log.len() as u64);
+    log.retained_start = log.start;
+    log
+}
+
+fn record(servers: &mut Servers, group: &str) -> Option<Election> {
+    let mut election = Election::default();
+    for broker in BROKERS.brokers.iter().filter(|it| it.name == group) {
+        let server = server(servers, broker);
+        election.master = election.master.or(broker.id.filter(|_| server.is_master));
+        election
+            .in_sync
+            .extend(server.is_registered.then(|| ElectedBroker {
+                id: broker.id.unwrap(),
+                address: broker.address.clone(),
+                alive: server.responds(),
+                ..ElectedBroker::default()
+            }));
+    }
+    (!election.in_sync.is_empty()).then_some(election)
+}
+
+impl Vocabulary for Copies {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+    const SECTION: &'static str = "copies";
+
+    fn ask(servers: &mut Servers, query: &Query) -> Result<Answer, Unanswered> {
+        Ok(match query {
+            Query::Log(broker) => Answer::Log(log(responding(servers, broker)?)),
+            Query::IsMaster(broker) => Answer::IsMaster(responding(servers, broker)?.is_master),
+            Query::Volume(broker) if server(servers, broker).pod != Pod::Running => {
+                return Err(declined("the container is not running"));
+            }
+            Query::Volume(broker) => {
+                let mut volume = server(servers, broker).volume.clone();
+                (volume.has_scripts, volume.room, volume.id) = (true, u64::MAX, broker.id);
+                Answer::Volume(volume)
+            }
+            Query::Pod(broker) => {
+                let (server, mut pod) = (server(servers, broker), vocabulary::Pod::default());
+                (pod.is_ready, pod.is_claim_deleted) = (server.responds(), server.is_claim_deleted);
+                Answer::Pod(pod)
+            }
+            Query::Lineage(logs) => {
+                let [one, other] = logs
+                    .each_ref()
+                    .map(|(broker, _)| server(servers, broker).log.clone());
+                let is_shared = one.starts_with(&other) || other.starts_with(&one);
+                Answer::Lineage(if is_shared {
+                    Lineage::Shared
+                } else {
+                    Lineage::Diverged
+                })
+            }
+            Query::Staged(seed) if server(servers, &seed.replica).volume.has_stage => {
+                Answer::Paths([CHECKPOINT.to_owned()].into())
+            }
+            Query::Record(group) => Answer::Record(record(servers, group)),
+            Query::Positions(_) => Answer::Positions(Some(Vec::new())),
+            _ => Answer::Paths(BTreeSet::new()),
+        })
+    }
+
+    fn perform(servers: &mut Servers, command: &Command) -> Result<(), CommandFault> {
+        match command {
+            Command::Copy(seed, _) => server(servers, &seed.replica).volume.has_stage = true,
+            Command::Seal(seed) => server(servers, &seed.replica).volume.has_seed = true,
+            Command::Restart(broker) | Command::Settle(broker) => {
+                let replica = server(servers, broker);
+                if std::mem::take(&mut replica.volume).has_seed {
+                    replica.log_start = 0;
+                }
+            }
+            Command::Hold(broker, _) => {
+                let server = responding(servers, broker).map_err(CommandFault::Declined)?;
+                (server.volume.held, server.is_master) = (Some(log(server)), false);
+            }
+            Command::Forget(broker, _) => {
+                let group = server(servers, broker).group;
+                servers
+                    .all
+                    .iter_mut()
+                    .for_each(|it| it.is_registered &= it.group != group);
+            }
+            Command::Register(broker) | Command::Empty(broker) => {
+                let (is_first, group) = (
+                    record(servers, &broker.name).is_none(),
+                    server(servers, broker).group,
+                );
+                let kept = match command {
+                    Command::Empty(_) => 0,
+                    _ => servers
+                        .master(group)
+                        .map_or(usize::MAX, |master| master.log.len()),
+                };
+                let server = server(servers, broker);
+                server.log.truncate(kept);
+                (server.volume.held, server.is_registered, server.is_master) =
+                    (None, true, is_first);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}

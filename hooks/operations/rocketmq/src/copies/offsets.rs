@@ -1,0 +1,24 @@
+//! `rewind_offsets`: moves each consumer group whose offset is beyond the end of a queue to the start of that queue.
+//!
+//! Nothing records which of the queue's messages arrived after its offsets went back, so any later position could skip some.
+
+use midships_operations_workloads::verdict::act;
+
+use super::vocabulary::{Assessment, Command, Facts};
+use crate::desired::Broker;
+
+pub(super) fn rewind(master: &Broker, facts: Facts<'_>) -> Assessment {
+    let beyond = facts
+        .positions(master)?
+        .iter()
+        .filter(|it| it.is_beyond_end());
+    let why = format!(
+        "{} consumer offsets on {} are beyond the ends of their queues",
+        beyond.clone().count(),
+        master.pod
+    );
+    Ok(act(
+        beyond.map(|it| Command::Rewind(master.clone(), it.clone())),
+        why,
+    ))
+}

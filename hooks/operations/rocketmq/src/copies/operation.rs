@@ -1,0 +1,194 @@
+//! Plans a task for each broker or group, so that one's obstacle does not hold up the others.
+
+use midships_engine::step::{Limits, Operation, Planning, Problem, Verdict};
+
+use super::step::{CopyStep, Goal, ROUNDS};
+use super::vocabulary::{Facts, Gap, Observation, Query, available};
+use super::{registration, seed};
+use crate::desired::{Broker, Desired};
+use crate::restore_masters::{replicas, restorable};
+
+/// What an operation establishes.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Task {
+    /// Each replica has everything that its master retains.
+    SeedReplicas,
+    /// The same, without restarting a replica that an earlier chart version has left partial.
+    SeedNewReplicas,
+    /// Before the restore of a master, its most advanced replica has the older messages of the others.
+    MergeReplicas,
+    /// No consumer offset is beyond the end of its queue.
+    RewindOffsets,
+    /// The controllers know every broker group.
+    RecoverControllers {
+        /// Whether messages that the best copy lacks are given up.
+        accepts_loss: bool,
+    },
+}
+
+/// A task for one release.
+#[derive(Clone, Debug)]
+pub struct CopyOperation {
+    task: Task,
+    desired: Desired,
+}
+
+type Planned = Result<Result<Vec<CopyStep>, Problem>, Gap>;
+
+/// Plans a seed, unless it would fail at once.
+fn seeding(replica: &Broker, donor: &Broker, log_end: u64, facts: Facts<'_>) -> Planned {
+    Ok(match available(seed::assess(replica, donor, 1, facts))? {
+        Some(Verdict::Fail(problem)) => Err(problem),
+        _ => {
+            let donor = donor.clone();
+            Ok(vec![CopyStep::new(
+                replica,
+                Goal::ReplicaSeeded { donor, log_end },
+            )])
+        }
+    })
+}
+
+fn rewinding(broker: &Broker, facts: Facts<'_>) -> Planned {
+    let step = CopyStep::new(broker, Goal::OffsetsRewound);
+    let is_due = available(facts.is_master(broker))? == Some(true)
+        && !matches!(step.evaluate(facts)?, Verdict::Done);
+    Ok(Ok(Vec::from_iter(is_due.then_some(step))))
+}
+
+fn registering(recovery: &registration::Recovery<'_>) -> Vec<CopyStep> {
+    let (master, mut steps) = (recovery.master, Vec::new());
+    if !recovery.is_registered {
+        // The master stops last, so that its recorded log end covers what the replicas received.
+        let brokers = recovery
+            .replicas
+            .iter()
+            .map(|(replica, _)| *replica)
+            .chain([master]);
+        steps.extend(brokers.map(|broker| CopyStep::new(broker, Goal::BrokerHeld)));
+        steps.push(CopyStep::new(master, Goal::MasterRegistered));
+    }
+    steps.extend(recovery.replicas.iter().map(|&(replica, is_given_up)| {
+        let master = master.clone();
+        CopyStep::new(
+            replica,
+            Goal::ReplicaRegistered {
+                master,
+                is_given_up,
+            },
+        )
+    }));
+    steps
+}
+
+impl CopyOperation {
+    /// A plan is resumed only under the same `desired.digest`.
+    #[must_use]
+    pub fn new(task: Task, desired: Desired) -> Self {
+        Self { task, desired }
+    }
+
+    fn each(&self, facts: Facts<'_>) -> Vec<Planned> {
+        let (desired, nothing) = (&self.desired, || Ok(Ok(Vec::new())));
+        match self.task {
+            Task::SeedReplicas | Task::SeedNewReplicas => restorable(desired)
+                .flat_map(|master| replicas(master, desired).map(move |replica| (replica, master)))
+                .map(|(replica, master)| {
+                    seed::due(replica, master, self.task == Task::SeedNewReplicas, facts)?
+                        .map_or_else(nothing, |log_end| seeding(replica, master, log_end, facts))
+                })
+                .collect(),
+            Task::MergeReplicas => restorable(desired)
+                .map(|master| {
+                    seed::halves(master, desired, facts)?
+                        .map_or_else(nothing, |[newer, older]| seeding(newer, older, 0, facts))
+                })
+                .collect(),
+            Task::RewindOffsets => desired
+                .brokers
+                .iter()
+                .map(|broker| rewinding(broker, facts))
+                .collect(),
+            Task::RecoverControllers { accepts_loss } => Vec::from_iter(&desired.brokers)
+                .chunk_by(|one, other| one.name == other.name)
+                .map(|group| {
+                    let recovery = registration::plan(group, accepts_loss, facts)?;
+                    Ok(recovery.map(|it| it.iter().flat_map(registering).collect()))
+                })
+                .collect(),
+        }
+    }
+}
+
+impl Operation for CopyOperation {
+    type Step = CopyStep;
+
+    fn name(&self) -> &'static str {
+        match self.task {
+            Task::SeedReplicas | Task::SeedNewReplicas | Task::MergeReplicas => "seed_replicas",
+            Task::RewindOffsets => "rewind_offsets",
+            Task::RecoverControllers { .. } => "recover_controllers",
+        }
+    }
+
+    fn phase(&self) -> &'static str {
+        "after"
+    }
+
+    fn fingerprint(&self) -> String {
+        self.desired.digest.clone()
+    }
+
+    fn limits(&self) -> Limits {
+        Limits {
+            seconds: if self.task == Task::RewindOffsets {
+                900
+            } else {
+                180
+            },
+            rounds: ROUNDS,
+            ..Limits::default()
+        }
+    }
+
+    fn observe(&self, seen: &Observation) -> Vec<Query> {
+        seen.unasked(
+            self.each(Facts(seen))
+                .into_iter()
+                .filter_map(|planned| planned.err()?.query()),
+        )
+    }
+
+    fn plan(&self, seen: &Observation) -> Planning<CopyStep> {
+        let (mut steps, mut refusal, mut pending) = (Vec::new(), None, None);
+        for planned in self.each(Facts(seen)) {
+            match planned {
+                Ok(Ok(own)) => steps.extend(own),
+                Ok(Err(problem)) => refusal = refusal.or(Some(problem)),
+                Err(gap) => pending = pending.or(Some(gap.reason())),
+            }
+        }
+        match (pending, refusal) {
+            // The next plan meets the obstacles again.
+            _ if !steps.is_empty() => Planning::Steps(steps),
+            (Some(reason), _) => Planning::Wait {
+                why: format!("{}: {}", reason.object, reason.why),
+                otherwise: Problem::new(
+                    reason.object,
+                    reason.why,
+                    "get the pod running, with `rebuild` if its volume is lost, then run this command again",
+                ),
+            },
+            (None, Some(problem)) => Planning::Refused(problem),
+            (None, None) => Planning::Nothing {
+                why: match self.task {
+                    Task::RewindOffsets => "no consumer offset is beyond the end of its queue",
+                    Task::RecoverControllers { .. } => "the controllers know every broker group",
+                    _ => "no replica is waiting for older messages",
+                }
+                .to_owned(),
+            },
+        }
+    }
+}

@@ -1,0 +1,241 @@
+//! `recover_controllers`: registers a broker group with controllers that have lost their record of it.
+//!
+//! Controllers elect the first broker that registers, and grant IDs and epochs from 1 again. All brokers are therefore held back in
+//! their start scripts, and return without their IDs and epochs, the best copy first.
+
+use midships_client_rocketmq::{ElectedBroker, Election};
+use midships_engine::step::{Problem, Verdict};
+use midships_operations_workloads::discard::{self, Risk};
+use midships_operations_workloads::verdict::act;
+
+use super::vocabulary::{Assessment, Command, Facts, Gap, Log, Volume};
+use crate::desired::Broker;
+
+/// A broker that is running or held.
+struct Member<'a> {
+    broker: &'a Broker,
+    volume: &'a Volume,
+    log: Log,
+    is_master: bool,
+}
+
+impl<'a> Member<'a> {
+    fn read(broker: &'a Broker, facts: Facts<'a>) -> Result<Self, Gap> {
+        let volume = facts.volume(broker)?;
+        Ok(Self {
+            broker,
+            volume,
+            is_master: is_master(broker, facts)?,
+            log: volume.held.map_or_else(|| facts.log(broker), Ok)?,
+        })
+    }
+
+    fn is_held(&self) -> bool {
+        self.volume.held.is_some()
+    }
+
+    fn is_among<'b>(&self, known: impl IntoIterator<Item = &'b ElectedBroker>) -> bool {
+        let mut known = known.into_iter();
+        !self.is_held()
+            && known.any(|it| Some(it.id) == self.volume.id && self.broker.is_at(&it.address))
+    }
+
+    /// What this copy would lose as a replica of `holder`.
+    fn risk(&self, holder: &Self, facts: Facts<'_>) -> Result<Option<Risk>, Gap> {
+        if self.broker == holder.broker || self.log.end == 0 {
+            return Ok(None);
+        }
+        let lineage = facts.lineage([(self.broker, self.log), (holder.broker, holder.log)])?;
+        let risk = discard::check(self.log.extent(), holder.log.extent(), lineage).err();
+        // A master accepts messages until it stops.
+        Ok(risk.or(self.is_master.then_some(Risk::Unproven)))
+    }
+}
+
+fn is_master(broker: &Broker, facts: Facts<'_>) -> Result<bool, Gap> {
+    Ok(facts.volume(broker)?.held.is_none() && facts.is_master(broker)?)
+}
+
+fn refusal(broker: &Broker, why: &str) -> Problem {
+    Problem::new(
+        format!("pod {}", broker.pod),
+        why,
+        "copy what you need from it. To give up those messages, run `recover-controllers` with --accept-data-loss",
+    )
+}
+
+/// What a group needs.
+pub(super) struct Recovery<'a> {
+    /// The broker whose log the group keeps.
+    pub master: &'a Broker,
+    /// Whether an earlier run has registered it.
+    pub is_registered: bool,
+    /// The brokers that register after it, each with whether its messages are given up.
+    pub replicas: Vec<(&'a Broker, bool)>,
+}
+
+fn members<'a>(brokers: &[&'a Broker], facts: Facts<'a>) -> Result<Vec<Member<'a>>, Gap> {
+    let mut ordered = Vec::new();
+    for broker in brokers {
+        ordered.push((is_master(broker, facts)?, *broker));
+    }
+    // A master's log is read last, so that no replica appears to be ahead of it.
+    ordered.sort();
+    ordered
+        .into_iter()
+        .map(|(_, broker)| Member::read(broker, facts))
+        .collect()
+}
+
+/// Whether the controllers have elected a master and know every broker's address.
+fn is_complete(record: &Election, brokers: &[&Broker]) -> bool {
+    record.master.is_some() && brokers.iter().all(|broker| broker.is_known_to(record))
+}
+
+/// Chooses the copy that holds everything that the others do.
+pub(super) fn plan<'a>(
+    brokers: &[&'a Broker],
+    accepts_loss: bool,
+    facts: Facts<'a>,
+) -> Result<Result<Option<Recovery<'a>>, Problem>, Gap> {
+    let Some(first) = brokers.first() else {
+        return Ok(Ok(None));
+    };
+    let record = facts.record(first)?;
+    let members = match members(brokers, facts) {
+        Err(Gap::Pending(_)) if record.is_some_and(|it| is_complete(it, brokers)) => {
+            return Ok(Ok(None));
+        }
+        members => members?,
+    };
+    let is_known = |record: &&Election| {
+        let mut running = members
+            .iter()
+            .filter(|it| !it.is_held() && it.volume.id.is_some());
+        running.all(|it| it.is_among(record.brokers()))
+    };
+    let record = record.filter(is_known);
+    let is_electable = |member: &Member<'_>| record.is_some_and(|it| member.is_among(&it.in_sync));
+    if record.is_some() && !members.iter().any(Member::is_held) {
+        if members.iter().any(is_electable) {
+            return Ok(Ok(None));
+        }
+        if !accepts_loss {
+            return Ok(Err(Problem::new(
+                format!("group {}", first.name),
+                "none of its volumes is one that was in sync, so all may lack the newest messages",
+                "bring back such a volume. To continue from the best remaining copy, run `recover-controllers` with --accept-data-loss",
+            )));
+        }
+    }
+    let mut candidates = Vec::new();
+    for holder in &members {
+        let mut risks = Vec::new();
+        for copy in &members {
+            risks.extend(copy.risk(holder, facts)?.map(|risk| (copy.broker, risk)));
+        }
+        let (is_whole, is_registered) =
+            (risks.is_empty(), holder.is_master && is_electable(holder));
+        let is_durable = is_whole && !facts.pod(holder.broker)?.is_claim_deleted;
+        let (epoch, end) = (holder.volume.epoch, holder.log.end);
+        let rank = (is_whole, is_durable, end > 0, is_registered, epoch, end);
+        candidates.push((rank, holder.broker, is_registered, risks));
+    }
+    let Some((_, master, is_registered, risks)) = candidates.into_iter().max_by_key(|it| it.0)
+    else {
+        return Ok(Ok(None));
+    };
+    if let Some((copy, risk)) = risks.first().filter(|_| !accepts_loss) {
+        return Ok(Err(refusal(copy, &risk.against(&master.pod))));
+    }
+    let replicas = members
+        .iter()
+        .filter(|it| it.broker != master && (it.is_held() || !is_registered))
+        .map(|it| (it.broker, risks.iter().any(|(copy, _)| *copy == it.broker)));
+    Ok(Ok(Some(Recovery {
+        master,
+        is_registered,
+        replicas: replicas.collect(),
+    })))
+}
+
+pub(super) fn hold(broker: &Broker, facts: Facts<'_>) -> Assessment {
+    if facts.volume(broker)?.held.is_some() {
+        return Ok(Verdict::Done);
+    }
+    facts.require_scripts(broker)?;
+    let command = Command::Hold(broker.clone(), facts.log(broker)?.boot);
+    Ok(act([command], format!("stopping {}", broker.pod)))
+}
+
+/// Waits until a broker that is no longer held is ready and in sync.
+fn await_sync(member: &Member<'_>, facts: Facts<'_>) -> Assessment {
+    let is_in_sync = facts
+        .record(member.broker)?
+        .is_some_and(|it| member.is_among(&it.in_sync));
+    if is_in_sync && facts.pod(member.broker)?.is_ready {
+        return Ok(Verdict::Done);
+    }
+    Err(Gap::pending(
+        member.broker,
+        "it is not ready and in sync yet",
+    ))
+}
+
+pub(super) fn register_master(master: &Broker, facts: Facts<'_>) -> Assessment {
+    let member = Member::read(master, facts)?;
+    if !member.is_held() {
+        return await_sync(&member, facts);
+    }
+    match facts.record(master)? {
+        None => Ok(act(
+            [Command::Register(master.clone())],
+            format!("registering {} as the master", master.pod),
+        )),
+        Some(record) if record.brokers().any(|it| it.alive) => Err(Gap::pending(
+            master,
+            "the controllers still consider a broker of its group alive",
+        )),
+        Some(record) => Ok(act(
+            [Command::Forget(
+                master.clone(),
+                record.brokers().map(|it| it.id).collect(),
+            )],
+            format!("removing the controllers' record of {}", master.name),
+        )),
+    }
+}
+
+pub(super) fn register_replica(
+    replica: &Broker,
+    master: &Broker,
+    is_given_up: bool,
+    facts: Facts<'_>,
+) -> Assessment {
+    let copy = Member::read(replica, facts)?;
+    if !copy.is_held() {
+        return await_sync(&copy, facts);
+    }
+    let holder = Member::read(master, facts)?;
+    if let Some(risk) = copy
+        .risk(&holder, facts)?
+        .filter(|_| !is_given_up || holder.log.end == 0)
+    {
+        return Ok(Verdict::Fail(Problem::new(
+            format!("pod {}", replica.pod),
+            risk.against(&master.pod),
+            "run `recover-controllers` again, to choose the best copy again",
+        )));
+    }
+    // Replication cannot continue from an offset that the master no longer has.
+    let (command, how): (fn(Broker) -> Command, _) =
+        if is_given_up || copy.log.end <= holder.log.start {
+            (Command::Empty, "with an empty store")
+        } else {
+            (Command::Register, "with its messages")
+        };
+    Ok(act(
+        [command(replica.clone())],
+        format!("registering {} as a replica, {how}", replica.pod),
+    ))
+}

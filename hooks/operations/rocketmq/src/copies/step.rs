@@ -1,0 +1,107 @@
+//! The stored steps, and their connection to the engine.
+
+use midships_engine::step::{Direction, Limits, Step, Verdict};
+use serde::{Deserialize, Serialize};
+
+use super::vocabulary::{Answer, Assessment, Command, Facts, Gap, Observation, Query};
+use super::{offsets, registration, seed};
+use crate::desired::Broker;
+use crate::restore_masters::steps::{COPY_SECONDS, await_pod};
+
+/// An evaluation sends one query per round, and compares each pair of a group's brokers.
+pub(super) const ROUNDS: u32 = 100;
+
+/// What a step establishes.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(rename_all = "snake_case", rename_all_fields = "camelCase")]
+pub(super) enum Goal {
+    ReplicaSeeded { donor: Broker, log_end: u64 },
+    OffsetsRewound,
+    BrokerHeld,
+    MasterRegistered,
+    ReplicaRegistered { master: Broker, is_given_up: bool },
+}
+
+/// A step for one broker.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct CopyStep {
+    broker: Broker,
+    goal: Goal,
+}
+
+impl CopyStep {
+    pub(super) fn new(broker: &Broker, goal: Goal) -> Self {
+        Self {
+            broker: broker.clone(),
+            goal,
+        }
+    }
+
+    pub(super) fn evaluate(&self, facts: Facts<'_>) -> Assessment {
+        let broker = &self.broker;
+        match &self.goal {
+            Goal::ReplicaSeeded { donor, log_end } => seed::assess(broker, donor, *log_end, facts),
+            Goal::OffsetsRewound => offsets::rewind(broker, facts),
+            Goal::BrokerHeld => registration::hold(broker, facts),
+            Goal::MasterRegistered => registration::register_master(broker, facts),
+            Goal::ReplicaRegistered {
+                master,
+                is_given_up,
+            } => registration::register_replica(broker, master, *is_given_up, facts),
+        }
+    }
+}
+
+impl Step for CopyStep {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+
+    fn name(&self) -> String {
+        let goal = match self.goal {
+            Goal::ReplicaSeeded { .. } => "replica_seeded",
+            Goal::OffsetsRewound => "offsets_rewound",
+            Goal::BrokerHeld => "broker_held",
+            Goal::MasterRegistered => "master_registered",
+            Goal::ReplicaRegistered { .. } => "replica_registered",
+        };
+        format!("{goal}/{}", self.broker.pod)
+    }
+
+    fn limits(&self) -> Limits {
+        let (seconds, attempts) = match self.goal {
+            Goal::ReplicaSeeded { .. } => (COPY_SECONDS, u32::MAX),
+            _ => (1800, 60),
+        };
+        Limits {
+            seconds,
+            attempts,
+            failures: 5,
+            rounds: ROUNDS,
+            ..Limits::default()
+        }
+    }
+
+    fn observe(&self, _: Direction, seen: &Observation) -> Vec<Query> {
+        Vec::from_iter(self.evaluate(Facts(seen)).err().and_then(Gap::query))
+    }
+
+    fn assess(&self, _: Direction, seen: &Observation) -> Verdict<Command> {
+        let remedy = match self.goal {
+            Goal::ReplicaSeeded { .. } | Goal::OffsetsRewound => {
+                "get the pod running, then run `reconcile`"
+            }
+            _ => "get the pod running, then run `recover-controllers` again",
+        };
+        self.evaluate(Facts(seen))
+            .unwrap_or_else(|gap| await_pod(seen, gap.reason(), Some(remedy)))
+    }
+
+    fn undoable(&self) -> bool {
+        false
+    }
+
+    fn severable(&self) -> bool {
+        true
+    }
+}

@@ -1,0 +1,259 @@
+//! The queries and commands of the operations on a group's copies.
+
+use std::collections::BTreeSet;
+
+use midships_client_rocketmq::Election;
+use midships_engine::step::{Seen, Unanswered, Verdict};
+use midships_operations_workloads::discard::{Extent, Lineage};
+
+use super::queue_ends::Position;
+use crate::desired::Broker;
+
+/// A broker's commit log.
+#[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
+#[non_exhaustive]
+pub struct Log {
+    /// The offset of its first file.
+    pub start: u64,
+    /// The same, or 0 if everything before it has expired.
+    pub retained_start: u64,
+    /// The offset after its last byte.
+    pub end: u64,
+    /// When the broker started.
+    pub boot: u64,
+}
+
+impl Log {
+    pub(super) fn extent(&self) -> Extent {
+        Extent::new(self.retained_start, self.end)
+    }
+}
+
+/// What a broker's volume holds besides messages.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+#[non_exhaustive]
+#[allow(
+    clippy::struct_excessive_bools,
+    reason = "each is a file on the volume"
+)]
+pub struct Volume {
+    /// Whether the pod's scripts support these operations. The kubelet updates them up to two minutes after an upgrade.
+    pub has_scripts: bool,
+    /// Whether a replica started on it empty, and has not been found complete since.
+    pub is_new: bool,
+    /// Whether the restore of its master has extended queues that this replica also has.
+    pub has_stale_queues: bool,
+    /// Whether it has staged files.
+    pub has_stage: bool,
+    /// Whether it has a complete seed, which the next start merges into the store.
+    pub has_seed: bool,
+    /// How many bytes can be added before the broker considers it full.
+    pub room: u64,
+    /// The ID that controllers have granted.
+    pub id: Option<i64>,
+    /// The last master epoch in its log.
+    pub epoch: u64,
+    /// If the start script holds the broker back: its log when it was stopped.
+    pub held: Option<Log>,
+}
+
+/// The state of a broker's pod.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct Pod {
+    /// Whether it is ready.
+    pub is_ready: bool,
+    /// Whether its PVC is being deleted.
+    pub is_claim_deleted: bool,
+}
+
+/// The files that a replica receives from a donor.
+#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
+#[non_exhaustive]
+pub struct Seed {
+    /// The receiver.
+    pub replica: Broker,
+    /// Its master or, while that is lost, another replica.
+    pub donor: Broker,
+    /// Where the replica's own log starts. The staged files are usable for as long as it does.
+    pub start: u64,
+}
+
+/// What the operations ask.
+#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
+#[non_exhaustive]
+pub enum Query {
+    /// The commit log of a running broker.
+    Log(Broker),
+    /// Whether a running broker acts as a master.
+    IsMaster(Broker),
+    /// A broker's volume.
+    Volume(Broker),
+    /// A broker's pod.
+    Pod(Broker),
+    /// Whether the first log equals the second at the newest offsets that both hold.
+    Lineage(Box<[(Broker, Log); 2]>),
+    /// The commit log files, index files and topic directories of a store.
+    Parts(Broker),
+    /// The parts of a seed that have arrived completely.
+    Staged(Box<Seed>),
+    /// The directories of the queues that have ever had a message.
+    Queues(Broker),
+    /// The leading controller's record of a group.
+    Record(String),
+    /// The committed offsets on a broker.
+    Positions(Broker),
+}
+
+/// The response to the [`Query`] of the same name.
+#[derive(Clone, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Answer {
+    /// A commit log.
+    Log(Log),
+    /// A role.
+    IsMaster(bool),
+    /// A volume.
+    Volume(Volume),
+    /// A pod.
+    Pod(Pod),
+    /// The result of a comparison.
+    Lineage(Lineage),
+    /// To [`Query::Parts`], [`Query::Staged`] and [`Query::Queues`].
+    Paths(BTreeSet<String>),
+    /// The record, if the controllers have one.
+    Record(Option<Election>),
+    /// The offsets, or nothing while they are still being read.
+    Positions(Option<Vec<Position>>),
+}
+
+/// What the operations do. A copy may outlast its command; the same command then waits for it again.
+#[derive(Clone, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Command {
+    /// Stages parts of the donor's store on the replica's volume.
+    Copy(Box<Seed>, Vec<String>),
+    /// Marks the staged parts as a complete seed, if they include the checkpoint.
+    Seal(Box<Seed>),
+    /// Restarts a replica's container, if it has a complete seed.
+    Restart(Broker),
+    /// Removes the staged files and the mark of a new replica.
+    Settle(Broker),
+    /// Stops a broker that has run since this time, and keeps it from starting.
+    Hold(Broker, u64),
+    /// Makes the controllers forget these IDs of a broker's group, unless one is alive.
+    Forget(Broker, BTreeSet<i64>),
+    /// Starts a held broker with its messages, but without its ID and epochs.
+    Register(Broker),
+    /// Starts a held broker with an empty store.
+    Empty(Broker),
+    /// Moves a consumer group to the start of a queue, if its offset is unchanged.
+    Rewind(Broker, Position),
+}
+
+pub(super) type Observation = Seen<Query, Answer>;
+
+/// Why an evaluation cannot continue.
+pub(super) enum Gap {
+    /// It needs this query next. Queries are therefore sent in the order in which an evaluation reads them.
+    Unasked(Box<Query>),
+    /// Something does not respond, or is not far enough yet.
+    Pending(Unanswered),
+}
+
+impl Gap {
+    pub fn pending(broker: &Broker, why: impl Into<String>) -> Self {
+        Self::Pending(Unanswered {
+            object: format!("pod {}", broker.pod),
+            why: why.into(),
+        })
+    }
+
+    pub fn query(self) -> Option<Query> {
+        match self {
+            Self::Unasked(query) => Some(*query),
+            Self::Pending(_) => None,
+        }
+    }
+
+    pub fn reason(self) -> Unanswered {
+        match self {
+            Self::Unasked(query) => Unanswered {
+                object: format!("{query:?}"),
+                why: "was not queried".to_owned(),
+            },
+            Self::Pending(reason) => reason,
+        }
+    }
+}
+
+pub(super) type Assessment = Result<Verdict<Command>, Gap>;
+
+/// `None` instead of [`Gap::Pending`].
+pub(super) fn available<T>(read: Result<T, Gap>) -> Result<Option<T>, Gap> {
+    match read {
+        Err(Gap::Pending(_)) => Ok(None),
+        read => read.map(Some),
+    }
+}
+
+/// Typed access to an observation.
+#[derive(Clone, Copy)]
+pub(super) struct Facts<'a>(pub &'a Observation);
+
+macro_rules! read {
+    ($facts:expr, $query:expr, $variant:ident) => {{
+        let query = $query;
+        match $facts.0.answer(&query) {
+            Some(Ok(Answer::$variant(payload))) => Ok(payload),
+            Some(Err(unanswered)) => Err(Gap::Pending(unanswered.clone())),
+            _ => Err(Gap::Unasked(Box::new(query))),
+        }
+    }};
+}
+
+impl<'a> Facts<'a> {
+    pub fn log(self, broker: &Broker) -> Result<Log, Gap> {
+        read!(self, Query::Log(broker.clone()), Log).copied()
+    }
+
+    pub fn is_master(self, broker: &Broker) -> Result<bool, Gap> {
+        read!(self, Query::IsMaster(broker.clone()), IsMaster).copied()
+    }
+
+    pub fn volume(self, broker: &Broker) -> Result<&'a Volume, Gap> {
+        read!(self, Query::Volume(broker.clone()), Volume)
+    }
+
+    /// Waits until a restart of the broker would run the scripts of this version.
+    pub fn require_scripts(self, broker: &Broker) -> Result<(), Gap> {
+        let why = "it does not have the start scripts of chart 0.5.0 yet";
+        let has_scripts = self.volume(broker)?.has_scripts;
+        has_scripts
+            .then_some(())
+            .ok_or_else(|| Gap::pending(broker, why))
+    }
+
+    pub fn pod(self, broker: &Broker) -> Result<Pod, Gap> {
+        read!(self, Query::Pod(broker.clone()), Pod).copied()
+    }
+
+    pub fn lineage(self, logs: [(&Broker, Log); 2]) -> Result<Lineage, Gap> {
+        let logs = logs.map(|(broker, log)| (broker.clone(), log));
+        read!(self, Query::Lineage(Box::new(logs)), Lineage).copied()
+    }
+
+    pub fn paths(self, query: Query) -> Result<&'a BTreeSet<String>, Gap> {
+        read!(self, query, Paths)
+    }
+
+    pub fn record(self, broker: &Broker) -> Result<Option<&'a Election>, Gap> {
+        read!(self, Query::Record(broker.name.clone()), Record).map(Option::as_ref)
+    }
+
+    pub fn positions(self, broker: &Broker) -> Result<&'a [Position], Gap> {
+        read!(self, Query::Positions(broker.clone()), Positions)?
+            .as_deref()
+            .ok_or_else(|| Gap::pending(broker, "reading its consumer offsets"))
+    }
+}

@@ -1,0 +1,339 @@
+//! A group of three brokers. A message takes one byte of the commit log, and a file holds [`FILE`] of them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use midships_client_rocketmq::{ElectedBroker, Election};
+use midships_engine::simulation::Simulation;
+use midships_engine::step::{Moment, Unanswered};
+use midships_engine::world::CommandFault;
+use midships_operations_rocketmq::Broker;
+use midships_operations_rocketmq::copies::CHECKPOINT;
+use midships_operations_rocketmq::copies::queue_ends::Position;
+use midships_operations_rocketmq::copies::vocabulary::{Answer, Command, Log, Pod, Query, Volume};
+use midships_operations_workloads::discard::Lineage;
+
+pub const FILE: u64 = 4;
+const START: Moment = 3000;
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Server {
+    /// The messages, by offset.
+    pub log: BTreeMap<u64, u64>,
+    pub queues: BTreeSet<String>,
+    pub volume: Volume,
+    pub pod: Pod,
+    pub is_master: bool,
+    /// When its server has started or will start, unless it is down.
+    pub boot: Option<Moment>,
+    /// The staged parts in the order of their arrival, with their messages.
+    staged: Vec<(String, BTreeMap<u64, u64>)>,
+}
+
+impl Server {
+    pub fn new(offsets: std::ops::Range<u64>) -> Self {
+        let mut server = Self {
+            log: offsets.map(|offset| (offset, offset)).collect(),
+            queues: ["consumequeue/busy".to_owned()].into(),
+            boot: Some(0),
+            ..Self::default()
+        };
+        (server.volume.has_scripts, server.volume.room) = (true, 100);
+        server
+    }
+
+    pub fn report(&self) -> Log {
+        let mut log = Log::default();
+        log.start = self.log.keys().next().copied().unwrap_or(0);
+        log.end = self.log.keys().last().map_or(0, |last| last + 1);
+        (log.retained_start, log.boot) = (log.start, self.boot.unwrap_or(0));
+        log
+    }
+
+    fn runs(&self, now: Moment) -> bool {
+        self.boot.is_some_and(|boot| boot <= now)
+    }
+
+    fn differs(&self, other: &Self) -> bool {
+        self.log
+            .iter()
+            .any(|(offset, message)| other.log.get(offset).is_some_and(|it| it != message))
+    }
+
+    fn merge_seed(&mut self, now: Moment) -> Result<(), &'static str> {
+        let (mut has_checkpoint, mut result) = (false, Ok(()));
+        self.queues.clear();
+        for (part, messages) in self.staged.drain(..) {
+            has_checkpoint |= part == CHECKPOINT;
+            self.log.extend(messages);
+            if part.starts_with("consumequeue/") {
+                result = result.and(
+                    has_checkpoint
+                        .then_some(())
+                        .ok_or("a queue is older than the checkpoint"),
+                );
+                self.queues.insert(part);
+            }
+        }
+        let volume = &mut self.volume;
+        (volume.has_seed, volume.is_new, volume.has_stale_queues) = (false, false, false);
+        self.boot = Some(now + START);
+        result
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Group {
+    pub brokers: Vec<Broker>,
+    pub servers: Vec<Server>,
+    pub is_elected: bool,
+    /// The server and the sync state of each ID, from 1. The first is the master.
+    pub record: Vec<(usize, bool)>,
+    pub positions: Vec<Position>,
+    /// The messages that must stay on some volume.
+    pub precious: BTreeSet<u64>,
+    pub fault: Option<&'static str>,
+}
+
+fn file(offset: u64) -> String {
+    format!("commitlog/{:020}", offset / FILE * FILE)
+}
+
+impl Group {
+    fn server(&mut self, broker: &Broker) -> &mut Server {
+        &mut self.servers[self.brokers.iter().position(|it| it == broker).unwrap()]
+    }
+
+    fn running(&mut self, broker: &Broker, now: Moment) -> Result<&mut Server, Unanswered> {
+        Some(self.server(broker))
+            .filter(|it| it.runs(now))
+            .ok_or(Unanswered {
+                object: broker.pod.clone(),
+                why: "connection refused".to_owned(),
+            })
+    }
+
+    fn election(&self, now: Moment) -> Option<Election> {
+        let mut election = Election::default();
+        for (id, &(index, is_in_sync)) in (1..).zip(&self.record) {
+            let server = &self.servers[index];
+            let alive = server.runs(now) && server.volume.id == Some(id);
+            election.master = election
+                .master
+                .or((alive && server.is_master).then_some(id));
+            let list = if is_in_sync {
+                &mut election.in_sync
+            } else {
+                &mut election.not_in_sync
+            };
+            list.push(ElectedBroker {
+                id,
+                address: self.brokers[index].address.clone(),
+                alive,
+                ..ElectedBroker::default()
+            });
+        }
+        (!self.record.is_empty()).then_some(election)
+    }
+}
+
+impl Simulation for Group {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+
+    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+        Ok(match query {
+            Query::Log(broker) => Answer::Log(self.running(broker, now)?.report()),
+            Query::IsMaster(broker) => Answer::IsMaster(self.running(broker, now)?.is_master),
+            Query::Volume(broker) => Answer::Volume(self.server(broker).volume.clone()),
+            Query::Pod(broker) => {
+                let mut pod = self.server(broker).pod;
+                pod.is_ready = self.server(broker).runs(now);
+                Answer::Pod(pod)
+            }
+            Query::Lineage(logs) => {
+                let differs = self
+                    .server(&logs[0].0)
+                    .clone()
+                    .differs(self.server(&logs[1].0));
+                Answer::Lineage(if differs {
+                    Lineage::Diverged
+                } else {
+                    Lineage::Shared
+                })
+            }
+            Query::Parts(broker) => {
+                let server = self.server(broker);
+                Answer::Paths(
+                    server
+                        .log
+                        .keys()
+                        .copied()
+                        .map(file)
+                        .chain(server.queues.clone())
+                        .collect(),
+                )
+            }
+            Query::Staged(seed) => Answer::Paths(
+                self.server(&seed.replica)
+                    .staged
+                    .iter()
+                    .map(|it| it.0.clone())
+                    .collect(),
+            ),
+            Query::Queues(broker) => Answer::Paths(self.server(broker).queues.clone()),
+            Query::Record(_) => Answer::Record(self.election(now)),
+            Query::Positions(_) => Answer::Positions(Some(self.positions.clone())),
+            _ => unreachable!(),
+        })
+    }
+
+    fn perform(&mut self, now: Moment, command: &Command) -> Result<(), CommandFault> {
+        match command {
+            Command::Copy(seed, parts) => {
+                for part in parts {
+                    let mut messages = self.server(&seed.donor).log.clone();
+                    messages.retain(|offset, _| file(*offset) == *part);
+                    let replica = self.server(&seed.replica);
+                    replica.staged.push((part.clone(), messages));
+                    replica.volume.has_stage = true;
+                }
+            }
+            Command::Seal(seed) => {
+                let replica = self.server(&seed.replica);
+                replica.volume.has_seed = replica.staged.iter().any(|it| it.0 == CHECKPOINT);
+                replica.volume.has_stage = false;
+            }
+            Command::Restart(broker) if self.server(broker).volume.has_seed => {
+                self.fault = self.fault.or(self.server(broker).merge_seed(now).err());
+            }
+            Command::Settle(broker) => {
+                let replica = self.server(broker);
+                (replica.volume.has_stage, replica.volume.is_new) = (false, false);
+                replica.staged.clear();
+            }
+            Command::Hold(broker, boot) if self.server(broker).boot == Some(*boot) => {
+                let server = self.server(broker);
+                (server.volume.held, server.boot, server.is_master) =
+                    (Some(server.report()), None, false);
+            }
+            Command::Forget(..)
+                if self
+                    .election(now)
+                    .is_some_and(|it| it.brokers().all(|it| !it.alive)) =>
+            {
+                self.record.clear()
+            }
+            Command::Register(broker) | Command::Empty(broker)
+                if self.server(broker).volume.held.is_some() =>
+            {
+                let server = self.server(broker);
+                (
+                    server.volume.held,
+                    server.volume.id,
+                    server.volume.epoch,
+                    server.boot,
+                ) = (None, None, 0, Some(now + START));
+                if matches!(command, Command::Empty(_)) {
+                    server.log.clear();
+                }
+            }
+            Command::Rewind(_, old) => {
+                for position in self.positions.iter_mut().filter(|it| *it == old) {
+                    position.offset = old.stored.start;
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn requests(&self, command: &Command) -> usize {
+        match command {
+            Command::Copy(_, parts) => parts.len(),
+            _ => 1,
+        }
+    }
+
+    fn perform_partly(&mut self, now: Moment, command: &Command, requests: usize) {
+        if let Command::Copy(seed, parts) = command {
+            self.perform(
+                now,
+                &Command::Copy(seed.clone(), parts[..requests].to_vec()),
+            )
+            .unwrap();
+        }
+    }
+
+    fn advance(&mut self, now: Moment) {
+        for index in 0..self.servers.len() {
+            let master = self
+                .servers
+                .iter()
+                .find(|it| it.is_master && it.runs(now))
+                .cloned();
+            let server = &mut self.servers[index];
+            if !server.runs(now) {
+                continue;
+            }
+            if self.is_elected && server.volume.id.is_none() {
+                server.is_master = self.record.is_empty();
+                self.record
+                    .push((index, server.is_master || master.is_some()));
+                (server.volume.id, server.volume.epoch) = (self.record.len().try_into().ok(), 1);
+                match master {
+                    Some(_) if server.is_master => self.fault = Some("the group has two masters"),
+                    Some(master) if server.differs(&master) => {
+                        self.fault = Some("a diverged replica counts as in sync")
+                    }
+                    // A replica drops what its master lacks.
+                    Some(master) => server.log = master.log,
+                    None => {}
+                }
+            } else if let Some(master) = master.filter(|_| !self.is_elected) {
+                let from = match server.report().end {
+                    0 => master.report().end / FILE * FILE,
+                    end => end,
+                };
+                server.log.extend(master.log.range(from..));
+            }
+        }
+    }
+
+    fn fingerprint(&self) -> String {
+        let states: Vec<_> = self
+            .servers
+            .iter()
+            .map(|it| {
+                (
+                    &it.log,
+                    &it.queues,
+                    it.volume.held,
+                    it.volume.has_stale_queues,
+                )
+            })
+            .collect();
+        format!("{states:?} {} {:?}", self.record.len(), self.positions)
+    }
+
+    fn appearance(&self) -> String {
+        format!("{self:?}")
+    }
+
+    fn invariant(&self) -> Result<(), String> {
+        let kept: BTreeSet<_> = self
+            .servers
+            .iter()
+            .flat_map(|it| it.log.values().copied())
+            .collect();
+        let has_gap = |server: &Server| {
+            server.report().end - server.report().start != server.log.len() as u64
+        };
+        match self.fault {
+            Some(fault) => Err(fault.to_owned()),
+            None if self.servers.iter().any(has_gap) => Err("a commit log has a gap".to_owned()),
+            None if !self.precious.is_subset(&kept) => Err("messages are lost".to_owned()),
+            None => Ok(()),
+        }
+    }
+}

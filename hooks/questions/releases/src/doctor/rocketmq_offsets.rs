@@ -1,0 +1,64 @@
+//! Finds RocketMQ consumer groups whose committed offset is beyond the end of a queue.
+
+use midships_questions_rocketmq::{Progress, Scope};
+
+use super::catalog::Kind;
+use super::finding::Diagnosis;
+use super::observation::Observation;
+use crate::access::Access;
+use crate::api::Result;
+use crate::families::rocketmq::{cluster_name, connect};
+
+/// A group, a topic, a broker group and a queue ID.
+type Place = (String, String, String, u32);
+/// A place with its committed offset and the end of its queue.
+pub(super) type Overrun = (Place, i64, i64);
+
+fn overruns(progress: Progress) -> Vec<Overrun> {
+    let mut found = Vec::new();
+    for group in progress.groups {
+        for topic in group.topics {
+            for queue in topic.queues {
+                if let Some(offset) = queue.consumer_offset.filter(|it| *it > queue.broker_offset) {
+                    let place = (
+                        group.group.clone(),
+                        topic.topic.clone(),
+                        queue.broker,
+                        queue.queue,
+                    );
+                    found.push((place, offset, queue.broker_offset));
+                }
+            }
+        }
+    }
+    found
+}
+
+pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Vec<Overrun>> {
+    let (pods, scope) = connect(access)?;
+    let scope = Scope {
+        cluster: Some(cluster_name(&seen.desired).to_owned()),
+        ..scope
+    };
+    let first = overruns(Progress::ask(&pods, &scope).await);
+    if first.is_empty() {
+        return Ok(first);
+    }
+    // The offset and the end are read at different times, so only an offset that has not moved counts.
+    let mut second = overruns(Progress::ask(&pods, &scope).await);
+    second.retain(|(place, offset, _)| first.iter().any(|it| (&it.0, &it.1) == (place, offset)));
+    Ok(second)
+}
+
+pub(super) fn examine(seen: &Observation, overruns: &[Overrun], found: &mut Diagnosis) {
+    for ((group, topic, broker, queue), offset, end) in overruns {
+        found.add(
+            Kind::OffsetBeyondEnd,
+            format!("group {group} is at offset {offset} in queue {queue} of {topic} on {broker}, which ends at {end}"),
+            seen.reconcile(
+                "Move it to the start of that queue before its consumers connect. It may then receive messages twice; \
+                 `rocketmq reset-offset` can choose a later time.",
+            ),
+        );
+    }
+}
