@@ -172,9 +172,10 @@ def queue_offsets(version: str, trial: Trial) -> None:
     """A restore from a partial replica that is behind its consumers counts what it lacks, and no group skips a later message."""
     with installed(trial, version) as group:
         client, release = group.client, group.release
-        commit = lambda pod, name, topic, offset: group.server(pod).call(
-            PUT_OFFSET, consumerGroup=name, topic=topic, queueId=0, commitOffset=offset
-        )  # noqa: E731
+
+        def commit(pod: str, name: str, topic: str, offset: int) -> None:
+            group.server(pod).call(PUT_OFFSET, consumerGroup=name, topic=topic, queueId=0, commitOffset=offset)
+
         client("send", "unread", 25, 100)
         commit(MASTER, "late", "unread", 0)
         before_the_replica = frozenset(group.sent("unread"))

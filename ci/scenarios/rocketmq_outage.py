@@ -37,7 +37,7 @@ def controllers_outage(trial: Trial) -> None:
 
 @scenario("rocketmq-controllers-lost")
 def controllers_lost(trial: Trial) -> None:
-    """5.4.0: `doctor` reports a lost controller volume, its command keeps the messages, and a group without its in-sync volumes is reset."""
+    """5.4.0: the command for lost controller volumes keeps the messages, and a group without its in-sync volumes is reset."""
     values = merged(ELECTED, {"controllers": {"count": 1}, "brokers": {"groups": 1}})
     with trial.bed.namespace("accept-controllers-lost") as namespace:
         release = Release(trial, namespace, "5.4.0", values=values)
@@ -58,10 +58,22 @@ def lose_controller(release: Release) -> None:
     until("doctor reports the group while its master serves", lambda: "group-unregistered" in findings(release), 120, 3)
 
 
+def empty_second_broker(release: Release) -> None:
+    """Starts the second broker with a new volume."""
+    name = f"{release.full_name}-broker-0-1"
+    release.scale_stateful_sets(name, 0)
+    until("its pod is gone", lambda: all(pod["metadata"]["name"] != f"{name}-0" for pod in release.pods("broker")), 120)
+    release.bed.api.delete("persistentvolumeclaims", release.namespace, f"data-{name}-0")
+    release.scale_stateful_sets(name, 1)
+
+
 def register_again(release: Release) -> None:
-    """Recovers under a running master, and again after an empty broker has registered first. The replica then has every message."""
+    """Recovers with an empty broker that waits for its peer, and with one that has taken its ID. The replica then has every message."""
     trial = release.trial
     lose_controller(release)
+    empty_second_broker(release)
+    until("the empty broker waits", lambda: BROKERS[1] in str(findings(release).get("group-unregistered")), 120, 3)
+    trial.equal(shell(release, BROKERS[1], "cat /data/held").strip(), "0 0 0", "the hold of the empty broker")
     follow(release, "group-unregistered")
     release.helm_test()
     before = release.broker_lives()
@@ -69,7 +81,8 @@ def register_again(release: Release) -> None:
     trial.equal(release.broker_lives(), before, "brokers after a second run")
     lose_controller(release)
     scale(release, "broker", 0)
-    trial.bed.api.delete("persistentvolumeclaims", release.namespace, f"data-{release.full_name}-{BROKERS[1]}")
+    empty_second_broker(release)
+    until("the empty broker is elected", lambda: "no-master" not in findings(release), 180, 3)
     scale(release, "broker", 1)
     release.await_ready(240)
     follow(release, "group-unregistered")

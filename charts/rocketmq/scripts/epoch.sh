@@ -1,8 +1,6 @@
-# Keeps a master that controllers elect from resuming the epoch that it had before its restart. Sourced by broker.sh.
-#
-# Controllers that were down at the same time still consider it the master. RocketMQ would then move the start of that epoch to the
-# end of the commit log. Replicas copy the whole epoch again, or, if it is the only one, can never sync again.
+# Compares a starting broker's volume with the controllers' record of its group. Sourced by broker.sh.
 # shellcheck shell=sh
+# shellcheck disable=SC2154
 
 can_ask_controllers() {
   if [ -n "${MIDSHIPS_TLS:-}" ]; then
@@ -23,6 +21,14 @@ find_leader() {
   return 1
 }
 
+# There is no deadline, because the broker could not serve without controllers anyway.
+await_leader() {
+  until find_leader "$1"; do
+    echo 'waiting for the controllers to elect their leader, which needs a majority of them'
+    sleep 1
+  done
+}
+
 # The first in-sync broker that starts is elected. With asynchronous replication, only the previous master has all messages.
 yield_to_previous_master() {
   if grep -q '^allAckInSyncStateSet=false' /config/brokers/broker.conf &&
@@ -32,15 +38,49 @@ yield_to_previous_master() {
   fi
 }
 
+# Whether the broker at $1 has messages, or a role that controllers gave it.
+has_history() {
+  log_end "$1" | grep -q '^[1-9]' || ask "$1" 26 '' 2>/dev/null | grep -a -q '^brokerId=[0-9]'
+}
+
+# Controllers that have forgotten a group elect the first broker that registers, and the others adopt its topics. That must not be an
+# empty one. The peers are asked first, so that a new group's record is never missed.
+hold_empty_member() {
+  [ -n "${MIDSHIPS_GROUP_HOSTS:-}" ] && [ -z "$(ls -A /data/store 2>/dev/null)" ] && can_ask_controllers || return 0
+  # shellcheck disable=SC2013
+  for peer in $(grep "^$MIDSHIPS_GROUP_HOSTS" /config/brokers/masters | grep -v -F "$MIDSHIPS_HOST"); do
+    has_history "$peer" || continue
+    await_leader "$MIDSHIPS_BROKER"
+    if ! echo "$elections" | grep -q inSyncReplicas; then
+      echo '0 0 0' >/data/hold
+      mkdir -p /data/store/commitlog
+    fi
+    return 0
+  done
+}
+
+# Whether the controllers list a live broker at another address under the ID $1.
+is_id_taken() {
+  echo "$elections" | tr '{' '\n' | grep "\"brokerId\":$1[,}]" | grep '"alive":true' | grep -q -v -F "\"${advertised_host:-}:${own#*:}\""
+}
+
+# Keeps a master from resuming the epoch that it had before its restart. Controllers that were down at the same time still consider it the
+# master. RocketMQ would then move the start of that epoch to the end of the commit log. Replicas copy the whole epoch again, or, if it is
+# the only one, can never sync again.
 end_own_epoch() {
   # CLUSTER#GROUP#ID, which a broker writes when it first registers with controllers.
   identity="$(cat /data/store/brokerIdentity 2>/dev/null || true)"
   [ -n "$identity" ] && grep -q '^controllerAddr=' /config/brokers/broker.conf && can_ask_controllers || return 0
-  group="$(echo "$identity" | cut -d '#' -f 2)" was_master=no
-  # There is no deadline, because the broker could not serve without controllers anyway.
+  group="$(echo "$identity" | cut -d '#' -f 2)" was_master=no taken=0
   while :; do
-    if ! find_leader "$group"; then
-      echo 'waiting for the controllers to elect their leader, which needs a majority of them'
+    await_leader "$group"
+    if is_id_taken "${identity##*#}"; then
+      # After a change of address, the previous pod counts as alive until its heartbeat expires.
+      if [ $((taken += 1)) -ge 30 ]; then
+        echo "another broker has this broker's ID: starting without controllers to keep its data. Run kubectl midships recover-controllers"
+        echo 'controllerAddr=127.0.0.1:1' >>/var/rocketmq/broker.conf
+        return 0
+      fi
     elif echo "$elections" | grep -q "\"masterBrokerId\":${identity##*#}[,}]"; then
       echo 'the controllers still list this broker as the master: requesting a new election'
       was_master=yes

@@ -280,6 +280,12 @@ impl Report {
             Self::StepActing {
                 place,
                 why,
+                attempts: u32::MAX,
+                ..
+            } => format!("{place}: {why}"),
+            Self::StepActing {
+                place,
+                why,
                 attempt,
                 attempts,
             } => {

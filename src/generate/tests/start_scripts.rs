@@ -416,6 +416,33 @@ fn a_master_is_ready_only_when_each_name_server_that_responds_lists_it() {
     }
 }
 
+#[test]
+fn an_empty_broker_is_held_only_if_the_controllers_have_forgotten_a_peer() {
+    for (end, id, record, is_held) in [
+        ("9", "-1", "", true),
+        ("0", "2", "", true),
+        ("9", "0", "inSyncReplicas", false),
+        ("0", "-1", "", false),
+        ("", "", "", false),
+    ] {
+        let pod = Pod::new(&[
+            ("config/brokers/masters", "g-0.n\ng-1.n\n"),
+            ("config/brokers/broker.conf", "controllerAddr=c:1\n"),
+            ("data/other", ""),
+        ]);
+        let commands = format!(
+            "log_end() {{ echo {end}; }}; ask() {{ case $1 in c:1) echo replicasInfoTable {record};; g-1.n) echo brokerId={id};; esac; }}
+             can_ask_controllers() {{ :; }}; MIDSHIPS_GROUP_HOSTS=g- MIDSHIPS_HOST=g-0.n MIDSHIPS_BROKER=g; hold_empty_member"
+        );
+        printed(&pod.run("charts/rocketmq/scripts/epoch.sh", None, &commands));
+        assert_eq!(
+            !pod.read("data/hold").is_empty(),
+            is_held,
+            "{end}, {id}, {record}"
+        );
+    }
+}
+
 /// Starts broker 1 while the second of two controllers answers with each of `records` in turn. Returns whether it started, and its log.
 fn start_with_controllers(records: &[String], is_synchronous: bool) -> (bool, String) {
     let configuration = format!("controllerAddr=a:1;b:1\nallAckInSyncStateSet={is_synchronous}\n");
@@ -425,7 +452,7 @@ fn start_with_controllers(records: &[String], is_synchronous: bool) -> (bool, St
         ("records", &(records.join("\n") + "\n")),
     ]);
     let commands = r#"
-        can_ask_controllers() { :; }
+        own=o:1; can_ask_controllers() { :; }
         sleep() { echo "slept $1" >>log; [ "$(wc -l <log)" -lt 20 ] || exit 1; }
         ask() {
           case "$*" in
@@ -467,6 +494,27 @@ fn a_broker_never_starts_while_the_controllers_may_list_it_as_the_master() {
             start_with_controllers(&records, is_synchronous),
             (true, expected)
         );
+    }
+}
+
+#[test]
+fn a_broker_avoids_the_controllers_only_while_another_broker_has_its_id() {
+    for (address, is_alive, avoids) in [
+        ("other:1", true, true),
+        ("other:1", false, false),
+        ("own:1", true, false),
+    ] {
+        let pod = Pod::new(&[
+            ("data/store/brokerIdentity", "shop#shop-0#1"),
+            ("config/brokers/broker.conf", "controllerAddr=c:1\n"),
+            ("var/rocketmq/broker.conf", ""),
+        ]);
+        let commands = format!(
+            r#"ask() {{ echo 'replicasInfoTable{{"alive":{is_alive},"brokerAddress":"{address}","brokerId":1}}'; }}
+               can_ask_controllers() {{ :; }}; sleep() {{ :; }}; own=o:1 advertised_host=own; end_own_epoch"#
+        );
+        printed(&pod.run("charts/rocketmq/scripts/epoch.sh", None, &commands));
+        assert_eq!(!pod.read("var/rocketmq/broker.conf").is_empty(), avoids);
     }
 }
 

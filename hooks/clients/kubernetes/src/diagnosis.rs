@@ -19,6 +19,9 @@ const MAX_FINDINGS: usize = 3;
 /// The most characters kept of a message from Kubernetes.
 const MAX_MESSAGE_CHARS: usize = 400;
 
+/// The termination message of a container that the hook restarts on purpose.
+const ORDERED_RESTART: &str = "restarted by a midships Job";
+
 const POD: &str = "Pod";
 const PVC: &str = "PersistentVolumeClaim";
 const STATEFUL_SET: &str = "StatefulSet";
@@ -56,6 +59,12 @@ impl Finding {
         ]) && !says(&["Insufficient", "Too many pods"])
     }
 
+    /// Whether the container last exited because a hook Job restarted it.
+    #[must_use]
+    pub fn is_ordered_restart(&self) -> bool {
+        self.message.ends_with(ORDERED_RESTART)
+    }
+
     /// The usual fix for this reason.
     #[must_use]
     pub fn remedy(&self) -> &'static str {
@@ -81,6 +90,9 @@ impl Finding {
                 "check that the Secret, ConfigMap or volume exists and has the expected keys"
             }
             "NodeNotReady" => "restore the node, or remove it from the cluster",
+            "CrashLoopBackOff" if self.is_ordered_restart() => {
+                "wait: the kubelet delays each further restart, by up to five minutes"
+            }
             "CrashLoopBackOff" if self.message.contains("exited with code 0") => {
                 "after a role change, wait: the kubelet delays each further restart, by up to five minutes. Otherwise read the container's \
                  log with `kubectl logs --previous`"
@@ -270,16 +282,17 @@ fn container_error(container: &core::ContainerStatus) -> Option<(&str, String)> 
         .as_ref()
         .and_then(|state| state.terminated.as_ref());
     let exit = state.terminated.as_ref().or(last_exit)?;
-    let reason = match exit.reason.as_deref() {
-        Some("OOMKilled") => "OOMKilled",
-        _ if state.waiting.is_some() || container.restart_count > 1 => "CrashLoopBackOff",
-        _ if exit.exit_code == 0 => return None,
-        reason => reason.unwrap_or("Error"),
-    };
     let last_line = exit
         .message
         .as_deref()
         .and_then(|text| text.trim_end().lines().last());
+    let reason = match exit.reason.as_deref() {
+        Some("OOMKilled") => "OOMKilled",
+        _ if last_line == Some(ORDERED_RESTART) && state.waiting.is_none() => return None,
+        _ if state.waiting.is_some() || container.restart_count > 1 => "CrashLoopBackOff",
+        _ if exit.exit_code == 0 => return None,
+        reason => reason.unwrap_or("Error"),
+    };
     let detail = last_line.map_or_else(String::new, |line| format!(": {line}"));
     Some((
         reason,
@@ -367,6 +380,8 @@ mod tests {
         let oom = json!({"terminated": {"reason": "OOMKilled", "exitCode": 137}});
         let error = json!({"terminated": {"reason": "Error", "exitCode": 1, "message": "starting\nbad setting\n"}});
         let pull = json!({"waiting": {"reason": "ImagePullBackOff", "message": "not found"}});
+        let ordered =
+            json!({"terminated": {"reason": "Error", "exitCode": 143, "message": ORDERED_RESTART}});
         let creating = json!({"waiting": {"reason": "ContainerCreating"}});
         let (running, none) = (json!({"running": {}}), json!({}));
         for (state, last, expected) in [
@@ -390,6 +405,7 @@ mod tests {
                 &none,
                 Some("ImagePullBackOff: container c: not found"),
             ),
+            (&running, &ordered, None),
             (&creating, &none, None),
             (&running, &none, None),
         ] {

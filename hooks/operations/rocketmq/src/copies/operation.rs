@@ -38,16 +38,14 @@ type Planned = Result<Result<Vec<CopyStep>, Problem>, Gap>;
 
 /// Plans a seed, unless it would fail at once.
 fn seeding(replica: &Broker, donor: &Broker, log_end: u64, facts: Facts<'_>) -> Planned {
-    Ok(match available(seed::assess(replica, donor, 1, facts))? {
-        Some(Verdict::Fail(problem)) => Err(problem),
-        _ => {
-            let donor = donor.clone();
-            Ok(vec![CopyStep::new(
-                replica,
-                Goal::ReplicaSeeded { donor, log_end },
-            )])
-        }
-    })
+    if let Some(Verdict::Fail(problem)) = available(seed::assess(replica, donor, 1, facts))? {
+        return Ok(Err(problem));
+    }
+    let donor = donor.clone();
+    Ok(Ok(vec![CopyStep::new(
+        replica,
+        Goal::ReplicaSeeded { donor, log_end },
+    )]))
 }
 
 fn rewinding(broker: &Broker, facts: Facts<'_>) -> Planned {

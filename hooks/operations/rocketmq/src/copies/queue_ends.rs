@@ -55,7 +55,7 @@ pub struct Continuation {
 }
 
 impl Continuation {
-    /// The adjustment of a store whose commit log starts at `log_start`. Queues in RocksDB are not `is_editable`.
+    /// The adjustment of a store whose commit log starts at `log_start`. Queues in `RocksDB` are not `is_editable`.
     #[must_use]
     pub fn of(positions: &[Position], log_start: u64, is_editable: bool) -> Self {
         let mut plan = Self::default();
@@ -97,7 +97,7 @@ impl Continuation {
 fn listed(items: impl ExactSizeIterator<Item = String>) -> String {
     let more = items.len().saturating_sub(NAMED);
     let rest = (more > 0).then(|| format!("and {more} more"));
-    Vec::from_iter(items.take(NAMED).chain(rest)).join(", ")
+    items.take(NAMED).chain(rest).collect::<Vec<_>>().join(", ")
 }
 
 /// Describes the unread messages that precede the log of a partial replica.

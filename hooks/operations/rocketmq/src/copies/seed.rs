@@ -87,7 +87,7 @@ fn copy(seed: Box<Seed>, facts: Facts<'_>) -> Assessment {
         return Ok(Verdict::Fail(Problem::new(
             format!("pod {}", replica.pod),
             format!(
-                "it lacks {} MiB of older messages, but its volume has room for {} MiB",
+                "it lacks {} MiB of older messages, but its volume has room for {} MiB below the 90% usage at which a broker stops indexing",
                 needed >> 20,
                 room >> 20
             ),

@@ -28,13 +28,21 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
         store(seen, survey, master, found);
     }
     for (group, pods) in groups.into_iter().filter(|(_, pods)| pods.len() > 1) {
+        let remedy = if found.has(Kind::GroupUnregistered) {
+            Remedy::fix(
+                "Register the group with the controllers again.",
+                seen.cli("recover-controllers", ""),
+            )
+        } else {
+            seen.list_pods("Restore the network between the brokers and the controllers.")
+        };
         found.add(
             Kind::Partition,
             format!(
                 "broker group {group} has several masters: {}",
                 pods.join(", ")
             ),
-            seen.list_pods("Restore the network between the brokers and the controllers."),
+            remedy,
         );
     }
     topics(seen, survey, found);

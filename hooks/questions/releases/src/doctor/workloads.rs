@@ -74,7 +74,9 @@ fn unblock(seen: &Observation, blocker: &diagnosis::Finding) -> Remedy {
         )
     } else if blocker.reason == "OOMKilled" && blocker.message.starts_with("container server ") {
         seen.double(&advice, "server.resources.limits.memory")
-    } else if ["CrashLoopBackOff", "Error"].contains(&blocker.reason.as_str()) {
+    } else if ["CrashLoopBackOff", "Error"].contains(&blocker.reason.as_str())
+        && !blocker.is_ordered_restart()
+    {
         seen.read_log("Its log gives the cause. Undo the last change of the values, or if its volume is damaged, use `rebuild`.", name)
     } else {
         Remedy::inspect(

@@ -87,6 +87,14 @@ pub struct StoreOperations {
     pub retention: Duration,
 }
 
+type NewAdapter<F> = fn(Rocketmq, Desired, Duration) -> F;
+
+/// The operation whose plan is unfinished, if the journal can be read.
+fn open_operation<F: Adapter>(world: &mut RealWorld<F>) -> Option<String> {
+    let journal = Journal::verify(&world.read_journal().ok()?).ok()?;
+    journal.open().map(|open| open.plan.operation.clone())
+}
+
 /// Whether an operation has work or is waiting for some. It takes the lease only then.
 fn is_needed<F, O>(mut world: RealWorld<F>, operation: &O) -> bool
 where
@@ -94,11 +102,7 @@ where
     O: Operation<Step: Step<Query = F::Query, Answer = F::Answer, Command = F::Command>>,
 {
     world.glance();
-    let journal = world
-        .read_journal()
-        .ok()
-        .and_then(|stored| Journal::verify(&stored).ok());
-    journal.is_some_and(|journal| journal.open().is_some())
+    open_operation(&mut world).is_some()
         || !matches!(
             runner::plan_once(&mut world, operation),
             Ok(Planning::Nothing { .. })
@@ -134,7 +138,7 @@ impl StoreOperations {
     /// These operations have their own journals, since an unfinished plan of another one may be waiting for them.
     fn world<F: Adapter>(
         &self,
-        (section, adapter): (&'static str, fn(Rocketmq, Desired, Duration) -> F),
+        (section, adapter): (&'static str, NewAdapter<F>),
         execution: &Execution<'_>,
     ) -> Result<RealWorld<F>, Failure> {
         let desired = &self.restores.desired;
@@ -163,6 +167,25 @@ impl StoreOperations {
             self.world((COPIES_JOURNAL, Brokers::new), execution)?,
         );
         Ok(is_needed(world, &operation).then_some(operation))
+    }
+
+    /// The brokers that an interrupted recovery has stopped start only when it continues, so waiting for them would block it.
+    fn require_no_recovery(&self, execution: &Execution<'_>) -> Result<(), Failure> {
+        let recovery = CopyOperation::new(
+            Task::RecoverControllers {
+                accepts_loss: false,
+            },
+            self.restores.desired.clone(),
+        );
+        let mut world = self.world((COPIES_JOURNAL, Brokers::new), execution)?;
+        if open_operation(&mut world).as_deref() == Some(recovery.name()) {
+            Err(Problem::new(
+                "controllers",
+                "their recovery was interrupted, and may have left brokers stopped",
+                "run `recover-controllers` again",
+            ))?;
+        }
+        Ok(())
     }
 
     /// Runs a task until it has no work. Each plan covers the brokers that it can, so only the last reports the others.
@@ -260,6 +283,9 @@ pub struct Restoring {
 impl Session for Restoring {
     fn run(self: Box<Self>, execution: &Execution<'_>) -> Result<(), Failure> {
         let stores = &self.stores;
+        if self.scope == Scope::Reconcile {
+            stores.require_no_recovery(execution)?;
+        }
         let has_replicas = restorable(&stores.restores.desired).next().is_some();
         if has_replicas {
             stores.restore_masters(execution)?;

@@ -120,6 +120,12 @@ set_end() {
   done
 }
 
+# The termination message tells a diagnosis that this is not a crash.
+restart() {
+  echo 'restarted by a midships Job' 2>/dev/null >/dev/termination-log || true
+  kill 1
+}
+
 # Whether the start script holds the broker back.
 is_held() {
   # shellcheck disable=SC3013
@@ -255,7 +261,7 @@ case "$command" in
     rm -rf "$data/restore"
     ;;
   load-seed)
-    [ ! -d "$data/seed" ] || kill 1
+    [ ! -d "$data/seed" ] || restart
     ;;
   settle)
     rm -rf "$data/restore" "$data/new-replica"
@@ -268,7 +274,7 @@ case "$command" in
   hold) # NOTE
     echo "$1" >"$data/hold.new"
     mv "$data/hold.new" "$data/hold"
-    kill 1
+    restart
     ;;
   register)
     is_held || exit 0
@@ -286,7 +292,7 @@ case "$command" in
   clear)
     # The start script deletes the store when the container restarts.
     : >"$data/discard-store"
-    kill 1
+    restart
     ;;
   release)
     rm -rf "$data/restore"

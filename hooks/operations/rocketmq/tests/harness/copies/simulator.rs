@@ -222,7 +222,7 @@ impl Simulation for Group {
                     .election(now)
                     .is_some_and(|it| it.brokers().all(|it| !it.alive)) =>
             {
-                self.record.clear()
+                self.record.clear();
             }
             Command::Register(broker) | Command::Empty(broker)
                 if self.server(broker).volume.held.is_some() =>
@@ -284,7 +284,7 @@ impl Simulation for Group {
                 match master {
                     Some(_) if server.is_master => self.fault = Some("the group has two masters"),
                     Some(master) if server.differs(&master) => {
-                        self.fault = Some("a diverged replica counts as in sync")
+                        self.fault = Some("a diverged replica counts as in sync");
                     }
                     // A replica drops what its master lacks.
                     Some(master) => server.log = master.log,

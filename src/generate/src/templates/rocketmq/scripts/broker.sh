@@ -10,6 +10,7 @@
 # As process 1, the shell would ignore the signal while it waits.
 trap 'exit 143' TERM
 require_data_node brokers
+hold_empty_member
 await_registration
 discard_marked_store
 mark_new_replica

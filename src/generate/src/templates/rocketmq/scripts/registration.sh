@@ -1,5 +1,4 @@
-# Checks that producers can find a broker that has just started. Sourced by its startup probe.
-<% from "macros" import closedMark, unlistedMark %>
+# <% from "macros" import closedMark, unlistedMark %>Checks that producers can find a broker that has just started. Sourced by its startup probe.
 # shellcheck shell=sh
 # shellcheck disable=SC2154
 
