@@ -102,7 +102,7 @@ def node_modules(source: Path) -> Path:
         directory.mkdir(parents=True)
         for name in ("package.json", "package-lock.json"):
             shutil.copy(source / name, directory)
-        command = ["npm", "ci", "--silent", "--no-audit", "--no-fund", "--ignore-scripts"]
+        command = [ROOT / "hooks/console/page/install-packages", "."]
         if subprocess.run(command, cwd=directory, check=False).returncode != 0:
             raise Failed(f"{source.name} cannot be installed; the lines above say why")
         (directory / "ready").touch()

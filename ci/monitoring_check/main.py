@@ -192,7 +192,7 @@ def node_packages() -> Path:
         home.mkdir(parents=True, exist_ok=True)
         for name in ("package.json", "package-lock.json"):
             shutil.copy(HERE / name, home)
-        output(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], cwd=home)
+        output([ROOT / "hooks/console/page/install-packages", home])
         (home / "ready").touch()
     return home
 
