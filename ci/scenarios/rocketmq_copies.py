@@ -185,6 +185,7 @@ def queue_offsets(version: str, trial: Trial) -> None:
         group.consume("steady")
         group.replace_by_hand(REPLICA)
         until("the replica has the consumer offsets", lambda: "idle@ledger" in group.server(REPLICA).call(OFFSETS), 120, 2)
+        group.await_replication()
         refuse(release, "`reconcile` first", "rebuild", MASTER)
         lose_volume(release)
         # The group has read six messages that the master had not replicated.
