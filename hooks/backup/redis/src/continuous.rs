@@ -11,24 +11,12 @@ pub mod replay;
 mod resolve;
 pub mod standby;
 
-use std::time::{Duration, Instant};
-
 use jiff::Timestamp;
 use midships_backup::Result;
 use midships_backup::codec::Identities;
-use midships_backup::continuous::{Archive, Chain, Timeline, now};
+use midships_backup::continuous::{Archive, Timeline};
 use midships_backup::store::Store;
 use midships_engine::task::Control;
-
-use crate::threads;
-
-/// How long a recorder that is running may take to store a write.
-const STORED_WITHIN: Duration = Duration::from_secs(12);
-
-/// Whether a running recorder would have extended the chain by now.
-fn is_stale(chain: &Chain) -> bool {
-    Duration::from_micros(now().abs_diff(chain.head.until)) >= STORED_WITHIN
-}
 
 /// What has been recorded for a release, and the keys to read it.
 #[derive(Clone)]
@@ -57,18 +45,10 @@ impl Recording {
     /// # Errors
     /// When the store cannot be read.
     pub fn caught_up(&self, control: &Control, time: Option<Timestamp>) -> Result<Self> {
-        let goal = time.map_or(i64::MAX, Timestamp::as_microsecond).min(now());
-        let is_catching_up = |chain: &&Chain| {
-            chain.head.ended.is_empty() && chain.head.through < goal && !is_stale(chain)
-        };
-        let Some(chain) = self.timeline.chains.last().filter(is_catching_up) else {
+        let goal = time.map_or(i64::MAX, Timestamp::as_microsecond);
+        if !self.timeline.await_writes(control, goal)? {
             return Ok(self.clone());
-        };
-        control.begin("waiting for the recorder to store the last writes", 0);
-        threads::poll(control, Instant::now() + STORED_WITHIN, &mut || {
-            let head = chain.read_head()?;
-            Ok(head.is_none_or(|head| head.through >= goal || !head.ended.is_empty()))
-        })?;
+        }
         Self::read(&self.release, self.identities.clone())
     }
 

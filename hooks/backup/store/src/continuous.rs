@@ -12,7 +12,9 @@
 //!
 //! Times are Unix microseconds on the recorder's clock.
 
+mod choice;
 mod latest;
+pub mod recorder;
 mod retention;
 mod segment;
 mod verified;
@@ -83,7 +85,7 @@ pub struct Head {
     pub last_frame: i64,
     /// The periods in which writes arrived late, oldest first.
     pub late: Vec<(i64, i64)>,
-    /// The number of keys at `through`.
+    /// The number of keys at `through`, or the bytes that all commit logs have ever had.
     pub keys: u64,
     /// One per shard.
     pub cursors: Vec<Cursor>,
@@ -95,6 +97,22 @@ pub struct Head {
     /// What a standby of a Redis Cluster needs to know.
     #[serde(skip_serializing_if = "SiteState::is_default")]
     site: SiteState,
+    /// One per cursor if the shards are RocketMQ broker groups.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    logs: Vec<LogIndex>,
+}
+
+/// Where a chain holds the commit log of a RocketMQ broker group.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct LogIndex {
+    /// Frames up to this time belong to an earlier copy, or to an earlier group.
+    pub since: i64,
+    /// Ascending offsets, each with the first segment that has later bytes. Empty until the copy starts.
+    pub marks: Vec<(u64, u64)>,
+    /// Whether a scale-in has removed the group.
+    pub is_removed: bool,
 }
 
 /// How a chain relates to the other site of a Redis Cluster.
@@ -132,6 +150,17 @@ impl Head {
     /// The same, for the recorder.
     pub fn site_mut(&mut self) -> &mut SiteState {
         &mut self.site
+    }
+
+    /// The commit logs; empty for Redis.
+    #[must_use]
+    pub fn logs(&self) -> &[LogIndex] {
+        &self.logs
+    }
+
+    /// The same, for the recorder.
+    pub fn logs_mut(&mut self) -> &mut Vec<LogIndex> {
+        &mut self.logs
     }
 
     /// Records that the log has every write from before `time`, when there were this many keys. A peak from before `cutoff` is

@@ -18,6 +18,7 @@ pub mod source;
 mod spool;
 pub mod store;
 mod upload;
+pub mod waiting;
 
 /// A failure names the object, the cause and the remedy.
 pub type Result<T> = std::result::Result<T, midships_engine::step::Problem>;

@@ -6,23 +6,21 @@
 mod backlogs;
 mod bases;
 mod handover;
-mod pacing;
-mod queue;
 mod session;
 mod site;
 mod tap;
-mod uploads;
 
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_backup::continuous::{Archive, Head, now};
+use midships_backup::continuous::now;
+use midships_backup::continuous::recorder::{Pacing, Writer};
+pub use midships_backup::continuous::recorder::{Settings, Status};
 use midships_engine::task::Control;
 
-use self::pacing::Pacing;
 use self::session::Session;
 use self::site::Reporter;
-pub use self::site::{Settings, Site, Status};
+pub use self::site::Site;
 use crate::threads;
 
 const RETRY: Duration = Duration::from_secs(1);
@@ -58,23 +56,8 @@ fn start<'a>(
     pacing: &mut Pacing,
 ) -> Result<Option<Session<'a>>> {
     let (site, destination) = (reporter.site, reporter.destination()?);
-    if may_resume {
-        let mut timeline = Archive::beside(&destination.store)?.timeline()?;
-        reporter.timeline(&timeline);
-        let is_own = |head: &Head| head.installation == destination.installation;
-        // A recorder that keeps restarting must back off too.
-        *pacing = Pacing::new(site.settings().tick);
-        for chain in timeline.chains.iter().filter(|chain| is_own(&chain.head)) {
-            chain
-                .bases
-                .iter()
-                .take(1)
-                .for_each(|base| pacing.note(base.ready));
-        }
-        let is_open = |head: &Head| is_own(head) && head.ended.is_empty();
-        if let Some(chain) = timeline.chains.pop().filter(|chain| is_open(&chain.head)) {
-            return Session::resume(reporter, chain).map(Some);
-        }
+    if may_resume && let Some(writer) = Writer::resume(reporter, pacing)? {
+        return Ok(Some(Session { reporter, writer }));
     }
     if let Some(wait) = pacing.wait(now()) {
         reporter.log(&format!(

@@ -5,7 +5,7 @@ use midships_engine::step::Problem;
 use super::{Chain, Timeline};
 use crate::Result;
 use crate::catalog::Catalog;
-use crate::latest::{Kind, State};
+use crate::latest::{Kind, State, has_collapsed};
 use crate::store::Store;
 
 /// A window also sees every daily peak, so only a far steeper fall than that between two backups counts as a loss.
@@ -35,7 +35,11 @@ impl Chain {
 
 impl Timeline {
     fn ends(&self) -> impl Iterator<Item = State> {
-        self.windows().rev().map(|(chain, _)| chain.end())
+        let chains = self.windows().rev().map(|(chain, _)| chain);
+        // The size of a commit log cannot be compared with the definitions in a metadata backup.
+        chains
+            .filter(|chain| chain.head.logs.is_empty())
+            .map(Chain::end)
     }
 
     /// The chain of the newest window, if there is one. `release` is the directory of the release's backups.
@@ -55,6 +59,11 @@ impl Timeline {
         let Some((newest, _)) = self.windows().next_back() else {
             return Ok(None);
         };
+        if !newest.head.logs.is_empty() {
+            return self
+                .check_commit_logs(release, newest)
+                .map(|()| Some(newest));
+        }
         // A release may have no backups, and so no directory.
         let catalog = Catalog::read(release).ok();
         let others = self.ends().chain(catalog.iter().flat_map(Catalog::states));
@@ -79,6 +88,28 @@ impl Timeline {
                 ),
             )),
         }
+    }
+
+    /// A commit log's end only grows, unless its brokers have lost their volumes.
+    fn check_commit_logs(&self, release: &Store, newest: &Chain) -> Result<()> {
+        let bytes = newest.head.keys;
+        let Some((older, _)) = self
+            .windows()
+            .rfind(|(chain, _)| has_collapsed(bytes, chain.head.keys))
+        else {
+            return Ok(());
+        };
+        Err(Problem::new(
+            release,
+            format!(
+                "the commit logs of the newest window, {}, end at {bytes} bytes, but those of window {} at {}",
+                newest.id, older.id, older.head.keys
+            ),
+            format!(
+                "name one of them instead of latest: --to {} or --to {}",
+                older.id, newest.id
+            ),
+        ))
     }
 
     /// Like [`Catalog::check_latest`], but also compares the newest backup with the windows that ended before it.

@@ -4,13 +4,11 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_backup::continuous::{Archive, Base, Cursor, now};
-use midships_backup::draft::Destination;
+use midships_backup::continuous::recorder::{Pacing, Trimming, Writer, microseconds};
+use midships_backup::continuous::{Base, Cursor, now};
 use midships_backup::manifest::{Contents, Object};
 use midships_engine::task::{Control, Task};
 
-use super::pacing::{Pacing, microseconds};
-use super::queue::Queue;
 use super::site::Reporter;
 use crate::connection::unavailable;
 use crate::usage::detail;
@@ -18,7 +16,6 @@ use crate::{backup, threads};
 
 const POLL: Duration = Duration::from_millis(50);
 const CATCH_UP: Duration = Duration::from_secs(10);
-const TRIM_RETRY: Duration = Duration::from_mins(10);
 /// One shard at a time bounds the memory, and the number of servers that are forked at once.
 const STREAMS: usize = 1;
 /// A log of this size, or of four times the data if that is more, gets a new base, which bounds the time of a replay.
@@ -26,24 +23,23 @@ const LONG_LOG: u64 = 1 << 30;
 
 pub(super) struct Bases<'a> {
     pub reporter: &'a Reporter<'a>,
-    pub queue: &'a Queue<'a>,
-    pub chain: &'a str,
+    pub writer: &'a Writer<'a>,
 }
 
 impl Bases<'_> {
-    /// Returns when the chain ends or is closed. `newest` is the time of its newest base.
-    pub fn run(&self, mut newest: Option<i64>, pacing: &mut Pacing) {
+    /// Returns when the chain ends or is closed.
+    pub fn run(&self, pacing: &mut Pacing) {
         let settings = self.reporter.site.settings();
         let task = Task {
             name: "take_base",
             yields: false,
             log: settings.log,
         };
-        let (mut next_trim, mut long_log) = (Instant::now(), LONG_LOG);
-        let mut is_trimmed = false;
+        let (mut newest, mut long_log) = (self.writer.newest_base, LONG_LOG);
+        let mut trimming = Trimming::default();
         loop {
             sleep(POLL);
-            let mut state = self.queue.state();
+            let mut state = self.writer.queue.state();
             if !state.is_recording() {
                 return;
             }
@@ -54,16 +50,8 @@ impl Bases<'_> {
                 newest.is_some_and(|time| now() - time > microseconds(settings.base_interval));
             let is_due = is_scheduled || newest.is_none() || state.bytes_since_base > long_log;
             if !is_due || pacing.wait(now()).is_some() {
-                // The new base has a window only when a later segment is stored.
-                let has_window =
-                    newest.is_some_and(|it| it < state.head.through) && state.sealed.is_empty();
                 drop(state);
-                if has_window && !is_trimmed && Instant::now() >= next_trim {
-                    is_trimmed = self
-                        .trim()
-                        .inspect_err(|_| next_trim = Instant::now() + TRIM_RETRY)
-                        .unwrap_or(false);
-                }
+                self.writer.trim(newest, &mut trimming);
                 continue;
             }
             state.bytes_since_base = 0;
@@ -77,8 +65,9 @@ impl Bases<'_> {
             self.reporter
                 .outcome("base", &outcome.problem().cloned().map_or(Ok(()), Err));
             if let Some(&(ready, memory)) = taken.get() {
-                self.queue.state().ready.get_or_insert(ready);
-                (newest, long_log, is_trimmed) = (Some(ready), LONG_LOG.max(4 * memory), false);
+                self.writer.queue.state().ready.get_or_insert(ready);
+                (newest, long_log) = (Some(ready), LONG_LOG.max(4 * memory));
+                trimming = Trimming::default();
             }
             if !is_scheduled || taken.get().is_none() {
                 pacing.note(now());
@@ -88,19 +77,12 @@ impl Bases<'_> {
 
     /// Returns the base's ID, its earliest time, and the memory of the servers.
     fn take(&self, control: &Control) -> Result<(String, i64, u64)> {
-        let (servers, destination) = (self.reporter.site.servers()?, self.reporter.destination()?);
-        let store = Archive::beside(&destination.store)?
-            .chain(self.chain)
-            .base_store();
+        let servers = self.reporter.site.servers()?;
         // The snapshots follow this, so no later write is in an earlier segment.
-        let first_segment = self.queue.state().head.segments;
+        let first_segment = self.writer.queue.state().head.segments;
         let shards = servers.shards(control)?;
         let ready = std::cell::Cell::new(0);
-        let manifest = Destination {
-            store,
-            ..destination
-        }
-        .create(control, &|draft| {
+        let manifest = self.writer.create_base(control, &|draft| {
             let request = |shard: &_| backup::request(control, &servers, shard);
             let mut contents =
                 backup::capture(control, &servers, &shards, draft, (Duration::ZERO, STREAMS), &request)?;
@@ -112,7 +94,7 @@ impl Bases<'_> {
                     "a shard failed over or the recorder fell behind while it was taken, so the recorder takes another",
                 ));
             }
-            let last_frame = self.queue.state().head.last_frame;
+            let last_frame = self.writer.queue.state().head.last_frame;
             ready.set(now().max(last_frame));
             Base::mark(&mut contents, ready.get(), first_segment);
             Ok(contents)
@@ -128,7 +110,7 @@ impl Bases<'_> {
 
     /// Whether the log includes the instant of every snapshot, on the same history.
     fn has_passed(&self, contents: &Contents) -> Result<bool> {
-        let state = self.queue.state();
+        let state = self.writer.queue.state();
         if !state.is_recording() {
             return Err(unavailable(
                 "the full snapshot",
@@ -147,22 +129,5 @@ impl Bases<'_> {
                 .iter()
                 .zip(&contents.objects)
                 .all(includes))
-    }
-
-    /// Returns `false` if the chain's window is not in the store yet.
-    fn trim(&self) -> Result<bool> {
-        let site = self.reporter.site;
-        let result = site.destination().and_then(|destination| {
-            let archive = Archive::beside(&destination.store)?;
-            let timeline = archive.timeline()?;
-            self.reporter.timeline(&timeline);
-            archive.trim(
-                self.chain,
-                now().saturating_sub(microseconds(site.settings().retention)),
-            )?;
-            Ok(timeline.windows().any(|(chain, _)| chain.id == self.chain))
-        });
-        self.reporter.outcome("retention", &result);
-        result
     }
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use midships_backup::Result;
+use midships_backup::continuous::recorder::Handover;
 use midships_backup::continuous::{Archive, now};
 use midships_model::redis::other_site::Presence;
 
@@ -44,7 +45,7 @@ pub(super) fn rest(reporter: &Reporter) -> bool {
                     || (was_standby && found.iter().all(Server::is_fed))
                 {
                     publish(reporter, &presence, &mut published)?;
-                    reporter.update(|status| status.announced = record.intent);
+                    reporter.update(|status| status.handover_mut().announced = record.intent);
                 }
                 if is_standby && !is_marked && !presence.is_promoted {
                     mark(reporter)?;
@@ -57,9 +58,7 @@ pub(super) fn rest(reporter: &Reporter) -> bool {
         std::thread::sleep(if is_marked { POLL / 2 } else { POLL / 4 });
     }
     if has_rested {
-        reporter.update(|status| {
-            (status.drained, status.sealed, status.announced) = (None, None, None);
-        });
+        reporter.update(|status| *status.handover_mut() = Handover::default());
         reporter.outcome("handover", &Ok(()));
     }
     has_rested
@@ -96,6 +95,6 @@ fn mark(reporter: &Reporter) -> Result<()> {
         chain.write_head(&chain.head)?;
     }
     let sealed = chain.head.site().is_complete().then_some(chain.id);
-    reporter.update(|status| status.sealed = sealed);
+    reporter.update(|status| status.handover_mut().sealed = sealed);
     Ok(())
 }

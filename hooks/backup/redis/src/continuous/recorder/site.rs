@@ -1,96 +1,13 @@
-//! What the recorder needs from its surroundings, and what it reports to them.
+//! What the recorder needs from its surroundings.
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
-use std::sync::Mutex;
-use std::time::Duration;
+use std::ops::Deref;
 
 use midships_backup::Result;
-use midships_backup::continuous::{Gap, Timeline};
+use midships_backup::continuous::recorder::{self, Host, Settings, Status};
 use midships_backup::draft::Destination;
-use midships_model::manifest::values::Continuous;
 use midships_model::redis::cluster_standby::Record;
 
 use crate::Servers;
-use crate::threads::locked;
-
-const PARTS_IN_FLIGHT: usize = 2;
-
-/// The recorder's limits.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Settings {
-    /// Where segments wait for the store.
-    pub directory: PathBuf,
-    /// How many bytes may wait there.
-    pub buffer_bytes: u64,
-    /// The time between segments.
-    pub tick: Duration,
-    /// The longest time between bases.
-    pub base_interval: Duration,
-    /// How far back the windows are kept.
-    pub retention: Duration,
-    /// Writes a log line.
-    pub log: fn(&str),
-}
-
-impl Settings {
-    /// The defaults.
-    #[must_use]
-    pub fn new(directory: PathBuf, log: fn(&str)) -> Self {
-        Self::of(&Continuous::default(), directory, log)
-    }
-
-    /// The settings for the values of `backup.continuous`.
-    #[must_use]
-    pub fn of(values: &Continuous, directory: PathBuf, log: fn(&str)) -> Self {
-        Self {
-            directory,
-            buffer_bytes: u64::from(values.buffer_megabytes) << 20,
-            tick: Duration::from_secs(3),
-            base_interval: Duration::from_hours(values.base_interval_hours.into()),
-            retention: Duration::from_hours(values.keep_hours.into()),
-            log,
-        }
-    }
-}
-
-/// The state of the recording.
-#[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
-pub struct Status {
-    /// The latest time that can be restored, in Unix microseconds.
-    pub recoverable: Option<i64>,
-    /// The newest gap.
-    pub gap: Option<Gap>,
-    /// What is failing now, by activity.
-    pub problems: BTreeMap<&'static str, String>,
-    pub(super) drained: Option<(u64, String)>,
-    pub(super) sealed: Option<String>,
-    pub(super) announced: Option<u64>,
-}
-
-impl Status {
-    /// The fence of a demotion, and the chain that has every write from before it.
-    #[must_use]
-    pub fn drained(&self) -> Option<(u64, &str)> {
-        self.drained
-            .as_ref()
-            .map(|(fence, chain)| (*fence, chain.as_str()))
-    }
-
-    /// The chain that has every write, and tells the other site that this one is now a standby.
-    #[must_use]
-    pub fn sealed(&self) -> Option<&str> {
-        self.sealed.as_deref()
-    }
-
-    /// The promotion that the other site can read about.
-    #[must_use]
-    pub fn announced(&self) -> Option<u64> {
-        self.announced
-    }
-}
 
 /// The recorder's surroundings. It asks repeatedly, so that it follows new credentials and new servers.
 pub trait Site: Sync {
@@ -131,60 +48,45 @@ pub trait Site: Sync {
     fn report(&self, status: &Status);
 }
 
-/// Keeps the status for all threads.
+struct Surroundings<'a>(&'a dyn Site);
+
+impl Host for Surroundings<'_> {
+    fn settings(&self) -> &Settings {
+        self.0.settings()
+    }
+
+    fn destination(&self) -> Result<Destination> {
+        self.0.destination()
+    }
+
+    fn is_stopping(&self) -> bool {
+        self.0.is_stopping()
+    }
+
+    fn report(&self, status: &Status) {
+        self.0.report(status);
+    }
+}
+
+/// The shared reporter, with access to the servers.
 pub(super) struct Reporter<'a> {
     pub site: &'a dyn Site,
-    status: Mutex<Status>,
+    shared: recorder::Reporter<'a>,
 }
 
 impl<'a> Reporter<'a> {
     pub fn new(site: &'a dyn Site) -> Self {
         Self {
             site,
-            status: Mutex::default(),
+            shared: recorder::Reporter::new(Surroundings(site)),
         }
     }
+}
 
-    /// The site's destination, with less memory for uploads than a backup Job takes.
-    pub fn destination(&self) -> Result<Destination> {
-        let destination = self.site.destination()?;
-        Ok(Destination {
-            store: destination.store.uploading_at_most(PARTS_IN_FLIGHT),
-            ..destination
-        })
-    }
+impl<'a> Deref for Reporter<'a> {
+    type Target = recorder::Reporter<'a>;
 
-    pub fn log(&self, text: &str) {
-        (self.site.settings().log)(text);
-    }
-
-    pub fn update(&self, change: impl FnOnce(&mut Status)) {
-        let mut status = locked(&self.status);
-        change(&mut status);
-        self.site.report(&status);
-    }
-
-    /// Sets or clears the problem of an activity, and logs when it starts or ends.
-    pub fn outcome<T>(&self, activity: &'static str, result: &Result<T>) {
-        self.update(|status| match result {
-            Ok(_) if status.problems.remove(activity).is_some() => {
-                self.log(&format!("{activity}: recovered"));
-            }
-            Ok(_) => {}
-            Err(problem) => {
-                let text = format!("{}: {}", problem.object, problem.why);
-                if status.problems.insert(activity, text.clone()).is_none() {
-                    self.log(&format!("WARNING: {activity}: {text}; {}", problem.remedy));
-                }
-            }
-        });
-    }
-
-    pub fn timeline(&self, timeline: &Timeline) {
-        self.update(|status| {
-            let newest = timeline.windows().next_back().map(|(_, (_, to))| to);
-            status.recoverable = status.recoverable.max(newest);
-            status.gap = timeline.gaps().pop();
-        });
+    fn deref(&self) -> &Self::Target {
+        &self.shared
     }
 }

@@ -7,10 +7,10 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
+use midships_backup::continuous::recorder::Queue;
 use midships_backup::continuous::{Cursor, Frame};
 use midships_client_redis::Information;
 
-use super::queue::Queue;
 use super::site::Reporter;
 use crate::connection::{Connection, put_command, unavailable};
 use crate::threads::locked;
@@ -79,7 +79,7 @@ struct Link {
 
 pub(super) struct Tap<'a> {
     reporter: &'a Reporter<'a>,
-    queue: &'a Queue<'a>,
+    queue: &'a Queue,
     shard: usize,
     link: Mutex<Link>,
 }

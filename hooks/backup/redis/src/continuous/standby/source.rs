@@ -8,7 +8,6 @@ use midships_backup::Result;
 use midships_backup::continuous::Archive;
 
 use super::shared::{Recording, Shared};
-use crate::continuous::is_stale;
 use crate::threads::locked;
 
 /// The ticks between two listings of all chains and bases, while the newest chain grows and while it does not.
@@ -20,7 +19,7 @@ pub(super) fn watch(shared: &Shared) {
     while !shared.site.is_stopping() {
         let is_live = recording.problem.is_none()
             && recording.chains.last().is_some_and(|it| {
-                it.window().is_some() && it.head.ended.is_empty() && !is_stale(it)
+                it.window().is_some() && it.head.ended.is_empty() && !it.is_stale()
             });
         let is_stuck = locked(&shared.links)
             .iter()

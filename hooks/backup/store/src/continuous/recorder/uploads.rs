@@ -3,28 +3,19 @@
 use std::thread::sleep;
 use std::time::Duration;
 
-use midships_backup::Result;
-use midships_backup::continuous::{Archive, Buffer, Head};
-use midships_backup::draft::Destination;
 use midships_engine::task::Control;
 
-use super::queue::Queue;
-use super::site::Reporter;
+use super::writer::Writer;
+use crate::Result;
+use crate::continuous::{Archive, Buffer, Head};
+use crate::draft::Destination;
 
 const POLL: Duration = Duration::from_millis(20);
 const RETRY: Duration = Duration::from_secs(1);
 
-pub(super) struct Uploads<'a> {
-    pub reporter: &'a Reporter<'a>,
-    pub queue: &'a Queue<'a>,
-    pub chain: &'a str,
-    /// The process whose chain this one continues.
-    pub predecessor: &'a str,
-}
-
-impl Uploads<'_> {
-    /// Returns when the queue is closed and empty.
-    pub fn run(&self, control: &Control) {
+impl Writer<'_> {
+    /// Uploads segments until the queue is closed and empty.
+    pub fn upload(&self, control: &Control) {
         let mut destination = None;
         loop {
             let mut state = self.queue.state();
@@ -52,11 +43,11 @@ impl Uploads<'_> {
                     let fence = recoverable.and(head.site().fence);
                     self.reporter.update(|status| {
                         status.recoverable = status.recoverable.max(recoverable);
-                        status.drained = fence.map(|fence| (fence, self.chain.to_owned()));
+                        status.handover.drained = fence.map(|fence| (fence, self.chain.clone()));
                     });
                 }
                 Ok(false) => return state.end("another recorder took over this recording"),
-                Err(_) if is_closed && self.reporter.site.is_stopping() => return,
+                Err(_) if is_closed && self.reporter.is_stopping() => return,
                 Err(_) => {
                     state.sealed.push_front((buffer, head));
                     drop(state);
@@ -79,7 +70,7 @@ impl Uploads<'_> {
             .take()
             .map_or_else(|| self.reporter.destination(), Ok)?;
         let (chain, number) = (
-            Archive::beside(&destination.store)?.chain(self.chain),
+            Archive::beside(&destination.store)?.chain(&self.chain),
             head.segments - 1,
         );
         let is_own = |stored: Head| {

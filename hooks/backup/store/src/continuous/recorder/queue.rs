@@ -4,15 +4,17 @@ use std::collections::VecDeque;
 use std::io;
 use std::sync::{Mutex, MutexGuard};
 
-use midships_backup::continuous::{Buffer, Frame, Head, now};
-
-use super::site::Settings;
-use crate::threads::locked;
+use super::reporter::Settings;
+use crate::continuous::{Buffer, Frame, Head, now};
+use crate::waiting::locked;
 
 /// While the store is behind, segments grow to this size, which bounds the number of open files.
 const FULL_SEGMENT: u64 = 16 << 20;
+const MAX_LATE_PERIODS: usize = 200;
 
-pub(super) struct State {
+/// What the threads of a recorder share.
+#[derive(Debug)]
+pub struct State {
     /// The head that the open segment will have, except that it does not count that segment yet.
     pub head: Head,
     /// Whether writes may have arrived late since `head.through`.
@@ -21,23 +23,67 @@ pub(super) struct State {
     pub ready: Option<i64>,
     /// Whether the last upload succeeded.
     pub is_store_up: bool,
+    /// The bytes appended since this was last reset.
     pub bytes_since_base: u64,
     /// The segments that wait, with the head that follows each.
-    pub sealed: VecDeque<(Buffer, Head)>,
+    pub(super) sealed: VecDeque<(Buffer, Head)>,
     /// The size of the open segment and of those that are not stored yet.
-    pub buffered: u64,
+    pub(super) buffered: u64,
     /// `None` after the last segment.
     open: Option<Buffer>,
 }
 
 impl State {
     /// Whether the taps may still append.
+    #[must_use]
     pub fn is_recording(&self) -> bool {
         self.open.is_some() && self.head.ended.is_empty()
     }
 
-    pub fn is_closed(&self) -> bool {
+    pub(super) fn is_closed(&self) -> bool {
         self.open.is_none()
+    }
+
+    /// Whether the store has the window of a base from this time. That takes a later segment.
+    #[must_use]
+    pub fn has_window(&self, ready: i64) -> bool {
+        ready < self.head.through && self.sealed.is_empty()
+    }
+
+    /// Appends a frame, and returns its time. `None` if the chain has ended.
+    pub fn push(&mut self, shard: u32, offset: u64, bytes: &[u8]) -> Option<i64> {
+        let open = self.open.as_mut().filter(|_| self.head.ended.is_empty())?;
+        let before = open.bytes();
+        let time = now().max(self.head.last_frame.max(self.head.until) + 1);
+        if let Err(error) = open.push(Frame {
+            shard,
+            time,
+            offset,
+            bytes,
+        }) {
+            self.end(&format!("the recorder's disk failed: {error}"));
+            return None;
+        }
+        self.head.last_frame = time;
+        self.buffered += open.bytes() - before;
+        self.bytes_since_base += bytes.len() as u64;
+        Some(time)
+    }
+
+    /// Ends the period in which writes arrived late, if there is one. The oldest periods are merged, which errs toward calling a time
+    /// inexact.
+    pub fn catch_up(&mut self) {
+        if !std::mem::take(&mut self.is_late) || self.head.through <= 0 {
+            return;
+        }
+        let periods = &mut self.head.late;
+        match periods.last_mut() {
+            Some(last) if last.1 >= self.head.through => last.1 = now(),
+            _ => periods.push((self.head.through, now())),
+        }
+        if periods.len() > MAX_LATE_PERIODS {
+            periods[0].0 = periods.remove(0).0;
+        }
     }
 
     /// Ends the chain, unless it has ended already.
@@ -55,13 +101,15 @@ impl State {
     }
 }
 
-pub(super) struct Queue<'a> {
-    settings: &'a Settings,
+/// A bounded buffer of segments on local disk.
+#[derive(Debug)]
+pub struct Queue {
+    settings: Settings,
     state: Mutex<State>,
 }
 
-impl<'a> Queue<'a> {
-    pub fn new(settings: &'a Settings, head: Head, ready: Option<i64>) -> io::Result<Self> {
+impl Queue {
+    pub(super) fn new(settings: &Settings, head: Head, ready: Option<i64>) -> io::Result<Self> {
         let state = State {
             is_late: head.segments > 0,
             head,
@@ -73,11 +121,12 @@ impl<'a> Queue<'a> {
             open: Some(Buffer::new(&settings.directory)?),
         };
         Ok(Self {
-            settings,
+            settings: settings.clone(),
             state: Mutex::new(state),
         })
     }
 
+    /// Locks the state.
     pub fn state(&self) -> MutexGuard<'_, State> {
         locked(&self.state)
     }
@@ -88,24 +137,18 @@ impl<'a> Queue<'a> {
         if state.buffered + bytes.len() as u64 > self.settings.buffer_bytes {
             state.end("the store was down or slow, and the buffer filled up");
         }
-        let Some(open) = state.open.as_mut().filter(|_| state.head.ended.is_empty()) else {
-            return;
-        };
-        let (before, head) = (open.bytes(), &mut state.head);
-        let time = now().max(head.last_frame.max(head.until) + 1);
-        let frame = Frame {
-            shard: shard.try_into().unwrap_or(u32::MAX),
-            time,
-            offset: head.cursors[shard].offset,
-            bytes,
-        };
-        if let Err(error) = open.push(frame) {
-            return state.end(&format!("the recorder's disk failed: {error}"));
+        let offset = state.head.cursors[shard].offset;
+        if state
+            .push(shard.try_into().unwrap_or(u32::MAX), offset, bytes)
+            .is_some()
+        {
+            state.head.cursors[shard].offset += bytes.len() as u64;
         }
-        head.last_frame = time;
-        head.cursors[shard].offset += bytes.len() as u64;
-        state.buffered += open.bytes() - before;
-        state.bytes_since_base += bytes.len() as u64;
+    }
+
+    /// Whether the buffer is below its limit, for a recorder that can wait for room.
+    pub fn has_room(&self) -> bool {
+        self.state().buffered < self.settings.buffer_bytes
     }
 
     /// Passes the open segment on, unless earlier ones still wait and it is small.
@@ -133,7 +176,7 @@ impl<'a> Queue<'a> {
     }
 
     /// Passes the last segment on.
-    pub fn close(&self) {
+    pub(super) fn close(&self) {
         self.state().replace_open(None);
     }
 }

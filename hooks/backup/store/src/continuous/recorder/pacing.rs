@@ -1,4 +1,4 @@
-//! Spaces out the bases that the schedule did not ask for. Each forks the servers, usually while they are busiest.
+//! Spaces out full copies that the schedule did not ask for. Each loads the servers, usually while they are busiest.
 
 use std::time::Duration;
 
@@ -6,18 +6,23 @@ use std::time::Duration;
 const FIRST_PAUSE: u32 = 5;
 const MAX_PAUSE: u32 = 200;
 
-pub(super) fn microseconds(duration: Duration) -> i64 {
+/// A duration in the unit of recorded times.
+#[must_use]
+pub fn microseconds(duration: Duration) -> i64 {
     duration.as_micros().try_into().unwrap_or(i64::MAX)
 }
 
 /// Outlives the chains. Times are Unix microseconds.
-pub(super) struct Pacing {
+#[derive(Debug)]
+pub struct Pacing {
     tick: Duration,
     pause: Duration,
     not_before: i64,
 }
 
 impl Pacing {
+    /// Allows the first attempt at once.
+    #[must_use]
     pub fn new(tick: Duration) -> Self {
         Self {
             tick,
@@ -39,6 +44,7 @@ impl Pacing {
     }
 
     /// How long the next attempt has to wait, if at all.
+    #[must_use]
     pub fn wait(&self, now: i64) -> Option<Duration> {
         let left = Duration::from_micros(self.not_before.saturating_sub(now).try_into().ok()?);
         // A longer wait means that the clock was set back.

@@ -1,0 +1,131 @@
+//! Finds the chain and the base for a requested time.
+
+use std::time::{Duration, Instant};
+
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+
+use super::{Base, Chain, Timeline, now, shown};
+use crate::Result;
+use crate::store::Store;
+use crate::waiting::poll;
+
+/// How long a recorder that is running may take to store a write.
+const STORED_WITHIN: Duration = Duration::from_secs(12);
+
+impl Chain {
+    /// Whether a running recorder would have extended it by now.
+    #[must_use]
+    pub fn is_stale(&self) -> bool {
+        Duration::from_micros(now().abs_diff(self.head.until)) >= STORED_WITHIN
+    }
+
+    /// The period around a time in which the recorder was behind.
+    #[must_use]
+    pub fn late_period(&self, time: i64) -> Option<(i64, i64)> {
+        let mut periods = self
+            .head
+            .late
+            .iter()
+            .copied()
+            .chain([(self.head.through, i64::MAX)]);
+        periods.find(|(from, to)| (from + 1..*to).contains(&time))
+    }
+}
+
+/// In each method, `release` is the directory of the release's backups, and a refusal names the nearest times that can be restored.
+#[allow(clippy::missing_errors_doc, reason = "the comment above")]
+impl Timeline {
+    /// Gives a running recorder a few seconds to store the writes up to a time. Returns whether the timeline must be read again.
+    pub fn await_writes(&self, control: &Control, time: i64) -> Result<bool> {
+        let goal = time.min(now());
+        let is_catching_up = |chain: &&Chain| {
+            chain.head.ended.is_empty() && chain.head.through < goal && !chain.is_stale()
+        };
+        let Some(chain) = self.chains.last().filter(is_catching_up) else {
+            return Ok(false);
+        };
+        control.begin("waiting for the recorder to store the last writes", 0);
+        poll(control, Instant::now() + STORED_WITHIN, &mut || {
+            let head = chain.read_head()?;
+            Ok(head.is_none_or(|head| head.through >= goal || !head.ended.is_empty()))
+        })?;
+        Ok(true)
+    }
+
+    /// The last time of [`Self::latest`].
+    pub fn end_of_latest(&self, control: &Control, release: &Store) -> Result<i64> {
+        let newest = self
+            .latest(release)?
+            .ok_or_else(|| self.outside(release, 0))?;
+        let why = match newest.head.ended.as_str() {
+            "" if newest.is_stale() => "the recorder has stored nothing since",
+            ended => ended,
+        };
+        if !why.is_empty() {
+            control.log(&format!(
+                "WARNING: nothing after {} can be restored: {why}",
+                shown(newest.head.until)
+            ));
+        }
+        Ok(newest.head.until)
+    }
+
+    /// The last time of the window with this ID.
+    pub fn end_of(&self, release: &Store, id: &str) -> Result<i64> {
+        let found = self.windows().find(|(chain, _)| chain.id == id);
+        found.map(|(chain, _)| chain.head.until).ok_or_else(|| {
+            Problem::new(
+                release,
+                format!("there is no window {id}"),
+                "choose one from `backup list`",
+            )
+        })
+    }
+
+    /// The same time, if it is in a window.
+    pub fn within_window(&self, release: &Store, time: i64) -> Result<i64> {
+        let is_inside = self
+            .windows()
+            .any(|(_, (from, to))| (from..=to).contains(&time));
+        is_inside
+            .then_some(time)
+            .ok_or_else(|| self.outside(release, time))
+    }
+
+    /// The chain and the newest base from which a time can be reached. A base counts once the log has been confirmed after it.
+    pub fn origin(&self, release: &Store, time: i64) -> Result<(&Chain, &Base)> {
+        let chains = self.windows().rev().map(|(chain, _)| chain);
+        let mut origins = chains
+            .filter(|chain| time <= chain.head.until)
+            .filter_map(|chain| {
+                let limit = time.min(chain.head.through);
+                Some((chain, chain.bases.iter().rfind(|base| base.ready <= limit)?))
+            });
+        origins.next().ok_or_else(|| self.outside(release, time))
+    }
+
+    fn outside(&self, release: &Store, time: i64) -> Problem {
+        let ends = || self.windows().flat_map(|(_, (from, to))| [from, to]);
+        let nearest = [
+            ends().filter(|end| *end < time).max(),
+            ends().filter(|end| *end > time).min(),
+        ];
+        let nearest: Vec<_> = nearest.into_iter().flatten().map(shown).collect();
+        if nearest.is_empty() {
+            return Problem::new(
+                release,
+                "nothing has been recorded here",
+                "name the release that had backup.continuous.enabled with --from NAMESPACE/FULLNAME, or restore a backup with --backup",
+            );
+        }
+        Problem::new(
+            release,
+            format!("{} is outside the recoverable windows", shown(time)),
+            format!(
+                "choose the nearest valid time, {}, or see `backup list`",
+                nearest.join(" or ")
+            ),
+        )
+    }
+}

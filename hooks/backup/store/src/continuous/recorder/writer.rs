@@ -1,0 +1,178 @@
+//! One process's work on one chain.
+
+use std::time::{Duration, Instant};
+
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+
+use super::pacing::{Pacing, microseconds};
+use super::queue::Queue;
+use super::reporter::Reporter;
+use crate::Result;
+use crate::continuous::{Archive, Head, now};
+use crate::draft::{Destination, Draft};
+use crate::manifest::{Contents, Manifest};
+use crate::waiting::poll;
+
+const TRIM_RETRY: Duration = Duration::from_mins(10);
+
+/// When the retention is applied next. The default is as soon as possible.
+#[derive(Debug, Default)]
+pub struct Trimming {
+    is_done: bool,
+    not_before: Option<Instant>,
+}
+
+/// Appends to a chain.
+pub struct Writer<'a> {
+    /// Where it reports.
+    pub reporter: &'a Reporter<'a>,
+    /// What is not in the store yet.
+    pub queue: Queue,
+    /// The time of the newest base that an earlier process has left.
+    pub newest_base: Option<i64>,
+    pub(super) chain: String,
+    /// The process whose chain this one continues.
+    pub(super) predecessor: String,
+}
+
+impl<'a> Writer<'a> {
+    /// Starts a chain.
+    ///
+    /// # Errors
+    /// When the local disk fails.
+    pub fn begin(reporter: &'a Reporter, head: Head) -> Result<Self> {
+        let id = Archive::new_id();
+        reporter.log(&format!("starting recording {id}"));
+        Self::new(reporter, id, head, &[])
+    }
+
+    /// Continues the newest chain where the store has it, if it is this installation's and has not ended. `pacing` learns of the earlier
+    /// chains, because a recorder that keeps restarting must back off too.
+    ///
+    /// # Errors
+    /// When the store or the local disk fails.
+    pub fn resume(reporter: &'a Reporter, pacing: &mut Pacing) -> Result<Option<Self>> {
+        let destination = reporter.destination()?;
+        let mut timeline = Archive::beside(&destination.store)?.timeline()?;
+        reporter.timeline(&timeline);
+        let is_own = |head: &Head| head.installation == destination.installation;
+        *pacing = Pacing::new(reporter.settings().tick);
+        let own = timeline.chains.iter().filter(|chain| is_own(&chain.head));
+        for base in own.filter_map(|chain| chain.bases.first()) {
+            pacing.note(base.ready);
+        }
+        let is_open = |head: &Head| is_own(head) && head.ended.is_empty();
+        let Some(chain) = timeline.chains.pop().filter(|chain| is_open(&chain.head)) else {
+            return Ok(None);
+        };
+        reporter.log(&format!("continuing recording {}", chain.id));
+        // A base may have been completed while the segments that it needs were still in the buffer. Their bytes arrive again, later.
+        let bases = chain.bases.iter().map(|base| base.ready);
+        let (usable, lost): (Vec<_>, Vec<_>) =
+            bases.partition(|ready| *ready <= chain.head.through);
+        if !lost.is_empty() {
+            chain.delete_bases_after(chain.head.through)?;
+        }
+        Self::new(reporter, chain.id, chain.head, &usable).map(Some)
+    }
+
+    fn new(reporter: &'a Reporter, chain: String, mut head: Head, bases: &[i64]) -> Result<Self> {
+        let settings = reporter.settings();
+        let predecessor = std::mem::replace(&mut head.writer, Archive::new_id());
+        let queue = Queue::new(settings, head, bases.first().copied()).map_err(|error| {
+            Problem::new(
+                settings.directory.display(),
+                error,
+                "check the recorder's disk",
+            )
+        })?;
+        Ok(Self {
+            reporter,
+            queue,
+            chain,
+            predecessor,
+            newest_base: bases.last().copied(),
+        })
+    }
+
+    /// Seals a segment at each tick, until the chain ends or the recorder stops, and then closes the queue. `confirm` returns whether the
+    /// log has every write from before its call.
+    pub fn run(&self, control: &Control, confirm: &mut dyn FnMut() -> Result<bool>) {
+        let Self {
+            reporter, queue, ..
+        } = self;
+        loop {
+            let (began, is_last) = (Instant::now(), reporter.is_stopping());
+            let confirmed = confirm();
+            queue.state().is_late |= confirmed != Ok(true);
+            reporter.outcome("servers", &confirmed);
+            if is_last || !queue.state().is_recording() {
+                break;
+            }
+            queue.seal();
+            let mut is_over = || {
+                queue.seal_if_full();
+                Ok(reporter.is_stopping() || !queue.state().is_recording())
+            };
+            let _ = poll(control, began + reporter.settings().tick, &mut is_over);
+        }
+        queue.close();
+        let cause = queue.state().head.ended.clone();
+        if !cause.is_empty() {
+            reporter.log(&format!(
+                "WARNING: recording {} has ended: {cause}; no time between now and the next window can be restored",
+                self.chain
+            ));
+        }
+    }
+
+    /// Reports what the store has after the last upload.
+    pub fn finish(&self) {
+        if let Ok(timeline) = self.archive().and_then(|archive| archive.timeline()) {
+            self.reporter.timeline(&timeline);
+        }
+    }
+
+    fn archive(&self) -> Result<Archive> {
+        Archive::beside(&self.reporter.destination()?.store)
+    }
+
+    /// Stores a base. `produce` must [mark](crate::continuous::Base::mark) it.
+    ///
+    /// # Errors
+    /// When `produce` or the store fails.
+    pub fn create_base(
+        &self,
+        control: &Control,
+        produce: &dyn Fn(&Draft) -> Result<Contents>,
+    ) -> Result<Manifest> {
+        let destination = self.reporter.destination()?;
+        let store = Archive::beside(&destination.store)?
+            .chain(&self.chain)
+            .base_store();
+        Destination {
+            store,
+            ..destination
+        }
+        .create(control, produce)
+    }
+
+    /// Applies the retention once, as soon as the store has the window of the base from the time `ready`.
+    pub fn trim(&self, ready: Option<i64>, trimming: &mut Trimming) {
+        let has_window = ready.is_some_and(|ready| self.queue.state().has_window(ready));
+        if !has_window || trimming.is_done || trimming.not_before > Some(Instant::now()) {
+            return;
+        }
+        let result = self.archive().and_then(|archive| {
+            let timeline = archive.timeline()?;
+            self.reporter.timeline(&timeline);
+            let cutoff = now().saturating_sub(microseconds(self.reporter.settings().retention));
+            archive.trim(&self.chain, cutoff)?;
+            Ok(timeline.windows().any(|(chain, _)| chain.id == self.chain))
+        });
+        self.reporter.outcome("retention", &result);
+        trimming.not_before = result.is_err().then(|| Instant::now() + TRIM_RETRY);
+        trimming.is_done = result.unwrap_or(false);
+    }
+}
