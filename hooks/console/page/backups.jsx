@@ -10,7 +10,7 @@ import { Language, useStates, useWords } from "./words.js";
 /**
  * @typedef {{ id: string, createdAt: string, product: string, version: string, trigger: string, items: number | null, sizeBytes: number,
  *   encrypted: boolean }} Backup
- * @typedef {{ id?: string, from: string, to: string | null, keys?: number, cause?: string }} Period
+ * @typedef {{ id?: string, from: string, to: string | null, keys?: number, groups?: number, cause?: string }} Period
  * @typedef {{ backups?: Backup[], windows?: Period[], gaps?: Period[], id?: string, ok?: boolean, contentChecked?: boolean, problems?: string[] }} Result
  * @typedef {{ action: string, job: string, state: keyof SEVERITIES, created: string, log: string, result: Result | null }} Run
  */
@@ -60,7 +60,7 @@ function Windows({ windows, gaps }) {
     ["ID", ({ id }) => id ?? <Box component="span" sx={{ color: "error.main" }}>{word("gap")}</Box>],
     [word("windowFrom"), ({ from }) => when(from, language)],
     [word("windowTo"), ({ to }) => (to ? when(to, language) : word("gapOpen"))],
-    [word("windowKeys"), ({ keys }) => keys],
+    [word(windows.some(({ groups }) => groups) ? "windowGroups" : "windowKeys"), ({ keys, groups }) => keys ?? groups],
     [word("gapCause"), ({ cause }) => cause],
   ];
   const rows = [...gaps, ...windows].sort((one, other) => Date.parse(other.from) - Date.parse(one.from));
@@ -98,7 +98,7 @@ export function Backups({ place, family }) {
   return (
     <>
       <Typography>{word("schedule")}: {schedule ? <code>{schedule}</code> : word("onDemand")} · {word("lastSuccess")}: {when(lastSuccess, language) || "–"}</Typography>
-      {!family.backsUpData && <Alert severity="info" sx={{ my: 2 }}>{word("metadataOnly")}</Alert>}
+      {!family.backsUpData && <Alert severity="info" sx={{ my: 2 }}>{word(list?.result?.windows ? "messagesInWindows" : "metadataOnly")}</Alert>}
       <Box sx={{ display: "flex", flexWrap: "wrap", gap: 1, my: 2 }}>
         {actions.map((action) => (
           <Button key={action} variant={action === "Create" ? "contained" : "outlined"} disabled={isRunning(action)} onClick={() => start(action)}>

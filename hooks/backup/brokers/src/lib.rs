@@ -1,8 +1,10 @@
-//! Metadata backups of message brokers. They contain no messages. The RabbitMQ [`migration`] builds on the same import.
+//! Metadata backups of message brokers, and the continuous backup of RocketMQ [`messages`]. The RabbitMQ [`migration`] builds on the
+//! import of metadata.
 //!
-//! A restore only creates what is missing. It is therefore safe to repeat, and whatever the values declare takes precedence.
+//! That import only creates what is missing. It is therefore safe to repeat, and whatever the values declare takes precedence.
 
 mod document;
+pub mod messages;
 pub mod migration;
 pub mod rabbitmq;
 pub mod rocketmq;

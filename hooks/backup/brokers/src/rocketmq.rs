@@ -175,6 +175,19 @@ impl Rocketmq {
         Ok(snapshot)
     }
 
+    fn require_user_store(&self, snapshot: &Snapshot, masters: &[Master]) -> Result<()> {
+        if snapshot.accounts.count() > 0
+            && (self.credentials.is_none() || masters.iter().any(|master| !master.has_accounts))
+        {
+            return Err(Problem::new(
+                "accessControl.secretName",
+                "the backup has users and ACLs, but the brokers have no user store",
+                "set accessControl.secretName, with RocketMQ 5.3.3 or later",
+            ));
+        }
+        Ok(())
+    }
+
     async fn restore(&self, snapshot: &Snapshot) -> Result<()> {
         let (masters, targets) = self.groups().await?;
         let plan = |targets: &[BrokerGroup]| -> Result<Vec<Vec<Request>>> {
@@ -183,14 +196,8 @@ impl Rocketmq {
                 .collect()
         };
         let requests = plan(&targets)?;
+        self.require_user_store(snapshot, &masters)?;
         if snapshot.accounts.count() > 0 {
-            if self.credentials.is_none() || masters.iter().any(|master| !master.has_accounts) {
-                return Err(Problem::new(
-                    "accessControl.secretName",
-                    "the backup has users and ACLs, but the brokers have no user store",
-                    "set accessControl.secretName, with RocketMQ 5.3.3 or later",
-                ));
-            }
             // Replicas copy topics and groups from their master, but not accounts.
             for store in self
                 .desired
@@ -232,6 +239,30 @@ impl Rocketmq {
             }
         }
         Ok(())
+    }
+}
+
+impl Rocketmq {
+    /// A metadata document with only the users, the ACLs and the name server values, which no broker's files restore.
+    ///
+    /// # Errors
+    /// When a master or all name servers do not respond.
+    pub fn export_accounts(&self) -> Result<String> {
+        let mut snapshot = block_on(self.snapshot())?;
+        for group in &mut snapshot.broker_groups {
+            group.topics.clear();
+            group.consumer_groups.clear();
+        }
+        Ok(json!(snapshot).to_string())
+    }
+
+    /// Checks that the brokers can take the accounts of a metadata document. It changes nothing.
+    ///
+    /// # Errors
+    /// When they cannot, or a master does not respond.
+    pub fn check_accounts(&self, documents: &[Document]) -> Result<()> {
+        let snapshot = Snapshot::read(document::parse(documents)?)?;
+        self.require_user_store(&snapshot, &block_on(self.groups())?.0)
     }
 }
 

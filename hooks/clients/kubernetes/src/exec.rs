@@ -63,6 +63,35 @@ impl Client {
             .map_err(|_| late(pod, timeout))?
     }
 
+    /// Like [`Self::exec`], with `input` on the program's standard input. That stays open, so the program must know its length.
+    ///
+    /// # Errors
+    /// As [`Self::exec`].
+    pub async fn exec_with_input(
+        &self,
+        pod: &str,
+        container: &str,
+        command: &[String],
+        input: &[u8],
+    ) -> Result<Output> {
+        let parameters = AttachParams::default()
+            .container(container)
+            .stdin(true)
+            .max_stdin_buf_size(PIPE_BUFFER);
+        let run = async {
+            let mut process = self.start(pod, command, &parameters).await?;
+            let mut stdin = process.stdin();
+            let (output, written) = tokio::join!(
+                finish(pod, process),
+                forward(pod, Some(input), stdin.as_mut())
+            );
+            written.and(output)
+        };
+        timeout(PIPE_STALL, Box::pin(run))
+            .await
+            .map_err(|_| late(pod, PIPE_STALL))?
+    }
+
     /// Streams the output of a program in one pod into a program in another, and returns how the sender and the receiver ended.
     /// The receiver may end without a status if it reads until the end of its input, which before Kubernetes 1.30 closes the connection.
     ///

@@ -320,6 +320,32 @@ impl Client {
             })
     }
 
+    /// The unparsed body of a broker's response to a request that has only a code.
+    ///
+    /// # Errors
+    /// As [`Self::call`].
+    pub async fn call_for_body(
+        &self,
+        address: &str,
+        code: i32,
+        words: &str,
+    ) -> Result<Vec<u8>, CallError> {
+        let mut asked = Frame::request(code, self.opaque.fetch_add(1, Ordering::Relaxed));
+        if let Some(credentials) = &self.credentials {
+            credentials.sign(&mut asked);
+        }
+        let frame = self.exchange(address, &asked, words).await?;
+        if frame.code == 0 {
+            return Ok(frame.body);
+        }
+        let declined = DecodeError::Declined {
+            version: ProductVersion(frame.version),
+            code: frame.code,
+            remark: frame.remark.unwrap_or_default(),
+        };
+        Err(undecodable(address, words.to_owned(), declined))
+    }
+
     /// Sends any frame and waits for the frame that answers it, whatever its code. `words` say in errors what is asked.
     ///
     /// # Errors

@@ -6,11 +6,13 @@
 
 pub mod answer;
 pub mod client;
+pub mod commit_log;
 pub mod connections;
 pub mod credentials;
 mod decoding;
 pub mod election;
 pub mod fastjson;
+pub mod follower;
 pub mod frame;
 mod message;
 pub mod message_requests;

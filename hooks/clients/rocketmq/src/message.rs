@@ -1,7 +1,9 @@
 //! Messages as brokers keep and send them: a fixed row of numbers, then body, topic and properties with their lengths.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
@@ -63,6 +65,12 @@ const LONG_TOPIC: [u8; 4] = 0xdaa3_20ab_u32.to_be_bytes();
 const SENDER_V6: u32 = 1 << 4;
 /// Of the flags: the address of the broker is one of IPv6.
 const BROKER_V6: u32 = 1 << 5;
+/// The flag that prepared and rolled-back transactions share.
+const UNCOMMITTED: u8 = 1 << 2;
+const ROLLED_BACK: u8 = 3 << 2;
+/// The position of the lowest byte of the flags.
+const LOW_FLAGS: usize = 39;
+const QUEUE_OFFSET: Range<usize> = 20..28;
 /// Bytes of an address with its port.
 const ADDRESS: usize = 8;
 /// Bytes of an address of IPv6 with its port.
@@ -85,57 +93,140 @@ pub(crate) fn read_stored(mut bytes: &[u8]) -> Option<Vec<StoredMessage>> {
     bytes.is_empty().then_some(messages)
 }
 
-fn read_one(bytes: &[u8]) -> Option<StoredMessage> {
-    let mut rest = bytes.get(4..)?;
-    let kind: [u8; 4] = take(&mut rest)?;
-    let _checksum: [u8; 4] = take(&mut rest)?;
-    let queue = u32::from_be_bytes(take(&mut rest)?);
-    let flag = i32::from_be_bytes(take(&mut rest)?);
-    let offset = u64::from_be_bytes(take(&mut rest)?);
-    let log_offset: [u8; 8] = take(&mut rest)?;
-    let system_flag = u32::from_be_bytes(take(&mut rest)?);
-    let address = |flag: u32| {
-        if system_flag & flag == 0 {
-            ADDRESS
-        } else {
-            ADDRESS_V6
+/// A message in the commit log, read without copying.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Record<'a> {
+    /// Its topic.
+    pub topic: Cow<'a, str>,
+    /// Its queue ID.
+    pub queue: u32,
+    /// Its offset in the queue.
+    pub offset: u64,
+    /// Its offset in the commit log.
+    pub log_offset: u64,
+    /// When it was produced, in Unix milliseconds.
+    pub born: i64,
+    /// When it was stored, in Unix milliseconds.
+    pub stored: i64,
+    /// The body as it is stored.
+    pub body: &'a [u8],
+    flag: i32,
+    system_flag: u32,
+    broker: &'a [u8],
+    failures: u32,
+    properties: &'a [u8],
+}
+
+impl<'a> Record<'a> {
+    /// Reads exactly one message.
+    #[must_use]
+    pub fn parse(bytes: &'a [u8]) -> Option<Self> {
+        let mut rest = bytes.get(4..)?;
+        let kind: [u8; 4] = take(&mut rest)?;
+        let _checksum: [u8; 4] = take(&mut rest)?;
+        let queue = u32::from_be_bytes(take(&mut rest)?);
+        let flag = i32::from_be_bytes(take(&mut rest)?);
+        let offset = u64::from_be_bytes(take(&mut rest)?);
+        let log_offset = u64::from_be_bytes(take(&mut rest)?);
+        let system_flag = u32::from_be_bytes(take(&mut rest)?);
+        let address = |flag: u32| {
+            if system_flag & flag == 0 {
+                ADDRESS
+            } else {
+                ADDRESS_V6
+            }
+        };
+        let born = i64::from_be_bytes(take(&mut rest)?);
+        rest.split_off(..address(SENDER_V6))?;
+        let stored = i64::from_be_bytes(take(&mut rest)?);
+        let broker = rest.split_off(..address(BROKER_V6))?;
+        let failures = u32::from_be_bytes(take(&mut rest)?);
+        let _prepared_transaction: [u8; 8] = take(&mut rest)?;
+        let body = take_long(&mut rest)?;
+        let topic = match kind {
+            SHORT_TOPIC => usize::from(u8::from_be_bytes(take(&mut rest)?)),
+            LONG_TOPIC => usize::from(u16::from_be_bytes(take(&mut rest)?)),
+            _ => return None,
+        };
+        let topic = String::from_utf8_lossy(rest.split_off(..topic)?);
+        let length = usize::from(u16::from_be_bytes(take(&mut rest)?));
+        (rest.len() == length).then_some(Self {
+            topic,
+            queue,
+            offset,
+            log_offset,
+            born,
+            stored,
+            body,
+            flag,
+            system_flag,
+            broker,
+            failures,
+            properties: rest,
+        })
+    }
+
+    /// A property, or an empty string.
+    #[must_use]
+    pub fn property(&self, name: &str) -> &'a str {
+        let mut properties = self
+            .properties
+            .split(|byte| char::from(*byte) == PROPERTY_END);
+        let value = properties.find_map(|property| {
+            property
+                .strip_prefix(name.as_bytes())?
+                .strip_prefix(&[NAME_END as u8])
+        });
+        value
+            .and_then(|value| str::from_utf8(value).ok())
+            .unwrap_or_default()
+    }
+
+    /// Whether a broker adds it to its queue.
+    #[must_use]
+    pub fn is_queued(&self) -> bool {
+        self.system_flag & u32::from(UNCOMMITTED) == 0
+    }
+
+    /// Marks the bytes of a message as a transaction that was rolled back, so that brokers neither queue nor index it.
+    pub fn hide(bytes: &mut [u8]) {
+        if let Some(flags) = bytes.get_mut(LOW_FLAGS) {
+            *flags |= ROLLED_BACK;
         }
-    };
-    let born = i64::from_be_bytes(take(&mut rest)?);
-    rest.split_off(..address(SENDER_V6))?;
-    let stored = i64::from_be_bytes(take(&mut rest)?);
-    let broker = rest.split_off(..address(BROKER_V6))?;
-    let failures = u32::from_be_bytes(take(&mut rest)?);
-    let _prepared_transaction: [u8; 8] = take(&mut rest)?;
-    let body = take_long(&mut rest)?.to_vec();
-    let topic = match kind {
-        SHORT_TOPIC => usize::from(u8::from_be_bytes(take(&mut rest)?)),
-        LONG_TOPIC => usize::from(u16::from_be_bytes(take(&mut rest)?)),
-        _ => return None,
-    };
-    let topic = String::from_utf8_lossy(rest.split_off(..topic)?).into_owned();
-    let length = usize::from(u16::from_be_bytes(take(&mut rest)?));
-    let properties = String::from_utf8_lossy(rest);
+    }
+
+    /// Changes the queue offset in the bytes of a message.
+    pub fn renumber(bytes: &mut [u8], offset: u64) {
+        if let Some(field) = bytes.get_mut(QUEUE_OFFSET) {
+            field.copy_from_slice(&offset.to_be_bytes());
+        }
+    }
+}
+
+fn read_one(bytes: &[u8]) -> Option<StoredMessage> {
+    let record = Record::parse(bytes)?;
+    let properties = String::from_utf8_lossy(record.properties);
     let properties = properties.split(PROPERTY_END).filter_map(|property| {
         let (name, value) = property.split_once(NAME_END)?;
         Some((name.to_owned(), value.to_owned()))
     });
     let mut offset_id = String::new();
-    for byte in broker.iter().chain(&log_offset) {
+    for byte in record.broker.iter().chain(&record.log_offset.to_be_bytes()) {
         let _ = write!(offset_id, "{byte:02X}");
     }
-    (rest.len() == length).then(|| StoredMessage {
-        topic,
-        queue,
-        offset,
+    Some(StoredMessage {
+        topic: record.topic.into_owned(),
+        queue: record.queue,
+        offset: record.offset,
         offset_id,
-        flag,
-        system_flag,
-        born,
-        stored,
-        failures,
+        flag: record.flag,
+        system_flag: record.system_flag,
+        born: record.born,
+        stored: record.stored,
+        failures: record.failures,
         properties: properties.collect(),
-        body,
+        body: record.body.to_vec(),
     })
 }
 

@@ -1,5 +1,6 @@
 //! The command line of `midships-hook backup`.
 
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
@@ -21,7 +22,7 @@ const IN_CLUSTER: [&str; 2] = ["release", "desired"];
 pub enum Backup {
     /// Take a backup now.
     Create(Create),
-    /// List the complete backups, newest first, and the recoverable windows of Redis with their gaps.
+    /// List the complete backups, newest first, and the recoverable windows with their gaps.
     List {
         #[command(flatten)]
         place: Place,
@@ -43,7 +44,7 @@ pub enum Backup {
     Keys(Keys),
     /// Show when Redis keys were written or deleted, and when databases were flushed (needs backup.continuous.enabled).
     History(History),
-    /// Record Redis servers for point-in-time recovery, until SIGTERM.
+    /// Record Redis or RocketMQ servers for point-in-time recovery, until SIGTERM.
     #[command(hide = true)]
     Record(Record),
     /// Feed the servers of a Redis Cluster standby from the primary's recording, until SIGTERM.
@@ -52,15 +53,15 @@ pub enum Backup {
     /// Run the temporary servers of a replay, until SIGTERM.
     #[command(hide = true)]
     Sandbox,
-    /// Restore a Redis backup into a temporary server and compare key counts. Does the same for the newest recoverable window.
+    /// Restore the newest window, and a Redis backup, into a temporary server, and compare key counts or RocketMQ queues.
     Drill {
         #[command(flatten)]
         selection: Selection,
-        /// Server to start [default: redis-server or valkey-server]
+        /// Server to start [default: redis-server, valkey-server or mqbroker]
         #[arg(long, value_name = "PROGRAM", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
         server_program: Option<PathBuf>,
     },
-    /// Restore Redis to a point in time, or restore a backup or some of its keys.
+    /// Restore Redis or RocketMQ to a point in time, or restore a backup or some of its keys.
     Restore(Restore),
     /// Save a backup as plain files, verified and decrypted (needs --store).
     Download {
@@ -69,6 +70,9 @@ pub enum Backup {
         /// Directory for the files
         #[arg(long, value_name = "DIRECTORY")]
         to: PathBuf,
+        /// Save the stores of RocketMQ brokers as of a time, `latest` or a window's ID, instead of a backup
+        #[arg(long, value_name = "TIME", value_parser = times::moment, conflicts_with = "backup")]
+        at: Option<Moment>,
     },
 }
 
@@ -195,6 +199,9 @@ pub struct Record {
     pub place: Place,
     #[command(flatten)]
     pub addresses: Addresses,
+    /// The servers are RocketMQ brokers, in groups of this size
+    #[arg(long, value_name = "N", requires = "servers")]
+    pub group_size: Option<NonZeroUsize>,
     /// Port for Prometheus metrics
     #[arg(long)]
     pub port: u16,

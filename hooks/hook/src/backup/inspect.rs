@@ -24,7 +24,7 @@ use super::arguments::{Origin, Place, Selection};
 use super::job::{Settings, note, succeeded};
 use super::restore_request::check_latest_backup;
 use super::workshop::Tools;
-use super::{storage, windows};
+use super::{messages, storage, windows};
 use crate::input::arguments::Output;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
@@ -229,9 +229,29 @@ fn verify_objects(control: &Control, source: &Source) -> Result<String, Problem>
     Ok(format!("backup {id} is intact"))
 }
 
+/// Whether the place is a RocketMQ release, or has the recording of one.
+fn has_messages(place: &Place, store: &Store) -> Result<bool, Failure> {
+    if let Some(path) = &place.desired {
+        return Ok(!Settings::read(path)?.is_redis());
+    }
+    let timeline = Archive::beside(store).and_then(|archive| archive.timeline());
+    Ok(timeline.is_ok_and(|it| it.chains.iter().any(|chain| !chain.head.logs().is_empty())))
+}
+
 pub fn drill(selection: &Selection, program: Option<&Path>) -> Result<(), Failure> {
     let (place, is_latest) = (&selection.place, selection.backup == "latest");
     let (store, tools) = (store(place, None)?, Tools::of(place, program)?);
+    if is_latest && has_messages(place, &store)? {
+        let keys = identities(place, selection.identity.as_deref())?;
+        let program = place
+            .desired
+            .is_none()
+            .then(|| program.unwrap_or(Path::new("mqbroker")));
+        let scratch = tools.workshop().scratch;
+        return succeeded(TASK.run_detached(&|control| {
+            messages::drill::run(control, (store.clone(), keys.clone()), scratch, program)
+        }));
+    }
     let recording = Recording::read(&store, identities(place, selection.identity.as_deref())?);
     let recording = match place.desired {
         _ if !is_latest => None,
@@ -281,7 +301,21 @@ pub fn drill(selection: &Selection, program: Option<&Path>) -> Result<(), Failur
     }))
 }
 
-pub fn download(selection: &Selection, directory: &Path) -> Result<(), Failure> {
+pub fn download(
+    selection: &Selection,
+    directory: &Path,
+    moment: Option<&Moment>,
+) -> Result<(), Failure> {
+    if let Some(moment) = moment {
+        let place = &selection.place;
+        let origin = (
+            store(place, None)?,
+            identities(place, selection.identity.as_deref())?,
+        );
+        return succeeded(TASK.run_detached(&|control| {
+            messages::drill::download(control, origin.clone(), moment, directory)
+        }));
+    }
     let source = source(selection)?;
     succeeded(TASK.run_detached(&|control| {
         control.begin(

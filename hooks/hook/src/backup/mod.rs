@@ -13,6 +13,7 @@ mod inspect;
 pub mod job;
 mod key_report;
 mod live_copy;
+mod messages;
 mod preview;
 mod receipt;
 mod record;
@@ -55,7 +56,9 @@ pub fn run(command: &Backup) -> Exit {
             selection,
             server_program,
         } => inspect::drill(selection, server_program.as_deref()).map(done),
-        Backup::Download { selection, to } => inspect::download(selection, to).map(done),
+        Backup::Download { selection, to, at } => {
+            inspect::download(selection, to, at.as_ref()).map(done)
+        }
     });
     result.unwrap_or_else(|failure| failure.conclude(Clock::start(), None))
 }

@@ -6,8 +6,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use midships_backup::codec::Encoding;
+use midships_backup::continuous::recorder::Host;
 use midships_backup::continuous::{now, shown};
 use midships_backup::draft::Destination;
+use midships_backup_brokers::messages;
 use midships_backup_redis::Servers;
 use midships_backup_redis::continuous::recorder::{self, Site, Status};
 use midships_client_kubernetes::Client;
@@ -19,6 +21,7 @@ use midships_questions_releases::recorder as keys;
 
 use super::arguments::Record;
 use super::job::{LOCAL_PATIENCE, Release, Settings, mismatch, note, succeeded};
+use super::messages::site::{OfRelease, Plain};
 use super::storage;
 use super::subject::Subject;
 use crate::families::{self, redis};
@@ -27,7 +30,7 @@ use crate::kubernetes::connection;
 use crate::output::failure::Failure;
 use crate::output::metrics;
 
-// The alert rules in the model's `monitoring/redis.rs` read these metrics.
+// The alert rules in the model's `monitoring/common.rs` read these metrics.
 const RECOVERABLE: &str = "midships_recorder_recoverable_timestamp_seconds";
 const GAP: &str = "midships_recorder_gap_timestamp_seconds";
 const HEARTBEAT: Duration = Duration::from_secs(30);
@@ -48,6 +51,37 @@ pub fn mounted(path: &Path) -> Result<Settings, Problem> {
 impl Recorder<'_> {
     fn values(&self) -> Option<Settings> {
         mounted(self.arguments.place.desired.as_deref()?).ok()
+    }
+}
+
+impl Host for &Recorder<'_> {
+    fn settings(&self) -> &recorder::Settings {
+        &self.settings
+    }
+
+    fn destination(&self) -> Result<Destination, Problem> {
+        let place = &self.arguments.place;
+        let (store, encoding) = match place.desired.as_deref().map(mounted).transpose()? {
+            Some(settings) => (settings.store()?, settings.encoding()?),
+            None => (storage::local(place, None)?, Encoding::default()),
+        };
+        Ok(Destination {
+            store,
+            encoding,
+            installation: self.installation.clone(),
+            trigger: "continuous",
+        })
+    }
+
+    fn is_stopping(&self) -> bool {
+        self.is_stopping.load(Ordering::Relaxed)
+    }
+
+    fn report(&self, status: &Status) {
+        self.status
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone_from(status);
     }
 }
 
@@ -78,17 +112,7 @@ impl Site for Recorder<'_> {
     }
 
     fn destination(&self) -> Result<Destination, Problem> {
-        let place = &self.arguments.place;
-        let (store, encoding) = match place.desired.as_deref().map(mounted).transpose()? {
-            Some(settings) => (settings.store()?, settings.encoding()?),
-            None => (storage::local(place, None)?, Encoding::default()),
-        };
-        Ok(Destination {
-            store,
-            encoding,
-            installation: self.installation.clone(),
-            trigger: "continuous",
-        })
+        Host::destination(&self)
     }
 
     fn has_configured_backlog(&self) -> bool {
@@ -125,14 +149,11 @@ impl Site for Recorder<'_> {
     }
 
     fn is_stopping(&self) -> bool {
-        self.is_stopping.load(Ordering::Relaxed)
+        Host::is_stopping(&self)
     }
 
     fn report(&self, status: &Status) {
-        self.status
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone_from(status);
+        Host::report(&self, status);
     }
 }
 
@@ -156,6 +177,21 @@ pub fn run(arguments: &Record) -> Result<(), Failure> {
             recorder::Settings::of(continuous, storage::SPOOL.into(), note)
         }
         None => recorder::Settings::new(storage::spool_directory(), note),
+    };
+    let brokers: Option<Box<dyn messages::Site>> = match (&values, arguments.group_size) {
+        (Some(values), _) if !values.is_redis() => Some(Box::new(OfRelease::follow(
+            values,
+            &arguments.place.access,
+        )?)),
+        (_, Some(size)) => Some(Box::new(Plain(
+            arguments
+                .addresses
+                .servers
+                .chunks(size.get())
+                .map(<[_]>::to_vec)
+                .collect(),
+        ))),
+        _ => None,
     };
     let release = values.map(|values| values.release);
     let installation = release
@@ -193,7 +229,10 @@ pub fn run(arguments: &Record) -> Result<(), Failure> {
             log: |_| (),
         };
         succeeded(task.run_detached(&|control| {
-            recorder::run(control, &recorder);
+            match &brokers {
+                Some(site) => messages::record(control, &recorder, &**site),
+                None => recorder::run(control, &recorder),
+            }
             Ok(String::new())
         }))?;
         server

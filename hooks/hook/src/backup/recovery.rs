@@ -11,7 +11,7 @@ use super::arguments::Restore;
 use super::job::Settings;
 use super::restore::{self, ON_DEMAND};
 use super::restore_request::{Checkpoint, Request, task_names};
-use super::times;
+use super::{messages, times};
 use crate::input::arguments::job_name;
 use crate::output::failure::Failure;
 
@@ -36,6 +36,9 @@ pub fn run(arguments: &Restore) -> Result<(), Failure> {
             "set it to false first",
         )
         .into());
+    }
+    if let Some(moment) = arguments.moment()?.filter(|_| !settings.is_redis()) {
+        return messages::restore::run(arguments, &settings, &moment);
     }
     let wanted = values::Restore {
         source: backup.destination,

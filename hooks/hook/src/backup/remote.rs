@@ -171,7 +171,7 @@ async fn in_job(
         "drill" => ("drill", "upgrade with backup.drill.enabled=true"),
         "restore" => (
             "replay",
-            "upgrade a Redis release with backup.enabled=true, or install the redis-restore chart",
+            "upgrade a Redis or RocketMQ release with backup.enabled=true, or install the redis-restore chart",
         ),
         _ => ("backup", "upgrade with backup.enabled=true"),
     };

@@ -16,6 +16,16 @@ fn inexact(chain: &Chain, start: i64) -> impl Iterator<Item = &(i64, i64)> {
     chain.head.late.iter().filter(move |(_, to)| *to > start)
 }
 
+/// The number of RocketMQ broker groups.
+fn groups(chain: &Chain) -> usize {
+    chain
+        .head
+        .logs()
+        .iter()
+        .filter(|log| !log.is_removed)
+        .count()
+}
+
 /// A table, newest first; `None` if nothing was recorded.
 pub fn text(timeline: &Timeline) -> Option<String> {
     let mut rows = Vec::new();
@@ -30,7 +40,10 @@ pub fn text(timeline: &Timeline) -> Option<String> {
                 chain.id.clone(),
                 shown(from),
                 shown(to),
-                format!("{} keys at the end{late}", chain.head.keys),
+                match chain.head.logs() {
+                    [] => format!("{} keys at the end{late}", chain.head.keys),
+                    _ => format!("{} broker groups at the end{late}", groups(chain)),
+                },
             ],
         ));
     }
@@ -59,7 +72,11 @@ pub fn add_to(document: &mut Value, timeline: &Timeline) {
         let inexact: Vec<_> = inexact(chain, from)
             .map(|(from, to)| json!({"from": shown(*from), "to": shown(*to)}))
             .collect();
-        json!({"id": chain.id, "from": shown(from), "to": shown(to), "keys": chain.head.keys, "bases": chain.bases.len(), "inexact": inexact})
+        let (unit, count) = match chain.head.logs() {
+            [] => ("keys", chain.head.keys),
+            _ => ("groups", groups(chain) as u64),
+        };
+        json!({"id": chain.id, "from": shown(from), "to": shown(to), unit: count, "bases": chain.bases.len(), "inexact": inexact})
     };
     document["windows"] = timeline.windows().rev().map(window).collect();
     let gaps = timeline.gaps().into_iter().rev();

@@ -3,10 +3,11 @@
 //! Without controllers, a replica continues from its own offset whatever the master holds before it. After a master has lost the end of
 //! its log, both can therefore reach the same offset with different messages. Only their contents show that.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use midships_client_kubernetes::Client;
+pub use midships_client_rocketmq::commit_log::CommitLog;
 
 use crate::api::{Refusal, Result};
 
@@ -18,59 +19,6 @@ const DIRECTORY: &str = "/data/store/commitlog";
 /// Prints the digest of `$3` bytes of the file `$1`, after `$2` MiB. It fails if the file has expired meanwhile.
 const DIGEST: &str =
     r#"dd if="$1" bs=1048576 skip="$2" 2>/dev/null | head -c "$3" | md5sum && [ -r "$1" ]"#;
-
-/// What a broker reports about its commit log.
-#[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
-pub struct CommitLog {
-    /// The offset of its first byte.
-    pub start: u64,
-    /// The offset after its last byte.
-    pub end: u64,
-    /// How many bytes before the end the broker has not indexed, and so cannot serve.
-    pub unindexed: u64,
-    /// When the broker started, in milliseconds since 1970.
-    pub boot: u64,
-    /// When its oldest message was stored.
-    pub earliest: u64,
-}
-
-impl CommitLog {
-    /// Reads a broker's runtime information.
-    #[must_use]
-    pub fn of(runtime: &BTreeMap<String, String>) -> Option<Self> {
-        // An empty store reports -1.
-        let number = |key: &str| Some(runtime.get(key)?.parse::<i64>().ok()?.max(0).unsigned_abs());
-        Some(Self {
-            start: number("commitLogMinOffset").unwrap_or(0),
-            end: number("commitLogMaxOffset")?,
-            unindexed: number("dispatchBehindBytes").unwrap_or(0),
-            boot: number("bootTimestamp").unwrap_or(0),
-            earliest: number("earliestMessageTimeStamp").unwrap_or(0),
-        })
-    }
-
-    /// Its start, or 0 if all that precedes it has expired. Brokers delete expired files independently of each other.
-    #[must_use]
-    pub fn retained_start(&self, retention: Duration, now_milliseconds: u64) -> u64 {
-        let age = Duration::from_millis(now_milliseconds.saturating_sub(self.earliest));
-        if self.earliest > 0 && age > retention {
-            0
-        } else {
-            self.start
-        }
-    }
-
-    /// Whether indexing has not advanced since an `earlier` report, although the next message has arrived completely.
-    #[must_use]
-    pub fn is_stuck_since(&self, earlier: &Self, master: &Self) -> bool {
-        let indexed = |log: &Self| log.end.saturating_sub(log.unindexed);
-        earlier.unindexed > 0
-            && indexed(self) == indexed(earlier)
-            && earlier.end <= master.end
-            && self.end >= master.end
-    }
-}
 
 /// A broker's pod with its report.
 pub type Broker<'a> = (&'a str, &'a CommitLog);

@@ -1,4 +1,4 @@
-//! The ConfigMap in which the recorder of a Redis release publishes its status. Times are in RFC 3339 format.
+//! The ConfigMap in which the recorder of a release publishes its status. Times are in RFC 3339 format.
 
 /// Follows the full name in the names of the ConfigMap and the Deployment.
 pub const SUFFIX: &str = "recorder";

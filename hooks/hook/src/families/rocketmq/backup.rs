@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use midships_backup_brokers::messages::Brokers;
 use midships_backup_brokers::rocketmq::Rocketmq;
 use midships_client_rocketmq::{Client, Timeouts};
 use midships_engine::step::Problem;
 use midships_model::rocketmq;
-use midships_operations_rocketmq::Desired;
+use midships_operations_rocketmq::{Broker, Desired};
 
 use super::{credentials, tls};
 use crate::backup::subject::Subject;
@@ -19,11 +20,38 @@ const TIMEOUTS: Timeouts = Timeouts {
 };
 
 pub(super) fn subject(file: &rocketmq::Desired, access: &Access) -> Result<Subject, Problem> {
-    Ok(Subject::Metadata(Box::new(Rocketmq {
+    Ok(Subject::Metadata(Box::new(metadata(file, access)?)))
+}
+
+/// A release, for the export and the import of its metadata.
+pub fn metadata(file: &rocketmq::Desired, access: &Access) -> Result<Rocketmq, Problem> {
+    Ok(Rocketmq {
         client: client(Client::new(TIMEOUTS), file, access)?,
         credentials: credentials::read(access.credentials.as_deref())?,
         desired: Desired::of(file, None),
-    })))
+    })
+}
+
+/// The brokers of a release, for the backup and the restore of messages. Their calls are repeated, so they end sooner.
+pub fn brokers(file: &rocketmq::Desired, access: &Access) -> Result<Brokers, Problem> {
+    let desired = Desired::of(file, None);
+    let addresses =
+        groups(&desired).map(|group| group.iter().map(|broker| broker.address.clone()).collect());
+    Ok(Brokers::new(
+        client(
+            Client::reusing_connections(Timeouts::default()),
+            file,
+            access,
+        )?,
+        addresses.collect(),
+    ))
+}
+
+/// The brokers of each group.
+pub fn groups(desired: &Desired) -> impl Iterator<Item = &[Broker]> {
+    desired
+        .brokers
+        .chunk_by(|one, other| one.name == other.name)
 }
 
 /// Gives a client the credentials and the CA that a Job has mounted.

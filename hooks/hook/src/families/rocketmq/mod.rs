@@ -2,7 +2,7 @@
 
 mod adapter;
 mod arguments;
-mod backup;
+pub mod backup;
 mod check;
 mod copies;
 mod credentials;
@@ -15,7 +15,7 @@ mod renewal;
 pub mod restore;
 mod scripts;
 mod service_address;
-mod store;
+pub mod store;
 mod tls;
 mod wanted;
 

@@ -10,9 +10,7 @@ use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
 use midships_operations_members::{Group, Kind, Lineage};
 use midships_operations_rocketmq::copies::queue_ends::Position;
-use midships_operations_rocketmq::copies::vocabulary::{
-    Answer, Command, Log, Pod, Query, Seed, Volume,
-};
+use midships_operations_rocketmq::copies::vocabulary::{Answer, Command, Log, Pod, Query, Seed};
 use midships_operations_rocketmq::view::ID_SETTING;
 use midships_operations_rocketmq::{Broker, Desired};
 use midships_questions_releases::commit_log::{self, CommitLog};
@@ -22,14 +20,12 @@ use crate::engine::background::Background;
 use crate::engine::members::Members;
 use crate::families::rocketmq::adapter::Rocketmq;
 use crate::families::rocketmq::store::files::{Copied, Files, Transfers, fault};
-use crate::families::rocketmq::store::queues;
+use crate::families::rocketmq::store::{queues, volume};
 use crate::output::clock::Clock;
 use crate::output::log;
 
 /// How much of the newest data is compared. A query must end before the lease does.
 const WINDOW: u64 = 64 << 20;
-/// The disk usage above which a broker stops indexing messages.
-const FULL_PERCENT: u64 = 90;
 
 type Reading = Background<Result<Vec<Position>, Unanswered>>;
 
@@ -45,35 +41,6 @@ pub struct Brokers {
 
 fn stage(seed: &Seed) -> String {
     format!("restore/{}-{}", seed.donor.pod, seed.start)
-}
-
-/// Parses the output of the script's command `volume`.
-fn volume(lines: &BTreeSet<String>) -> Volume {
-    let numbers = |key: &str| -> Vec<u64> {
-        let words = lines.iter().filter_map(|line| line.strip_prefix(key));
-        words
-            .flat_map(str::split_whitespace)
-            .filter_map(|word| word.parse().ok())
-            .collect()
-    };
-    let mut volume = Volume::default();
-    volume.has_scripts = lines.contains("scripts");
-    volume.is_new = lines.contains("new-replica");
-    volume.has_stale_queues = lines.contains("stale-queues");
-    volume.has_stage = lines.contains("restore");
-    volume.has_seed = lines.contains("seed");
-    volume.id = numbers("id ").first().and_then(|id| (*id).try_into().ok());
-    volume.epoch = numbers("epoch ").first().copied().unwrap_or(0);
-    if let [used, free] = numbers("kibibytes ")[..] {
-        volume.room = ((used + free) / 100 * FULL_PERCENT)
-            .saturating_sub(used)
-            .saturating_mul(1024);
-    }
-    if let [start, retained_start, end] = numbers("held ")[..] {
-        let log = volume.held.insert(Log::default());
-        (log.start, log.retained_start, log.end) = (start, retained_start, end);
-    }
-    volume
 }
 
 /// Stages parts of a running donor. An entry that it appends to a queue meanwhile may arrive torn, so such queues are cut.
@@ -277,7 +244,9 @@ impl Adapter for Brokers {
                 }
                 _ => return Err(fault(broker, "it did not report its configuration")),
             },
-            Query::Volume(broker) => Answer::Volume(volume(&files(broker).run(&["volume"]).await?)),
+            Query::Volume(broker) => {
+                Answer::Volume(volume::parse(&files(broker).run(&["volume"]).await?))
+            }
             Query::Pod(broker) => Answer::Pod(self.pod(client, broker).await?),
             Query::Lineage(logs) => Answer::Lineage(Box::pin(self.lineage(client, logs)).await?),
             Query::Parts(broker) => Answer::Paths(files(broker).run(&["parts", "store"]).await?),

@@ -4,7 +4,8 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use midships_client_kubernetes::{Client, TIMEOUT};
+use midships_client_kubernetes::exec::Output;
+use midships_client_kubernetes::{Client, Error, TIMEOUT};
 use midships_engine::step::Unanswered;
 use midships_operations_rocketmq::Broker;
 
@@ -20,7 +21,7 @@ const TRIES: u32 = 5;
 pub type Copied = Result<(), Unanswered>;
 type Lines = Result<BTreeSet<String>, Unanswered>;
 
-fn script(words: &[&str], rest: &[String]) -> Vec<String> {
+pub(super) fn script(words: &[&str], rest: &[String]) -> Vec<String> {
     let words = ["sh", "-c", SCRIPT, "store.sh"].iter().chain(words);
     words
         .map(|word| (*word).to_owned())
@@ -41,7 +42,19 @@ pub struct Files<'a>(pub &'a Client, pub &'a Broker);
 
 impl Files<'_> {
     async fn exec(self, command: Vec<String>, timeout: Duration) -> Lines {
-        let output = self.0.exec(&self.1.pod, CONTAINER, &command, timeout).await;
+        self.lines(self.0.exec(&self.1.pod, CONTAINER, &command, timeout).await)
+    }
+
+    /// Runs a command that reads `input`.
+    pub async fn feed(self, words: &[&str], input: &[u8]) -> Lines {
+        self.lines(
+            self.0
+                .exec_with_input(&self.1.pod, CONTAINER, &script(words, &[]), input)
+                .await,
+        )
+    }
+
+    fn lines(self, output: Result<Output, Error>) -> Lines {
         let output = output.map_err(|error| error.unanswered())?;
         match output.complaint() {
             Some(why) => Err(fault(self.1, why)),

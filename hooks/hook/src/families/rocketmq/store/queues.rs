@@ -119,18 +119,24 @@ pub async fn set_ends(
     directory: &str,
     ends: &BTreeMap<Queue, Range<u64>>,
 ) -> Copied {
-    let mut arguments = Vec::new();
-    for ((topic, id), entries) in ends {
-        arguments.push([
+    for arguments in end_arguments(ends) {
+        files.edit(&["set-ends", directory], &arguments).await?;
+    }
+    Ok(())
+}
+
+/// The arguments of each `set-ends` command.
+pub fn end_arguments(ends: &BTreeMap<Queue, Range<u64>>) -> Vec<Vec<String>> {
+    let words = |((topic, id), entries): (&Queue, &Range<u64>)| {
+        [
             format!("{topic}/{id}"),
             entries.start.to_string(),
             entries.end.to_string(),
-        ]);
-    }
-    for chunk in arguments.chunks(QUEUES_PER_COMMAND) {
-        files
-            .edit(&["set-ends", directory], chunk.as_flattened())
-            .await?;
-    }
-    Ok(())
+        ]
+    };
+    let arguments: Vec<_> = ends.iter().map(words).collect();
+    arguments
+        .chunks(QUEUES_PER_COMMAND)
+        .map(<[_]>::concat)
+        .collect()
 }

@@ -2,7 +2,7 @@
 # The hook runs it through pods/exec: store.sh COMMAND [ARGUMENT...]
 # shellcheck shell=sh
 set -eu
-data=/data
+data="${MIDSHIPS_STORE_VOLUME:-/data}"
 command="$1"
 shift
 
@@ -78,6 +78,19 @@ complete_stage() {
 # Sets the length of the file $1 to $2 bytes.
 resize() {
   dd if=/dev/null of="$1" bs=1 seek="$2" 2>/dev/null
+}
+
+# Prints the length of the file $1. Not every image has stat, and some versions of wc read the whole file.
+length() {
+  # shellcheck disable=SC2012
+  ls -ln "$1" | { read -r _ _ _ _ bytes _ && echo "$bytes"; }
+}
+
+# Drops what was staged elsewhere than in $1.
+drop_other_stages() {
+  for other in "$data"/restore/*; do
+    [ "$other" = "$data/$1" ] || rm -rf "$other"
+  done
 }
 
 # Cuts the queue in the directory $1 at the offset $2, and pads it up to $3. A file has $entries entries of 20 bytes.
@@ -211,9 +224,7 @@ case "$command" in
     if [ $# = 0 ]; then pack; else pack_databases "$@"; fi
     ;;
   receive) # NAME STAGE
-    for other in "$data"/restore/*; do
-      [ "$other" = "$data/$2" ] || rm -rf "$other"
-    done
+    drop_other_stages "$2"
     mkdir -p "$data/restore/incoming-$1" "$data/$2/commitlog" "$data/$2/consumequeue" "$data/$2/index"
     cd "$data/restore/incoming-$1"
     tar -xf -
@@ -259,6 +270,43 @@ case "$command" in
       mv "$stage" "$data/seed"
     fi
     rm -rf "$data/restore"
+    ;;
+  open-stage) # STAGE
+    drop_other_stages "$1"
+    rm -rf "$data/replacement" "$data/$1/consumequeue"
+    mkdir -p "$data/$1/commitlog" "$data/$1/consumequeue" "$data/$1/config"
+    cd "$data/$1/commitlog"
+    for file in *; do
+      [ ! -f "$file" ] || echo "$file $(length "$file")"
+    done
+    ;;
+  write) # FILE BLOCK LENGTH
+    # The position is explicit, so the command of a killed Job can only write the same bytes again.
+    [ "$2" != 0 ] || rm -f "$data/$1"
+    head -c "$3" | dd of="$data/$1" bs=65536 seek="$2" conv=notrunc 2>/dev/null || true
+    if [ "$(length "$data/$1")" -lt $(($2 * 65536 + $3)) ]; then
+      echo "$1 is incomplete: the volume is full, or the connection was lost" >&2
+      exit 1
+    fi
+    ;;
+  offer) # STAGE FILE_SIZE
+    if cd "$data/$1" 2>/dev/null && [ -f checkpoint ]; then
+      for file in commitlog/*; do
+        [ ! -f "$file" ] || resize "$file" "$2"
+      done
+      # The first file starts crash recovery, which builds the queues and the index.
+      touch abort lock
+      echo "$1" >midships-restored
+      sync
+      mv "$data/$1" "$data/replacement"
+      rm -rf "$data/restore"
+    fi
+    for place in replacement store; do
+      [ "$(cat "$data/$place/midships-restored" 2>/dev/null)" != "$1" ] || echo "$place"
+    done
+    ;;
+  load-replacement)
+    [ ! -d "$data/replacement" ] || restart
     ;;
   load-seed)
     [ ! -d "$data/seed" ] || restart

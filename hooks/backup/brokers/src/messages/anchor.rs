@@ -1,0 +1,58 @@
+//! Identifies the last recorded message of a group. A broker that has the same message at the same offset continues the same log.
+
+use midships_client_rocketmq::commit_log::Record;
+use midships_client_rocketmq::{CallError, Client, MessageReply, MessageRequest};
+
+/// The ID of a cursor. It is empty before the first message.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(super) struct Anchor(pub String);
+
+impl Anchor {
+    fn new(position: u64, (stored, born): (i64, i64), queue: u32, offset: u64) -> Self {
+        Self(format!("{position}:{stored}:{born}:{queue}:{offset}"))
+    }
+
+    pub fn of(record: &Record) -> Self {
+        Self::new(
+            record.log_offset,
+            (record.stored, record.born),
+            record.queue,
+            record.offset,
+        )
+    }
+
+    /// The commit log offset of its message.
+    pub fn position(&self) -> Option<u64> {
+        self.0.split_once(':')?.0.parse().ok()
+    }
+
+    /// Whether a broker has the message. An error proves nothing.
+    pub async fn is_held_by(&self, client: &Client, address: &str) -> Result<bool, CallError> {
+        let Some(log_offset) = self.position() else {
+            return Ok(true);
+        };
+        match client
+            .call_for_messages(address, &MessageRequest::View { log_offset })
+            .await
+        {
+            Ok(MessageReply::Messages(found)) => Ok(found.iter().any(|it| {
+                Self::new(log_offset, (it.stored, it.born), it.queue, it.offset) == *self
+            })),
+            // In the middle of another message, a broker takes any four bytes for a length.
+            Err(CallError::Declined { remark, .. })
+                if ["can not find message", "IllegalArgument"]
+                    .iter()
+                    .any(|it| remark.contains(it)) =>
+            {
+                Ok(false)
+            }
+            Err(CallError::NoAnswer { source, .. })
+                if source.kind() == std::io::ErrorKind::InvalidData =>
+            {
+                Ok(false)
+            }
+            Ok(_) | Err(CallError::Malformed { .. }) => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+}

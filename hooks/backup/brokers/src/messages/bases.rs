@@ -1,0 +1,198 @@
+//! Takes a chain's bases, and applies the retention after each. A base has no messages: it names where they start in the log.
+
+use std::collections::BTreeMap;
+use std::sync::OnceLock;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use midships_backup::Result;
+use midships_backup::continuous::recorder::{Trimming, microseconds};
+use midships_backup::continuous::{Base, now};
+use midships_backup::metadata::{self, Document, Export};
+use midships_backup::waiting::locked;
+use midships_engine::step::Problem;
+use midships_engine::task::{Control, Task};
+
+use super::format::{FORMAT, GroupOrigin, Origin, PRODUCT, Sample};
+use super::session::Session;
+use super::survey::{Brokers, Member};
+use super::tables::queue_count;
+use crate::block_on;
+
+const POLL: Duration = Duration::from_millis(100);
+const RETRY: Duration = Duration::from_secs(10);
+/// How often the accounts are compared with those of the newest base.
+const ACCOUNTS_INTERVAL: Duration = Duration::from_mins(1);
+
+/// Returns when the chain ends or is closed.
+pub(super) fn run(session: &Session) {
+    let (writer, settings) = (session.writer, session.writer.reporter.settings());
+    let task = Task {
+        name: "take_base",
+        yields: false,
+        log: settings.log,
+    };
+    let (mut newest, mut trimming) = (writer.newest_base, Trimming::default());
+    // A process takes a base of its own, because it knows the accounts of no earlier one.
+    let (mut last, mut next_attempt, mut next_comparison) =
+        (None::<Origin>, Instant::now(), Instant::now());
+    loop {
+        sleep(POLL);
+        let state = writer.queue.state();
+        if !state.is_recording() {
+            return;
+        }
+        if !state.is_store_up
+            || state.is_late
+            || state.head.through == 0
+            || Instant::now() < next_attempt
+        {
+            continue;
+        }
+        let changed = state
+            .head
+            .logs()
+            .iter()
+            .map(|log| log.since)
+            .max()
+            .unwrap_or(0);
+        drop(state);
+        let mut is_due = last.as_ref().is_none_or(|it| {
+            changed > it.time || now() - it.time > microseconds(settings.base_interval)
+        });
+        if !is_due && Instant::now() >= next_comparison {
+            next_comparison = Instant::now() + ACCOUNTS_INTERVAL;
+            is_due = session
+                .site
+                .accounts()
+                .is_ok_and(|accounts| last.as_ref().is_some_and(|it| it.accounts != accounts));
+        }
+        if !is_due {
+            writer.trim(newest, &mut trimming);
+            continue;
+        }
+        let taken = OnceLock::new();
+        let outcome = task.run_detached(&|control| {
+            let (id, ready, origin) = take(control, session)?;
+            taken.get_or_init(|| (ready, origin));
+            Ok(format!("created base {id}"))
+        });
+        writer
+            .reporter
+            .outcome("base", &outcome.problem().cloned().map_or(Ok(()), Err));
+        if let Some((ready, origin)) = taken.into_inner() {
+            writer.queue.state().ready.get_or_insert(ready);
+            (newest, trimming) = (Some(ready), Trimming::default());
+            last = Some(Origin {
+                groups: Vec::new(),
+                ..origin
+            });
+            next_comparison = Instant::now() + ACCOUNTS_INTERVAL;
+        } else {
+            next_attempt = Instant::now() + RETRY;
+        }
+    }
+}
+
+/// Returns the base's ID, its earliest time and its document.
+fn take(control: &Control, session: &Session) -> Result<(String, i64, Origin)> {
+    let (mut origin, first_segment) = list_groups(session).ok_or_else(scaling)?;
+    let brokers = session.site.brokers()?;
+    if brokers.groups.len() != origin.groups.len() {
+        return Err(scaling());
+    }
+    for (number, group) in origin.groups.iter_mut().enumerate() {
+        group.ends = block_on(queue_ends(&brokers, number, &group.sample))?;
+    }
+    origin.accounts = session.site.accounts()?;
+    let version = origin.groups.iter().map(|group| group.sample.version).max();
+    let content = serde_json::to_vec(&origin)
+        .map_err(|error| Problem::new("base", error, "report this midships bug"))?;
+    let export = Export {
+        product: PRODUCT.to_owned(),
+        version: version.unwrap_or_default().to_string(),
+        documents: vec![Document {
+            name: "base.json".to_owned(),
+            content,
+            items: origin.groups.len() as u64,
+        }],
+    };
+    let ready = now().max(session.writer.queue.state().head.last_frame);
+    let manifest = session.writer.create_base(control, &|draft| {
+        let mut contents = metadata::write(draft, export.clone())?;
+        Base::mark(&mut contents, ready, first_segment);
+        Ok(contents)
+    })?;
+    Ok((manifest.id, ready, origin))
+}
+
+fn scaling() -> Problem {
+    Problem::new(
+        "base",
+        "the broker groups have just changed",
+        "wait for the recorder to take another",
+    )
+}
+
+/// The groups without their queue ends, and the first segment that they need. `None` while one has no sample or no copy.
+fn list_groups(session: &Session) -> Option<(Origin, u64)> {
+    let (groups, state) = (locked(&session.groups), &mut *session.writer.queue.state());
+    state.head.last_frame = now().max(state.head.last_frame);
+    let mut origin = Origin {
+        format: FORMAT,
+        time: state.head.last_frame,
+        ..Origin::default()
+    };
+    let mut first_segment = state.head.segments;
+    for (group, log) in groups
+        .iter()
+        .zip(state.head.logs_mut())
+        .filter(|(_, log)| !log.is_removed)
+    {
+        let (sampled, sample) = locked(&group.sample).clone()?;
+        let needed = log
+            .marks
+            .iter()
+            .rposition(|(offset, _)| *offset <= sample.start);
+        log.marks.drain(..needed.unwrap_or(0));
+        let &(offset, segment) = log.marks.first()?;
+        first_segment = first_segment.min(segment);
+        origin.groups.push(GroupOrigin {
+            since: log.since,
+            start: offset.max(sample.start),
+            sampled,
+            sample,
+            ends: BTreeMap::new(),
+        });
+    }
+    Some((origin, first_segment))
+}
+
+/// Some system queues have offsets, but no topic.
+async fn queue_ends(
+    brokers: &Brokers,
+    number: usize,
+    sample: &Sample,
+) -> Result<BTreeMap<String, BTreeMap<u32, u64>>> {
+    let mut ends = BTreeMap::<_, BTreeMap<_, _>>::new();
+    for (name, topic) in sample.tables.topics()? {
+        ends.insert(
+            name,
+            (0..queue_count(&topic)).map(|queue| (queue, 0)).collect(),
+        );
+    }
+    for (key, queues) in sample.tables.offsets()? {
+        let topic = key.split('@').next().unwrap_or_default();
+        ends.entry(topic.to_owned())
+            .or_default()
+            .extend(queues.into_keys().map(|queue| (queue, 0)));
+    }
+    let members = brokers.members(number).await;
+    let master = Member::master(&members, number)?;
+    for (topic, queues) in &mut ends {
+        for (queue, end) in queues {
+            *end = brokers.queue_end(&master.address, topic, *queue).await?;
+        }
+    }
+    Ok(ends)
+}

@@ -1,0 +1,307 @@
+//! Verifies a recording up to a time, and produces the files of each group's store as of then.
+
+use std::collections::BTreeMap;
+
+use midships_backup::Result;
+use midships_backup::codec::Identities;
+use midships_backup::continuous::{Archive, Base, Chain, Frame, Timeline, shown};
+use midships_backup::metadata;
+use midships_backup::source::Source;
+use midships_backup::store::Store;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use serde::{Deserialize, Serialize};
+
+use super::format::{FORMAT, Origin, PRODUCT, SAMPLE, SKEW, Sample};
+use super::group::{GroupPlan, LogCopy};
+use super::scan::{Scan, damaged};
+use super::tables::is_compacted;
+use crate::document;
+
+/// The size limit of a sample, as of a base.
+const MAX_SAMPLE: usize = 64 << 20;
+
+/// Where a recording is cut.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Point {
+    pub(super) time: i64,
+    /// The end of a window includes all that had arrived, whatever the brokers' clocks said. This is then the time of its last frame.
+    pub(super) last_frame: Option<i64>,
+}
+
+impl Point {
+    /// Its time, in RFC 3339 format.
+    #[must_use]
+    pub fn time(self) -> String {
+        shown(self.time)
+    }
+}
+
+/// What has been recorded for a release, and the keys to read it.
+pub struct Recording {
+    timeline: Timeline,
+    identities: Identities,
+    release: Store,
+}
+
+/// A verified recording.
+pub struct Plan<'a> {
+    /// By number.
+    pub groups: Vec<GroupPlan>,
+    chain: &'a Chain,
+    base: &'a Base,
+    identities: &'a Identities,
+    /// The time of the last frame that is needed.
+    horizon: i64,
+}
+
+/// A refusal names the nearest times that can be restored.
+#[allow(clippy::missing_errors_doc, reason = "the comment above")]
+impl Recording {
+    /// Reads the chains of a release's directory, once a running recorder has stored the messages up to `time`. The empty windows of the
+    /// installation `target` are left out, because they show the release that waits for the restore.
+    pub fn read(
+        control: &Control,
+        release: Store,
+        identities: Identities,
+        time: i64,
+        target: &str,
+    ) -> Result<Self> {
+        let read = || {
+            let mut timeline = Archive::beside(&release)?.timeline()?;
+            timeline
+                .chains
+                .retain(|chain| chain.head.installation != target || chain.head.keys > 0);
+            Ok::<_, Problem>(timeline)
+        };
+        let mut timeline = read()?;
+        if timeline.await_writes(control, time)? {
+            timeline = read()?;
+        }
+        Ok(Self {
+            timeline,
+            identities,
+            release,
+        })
+    }
+
+    /// The end of the newest window, unless the brokers had lost their messages before it.
+    pub fn latest(&self, control: &Control) -> Result<Point> {
+        self.end(self.timeline.end_of_latest(control, &self.release)?)
+    }
+
+    /// The end of a window; without an ID, of the newest.
+    pub fn end_of(&self, control: &Control, id: Option<&str>) -> Result<Point> {
+        match id.or_else(|| Some(self.timeline.windows().next_back()?.0.id.as_str())) {
+            Some(id) => self.end(self.timeline.end_of(&self.release, id)?),
+            None => self.latest(control),
+        }
+    }
+
+    /// A time within a window, in Unix microseconds.
+    pub fn at(&self, time: i64) -> Result<Point> {
+        Ok(Point {
+            time: self.timeline.within_window(&self.release, time)?,
+            last_frame: None,
+        })
+    }
+
+    fn end(&self, time: i64) -> Result<Point> {
+        let (chain, _) = self.timeline.origin(&self.release, time)?;
+        Ok(Point {
+            time,
+            last_frame: Some(chain.head.last_frame),
+        })
+    }
+
+    fn origin(&self, control: &Control, point: Point) -> Result<(&Chain, &Base, Origin)> {
+        let (chain, base) = self.timeline.origin(&self.release, point.time)?;
+        let source = Source::backup(
+            &chain.base_store(),
+            &base.manifest.id,
+            self.identities.clone(),
+        )?;
+        source.require_product(&[PRODUCT])?;
+        let origin = Origin::deserialize(document::parse(&metadata::read(control, &source)?)?);
+        // The parser's message could quote a password.
+        let origin =
+            origin.map_err(|_| damaged(format!("base {} is invalid", base.manifest.id)))?;
+        if origin.format > FORMAT {
+            let why = format!("it has the newer format {}", origin.format);
+            return Err(Problem::new(
+                &self.release,
+                why,
+                "restore with a newer chart",
+            ));
+        }
+        Ok((chain, base, origin))
+    }
+
+    /// The metadata document with the users, the ACLs and the name server values of a point.
+    pub fn accounts(&self, control: &Control, point: Point) -> Result<Option<String>> {
+        Ok(self.origin(control, point)?.2.accounts)
+    }
+
+    /// Reads and checks everything that a point needs.
+    pub fn verify(&self, control: &Control, point: Point) -> Result<Plan<'_>> {
+        let (chain, base, origin) = self.origin(control, point)?;
+        let late = chain.late_period(point.time);
+        if let Some((from, _)) = late {
+            let lack = if point.time > chain.head.through {
+                "messages and offsets"
+            } else {
+                "offsets and topics"
+            };
+            control.log(&format!("WARNING: the recorder was behind at that time, so a broker group may lack {lack} after {}", shown(from)));
+        }
+        let horizon = point
+            .last_frame
+            .unwrap_or(late.map_or(point.time, |(_, to)| to).saturating_add(SKEW));
+        control.begin(
+            &format!("verifying the recording up to {}", point.time()),
+            0,
+        );
+        let mut reader = Reader::new(origin, point);
+        chain.read_log(control, &self.identities, base, horizon, &mut |frame| {
+            reader.add(&frame)
+        })?;
+        let groups = reader.finish()?;
+        for (name, _) in groups
+            .iter()
+            .flat_map(|group| &group.topics)
+            .filter(|(_, topic)| is_compacted(topic))
+        {
+            control.log(&format!("WARNING: topic {name} is compacted, so it lacks the messages that had left the commit log"));
+        }
+        Ok(Plan {
+            groups,
+            chain,
+            base,
+            identities: &self.identities,
+            horizon,
+        })
+    }
+}
+
+/// Passes each frame to the scan of its group.
+pub(super) struct Reader {
+    point: Point,
+    /// When the base listed its groups.
+    listed: i64,
+    scans: BTreeMap<u32, Scan>,
+    /// The pieces of a sample. Those of different samples never mix.
+    pieces: Vec<u8>,
+}
+
+impl Reader {
+    pub fn new(origin: Origin, point: Point) -> Self {
+        Self {
+            point,
+            listed: origin.time,
+            scans: (0..)
+                .zip(origin.groups.into_iter().map(Scan::of_base))
+                .collect(),
+            pieces: Vec::new(),
+        }
+    }
+
+    pub fn add(&mut self, frame: &Frame) -> Result<()> {
+        let (group, time, is_end) = (
+            frame.shard % SAMPLE,
+            self.point.time,
+            self.point.last_frame.is_some(),
+        );
+        if frame.time > self.listed {
+            self.scans
+                .entry(group)
+                .or_insert_with(|| Scan::added(frame.time - 1));
+        }
+        if frame.shard < SAMPLE {
+            let limit = if is_end { i64::MAX } else { time / 1_000 };
+            return self
+                .scans
+                .get_mut(&group)
+                .map_or(Ok(()), |scan| scan.add_bytes(frame, limit));
+        }
+        self.pieces.extend_from_slice(frame.bytes);
+        if self.pieces.len() > MAX_SAMPLE {
+            return Err(damaged("a sample is too large"));
+        }
+        if frame.offset > 0 {
+            return Ok(());
+        }
+        let pieces = std::mem::take(&mut self.pieces);
+        let Some(scan) = self.scans.get_mut(&group) else {
+            return Ok(());
+        };
+        let sample: Sample = serde_json::from_slice(&pieces).map_err(damaged)?;
+        let is_before_cut = is_end || frame.time <= time;
+        match sample.is_removed {
+            true if frame.time <= scan.origin.since => {}
+            true if is_before_cut => drop(self.scans.remove(&group)),
+            true => scan.is_cut = true,
+            false => scan.add_sample(frame.time, sample, is_before_cut)?,
+        }
+        Ok(())
+    }
+
+    pub fn finish(mut self) -> Result<Vec<GroupPlan>> {
+        // A group that was added after the cut has neither a message nor a sample before it.
+        while let Some(last) = self.scans.last_entry().filter(|it| {
+            it.get().origin.sample.file_size == 0
+                && it.get().topics.is_empty()
+                && it.get().end == it.get().origin.start
+        }) {
+            last.remove();
+        }
+        if self.scans.is_empty()
+            || self
+                .scans
+                .keys()
+                .zip(0..)
+                .any(|(number, expected)| *number != expected)
+        {
+            return Err(damaged("a broker group is missing"));
+        }
+        self.scans.into_values().map(GroupPlan::of).collect()
+    }
+}
+
+impl Plan<'_> {
+    /// Reads the recording again, and passes each group's commit log to `write`, in order. The bytes are untrusted until this returns the
+    /// number of messages.
+    ///
+    /// # Errors
+    /// When the store or `write` fails.
+    pub fn copy_logs(
+        &self,
+        control: &Control,
+        write: &mut dyn FnMut(usize, &[u8]) -> Result<()>,
+    ) -> Result<u64> {
+        let (mut copies, mut output): (Vec<_>, _) =
+            (self.groups.iter().map(LogCopy::new).collect(), Vec::new());
+        self.chain.read_log(
+            control,
+            self.identities,
+            self.base,
+            self.horizon,
+            &mut |frame| {
+                let group = frame.shard as usize;
+                output.clear();
+                copies
+                    .get_mut(group)
+                    .map_or(Ok(()), |copy| copy.add(&frame, &mut output))?;
+                if output.is_empty() {
+                    Ok(())
+                } else {
+                    write(group, &output)
+                }
+            },
+        )?;
+        if !copies.iter().all(LogCopy::is_complete) {
+            return Err(damaged("it has changed since it was verified"));
+        }
+        Ok(copies.iter().map(|copy| copy.messages).sum())
+    }
+}

@@ -1,0 +1,134 @@
+//! Finds the messages that pop consumers have received and not acknowledged.
+//!
+//! A group's offset is already past them. Their checkpoints name the old cluster and broker, so a restored broker would not redeliver
+//! them. The restore moves the offset back instead.
+
+use std::collections::HashMap;
+
+use midships_client_rocketmq::commit_log::Record;
+use serde::Deserialize;
+
+use super::tables::Offsets;
+
+pub(super) const REVIVE_PREFIX: &str = "rmq_sys_REVIVE_LOG_";
+const REVIVE_GROUP: &str = "CID_RMQ_SYS_REVIVE_GROUP";
+
+/// The body of a checkpoint or of an acknowledgement.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Body {
+    #[serde(rename = "t")]
+    topic: String,
+    #[serde(rename = "c")]
+    group: String,
+    #[serde(rename = "q")]
+    queue: u32,
+    #[serde(rename = "so")]
+    start: i64,
+    #[serde(rename = "pt")]
+    time: i64,
+    #[serde(rename = "n")]
+    count: u8,
+    #[serde(rename = "d")]
+    distances: Option<Vec<i64>>,
+    #[serde(rename = "bm")]
+    acknowledged_bits: i64,
+    #[serde(rename = "ao")]
+    acknowledged: Option<i64>,
+    #[serde(rename = "aol")]
+    all_acknowledged: Vec<i64>,
+}
+
+impl Body {
+    fn open_offsets(&self) -> Vec<i64> {
+        let distance = |index: u8| {
+            self.distances
+                .as_ref()
+                .and_then(|it| it.get(usize::from(index)).copied())
+                .unwrap_or(index.into())
+        };
+        let open = (0..self.count.min(32)).filter(|index| self.acknowledged_bits >> index & 1 == 0);
+        open.map(|index| self.start.saturating_add(distance(index)))
+            .collect()
+    }
+}
+
+#[derive(Debug)]
+struct Checkpoint {
+    offsets: Vec<i64>,
+    /// Its queue and offset in the revive topic, once its invisible time is over.
+    expired: Option<(u32, u64)>,
+}
+
+/// The open checkpoints, by `TOPIC@GROUP`, queue, first offset and time.
+#[derive(Debug, Default)]
+pub(super) struct Pops(HashMap<(String, u32, i64, i64), Checkpoint>);
+
+impl Pops {
+    pub fn count(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Notes a record of a system topic. Checkpoints and acknowledgements pass through the timer topic, and then the revive topic.
+    pub fn note(&mut self, record: &Record) {
+        let has_expired = record.topic.starts_with(REVIVE_PREFIX);
+        if !has_expired && !record.property("REAL_TOPIC").starts_with(REVIVE_PREFIX) {
+            return;
+        }
+        let Ok(body) = serde_json::from_slice::<Body>(record.body) else {
+            return;
+        };
+        let key = (
+            format!("{}@{}", body.topic, body.group),
+            body.queue,
+            body.start,
+            body.time,
+        );
+        let is_checkpoint = record.property("TAGS") == "ck";
+        if is_checkpoint && record.property("TIMER_DEQUEUE_MS").is_empty() {
+            self.0.insert(
+                key.clone(),
+                Checkpoint {
+                    offsets: body.open_offsets(),
+                    expired: None,
+                },
+            );
+        }
+        let Some(checkpoint) = self.0.get_mut(&key) else {
+            return;
+        };
+        if is_checkpoint {
+            checkpoint.expired = has_expired.then_some((record.queue, record.offset));
+        }
+        checkpoint.offsets.retain(|offset| {
+            body.acknowledged != Some(*offset) && !body.all_acknowledged.contains(offset)
+        });
+        if checkpoint.offsets.is_empty() {
+            self.0.remove(&key);
+        }
+    }
+
+    /// Forgets the checkpoints whose messages the broker of this cluster has moved to a retry topic.
+    pub fn forget_revived(&mut self, cluster: &str, offsets: &Offsets) {
+        let revived = offsets.get(&format!("{REVIVE_PREFIX}{cluster}@{REVIVE_GROUP}"));
+        let is_revived = |(queue, offset): (u32, u64)| {
+            revived
+                .and_then(|it| it.get(&queue))
+                .is_some_and(|last| offset.cast_signed() <= *last)
+        };
+        self.0
+            .retain(|_, checkpoint| !checkpoint.expired.is_some_and(is_revived));
+    }
+
+    /// Moves each group back to its first open message.
+    pub fn rewind(&self, offsets: &mut Offsets) {
+        for ((key, queue, ..), checkpoint) in &self.0 {
+            let committed = offsets
+                .get_mut(key)
+                .and_then(|queues| queues.get_mut(queue));
+            if let Some((committed, first)) = committed.zip(checkpoint.offsets.iter().min()) {
+                *committed = (*first).min(*committed);
+            }
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! The recorder. Each broker group has a tap that appends to one local queue, and other threads upload it and take bases.
+
+use std::sync::Mutex;
+use std::thread;
+use std::time::Duration;
+
+use midships_backup::Result;
+use midships_backup::continuous::recorder::{Host, Pacing, Reporter, Writer};
+use midships_backup::continuous::{Head, now};
+use midships_engine::task::Control;
+
+use super::bases;
+use super::session::Session;
+use super::survey::Site;
+
+const RETRY: Duration = Duration::from_secs(1);
+
+/// Records until the host asks it to stop. It retries every failure, and reports it in the status.
+pub fn record(control: &Control, host: impl Host, site: &dyn Site) {
+    let reporter = Reporter::new(host);
+    let (mut may_resume, mut pacing) = (true, Pacing::new(reporter.settings().tick));
+    while !reporter.is_stopping() {
+        // Each new chain copies all retained messages, so repeated gaps are spaced out.
+        if !may_resume && pacing.wait(now()).is_some() {
+            thread::sleep(RETRY);
+            continue;
+        }
+        let started = start(&reporter, may_resume.then_some(&mut pacing));
+        reporter.outcome("start", &started);
+        let Ok(writer) = started else {
+            thread::sleep(RETRY);
+            continue;
+        };
+        let session = Session {
+            writer: &writer,
+            site,
+            groups: Mutex::default(),
+        };
+        thread::scope(|scope| {
+            let writer = &writer;
+            scope.spawn(|| writer.upload(control));
+            scope.spawn(|| bases::run(&session));
+            writer.run(control, &mut || {
+                session.confirm(control, &mut |group| {
+                    drop(scope.spawn(move || group.tap.run(writer)))
+                })
+            });
+        });
+        writer.finish();
+        if writer.queue.state().ready.is_none() {
+            pacing.note(now());
+        }
+        may_resume = false;
+    }
+}
+
+fn start<'a>(reporter: &'a Reporter, resumed: Option<&mut Pacing>) -> Result<Writer<'a>> {
+    if let Some(pacing) = resumed
+        && let Some(writer) = Writer::resume(reporter, pacing)?
+    {
+        return Ok(writer);
+    }
+    let mut head = Head::default();
+    head.installation = reporter.destination()?.installation;
+    Writer::begin(reporter, head)
+}

@@ -1,0 +1,207 @@
+//! The first pass over a group's frames, which finds where its log is cut and what its queues and tables were then.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use midships_backup::Result;
+use midships_backup::continuous::Frame;
+use midships_client_rocketmq::commit_log::{Record, Splitter};
+use midships_client_rocketmq::system::is_system_topic;
+use midships_engine::step::Problem;
+
+use super::format::{GroupOrigin, Sample};
+use super::pops::Pops;
+use super::tables::{OFFSETS, TOPICS, Tables};
+use super::timers::{self, Timers};
+
+/// The most samples that wait for the log, which bounds the memory. Later ones are merged.
+const MAX_WAITING: usize = 32;
+/// With more open checkpoints than this, every sample is searched for finished ones.
+const MANY_POPS: usize = 10_000;
+
+pub(super) fn damaged(why: impl std::fmt::Display) -> Problem {
+    Problem::new(
+        "the recording",
+        why,
+        "restore to an earlier time, or choose another window from `backup list`",
+    )
+}
+
+/// Adds the new bytes of a frame. A log that was copied again repeats earlier ones.
+pub(super) fn extend(log: &mut Splitter, frame: &Frame) -> Result<()> {
+    let known = log.end().checked_sub(frame.offset).ok_or_else(|| {
+        damaged(format!(
+            "a commit log lacks the bytes at offset {}",
+            log.end()
+        ))
+    })?;
+    log.push(
+        frame
+            .bytes
+            .get(known.try_into().unwrap_or(usize::MAX)..)
+            .unwrap_or_default(),
+    );
+    Ok(())
+}
+
+/// The last message of a queue.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Last {
+    pub position: u64,
+    pub offset: u64,
+}
+
+/// What the log has of one topic.
+#[derive(Debug, Default)]
+pub(super) struct Topic {
+    pub queues: BTreeMap<u32, Last>,
+    /// Its messages before this offset were deleted with an earlier topic of the same name. Recovery would queue them again.
+    pub deleted_before: u64,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Scan {
+    /// Its `sample` moves forward.
+    pub origin: GroupOrigin,
+    /// The offset after the last message before the cut.
+    pub end: u64,
+    pub topics: BTreeMap<String, Topic>,
+    pub timers: Timers,
+    pub pops: Pops,
+    /// The last topic table, even if it is from after the cut.
+    pub last_topics: Tables,
+    /// The first sample, even if it is from after the cut.
+    pub first_sample: Option<Sample>,
+    pub is_cut: bool,
+    /// The `before` and the `end` of the base's sample.
+    pub base: (u64, u64),
+    log: Option<Splitter>,
+    waiting: VecDeque<Sample>,
+}
+
+impl Scan {
+    pub fn of_base(origin: GroupOrigin) -> Self {
+        Self {
+            end: origin.start,
+            base: (origin.sample.before, origin.sample.end),
+            log: Some(Splitter::new(origin.start)),
+            origin,
+            ..Self::default()
+        }
+    }
+
+    /// A group that was added after this time.
+    pub fn added(since: i64) -> Self {
+        Self {
+            origin: GroupOrigin {
+                since,
+                sampled: since,
+                ..GroupOrigin::default()
+            },
+            ..Self::default()
+        }
+    }
+
+    /// Takes the messages of a frame that were stored by `limit`, in Unix milliseconds.
+    pub fn add_bytes(&mut self, frame: &Frame, limit: i64) -> Result<()> {
+        if self.is_cut || frame.time <= self.origin.since {
+            return Ok(());
+        }
+        let mut log = self.log.take().unwrap_or_else(|| {
+            (self.origin.start, self.end) = (frame.offset, frame.offset);
+            Splitter::new(frame.offset)
+        });
+        extend(&mut log, frame)?;
+        while let Some((bytes, record)) = log.take(u64::MAX).map_err(damaged)? {
+            let Some(record) = record else { continue };
+            // The base's tables refer to the messages before them, whatever the broker's clock says.
+            self.is_cut = record.stored > limit && record.log_offset >= self.base.1;
+            if self.is_cut {
+                break;
+            }
+            self.end = record.log_offset.saturating_add(bytes.len() as u64);
+            self.note(&record);
+        }
+        self.log = Some(log);
+        self.apply_samples()
+    }
+
+    fn note(&mut self, record: &Record) {
+        if !record.is_queued() {
+            return;
+        }
+        let is_system = is_system_topic(&record.topic, |_| false);
+        if is_system {
+            self.pops.note(record);
+        }
+        if record.topic == timers::TOPIC {
+            return self.timers.note(record);
+        }
+        if !self.topics.contains_key(&*record.topic) {
+            self.topics
+                .insert(record.topic.to_string(), Topic::default());
+        }
+        let Some(topic) = self.topics.get_mut(&*record.topic) else {
+            return;
+        };
+        let last = Last {
+            position: record.log_offset,
+            offset: record.offset,
+        };
+        let restarted = topic
+            .queues
+            .insert(record.queue, last)
+            .filter(|_| record.offset == 0);
+        let end_at_base = self
+            .origin
+            .ends
+            .get(&*record.topic)
+            .and_then(|ends| ends.get(&record.queue));
+        let is_gone =
+            record.log_offset < self.base.0 && end_at_base.is_some_and(|end| record.offset >= *end);
+        if let Some(deleted) = is_gone.then_some(last).or(restarted).filter(|_| !is_system) {
+            topic.deleted_before = topic.deleted_before.max(deleted.position + 1);
+        }
+    }
+
+    /// Takes a sample. Unless it is from before the cut, it only describes what was created just before.
+    pub fn add_sample(&mut self, time: i64, sample: Sample, is_before_cut: bool) -> Result<()> {
+        if time <= self.origin.sampled {
+            if self.pops.count() > MANY_POPS && time > self.origin.since && sample.end <= self.end {
+                self.pops
+                    .forget_revived(&sample.names[0], &sample.tables.offsets()?);
+            }
+            return Ok(());
+        }
+        if self.origin.sample.file_size == 0 && self.first_sample.is_none() {
+            self.first_sample = Some(sample.clone());
+        }
+        self.last_topics.0.extend(
+            sample
+                .tables
+                .0
+                .get_key_value(TOPICS)
+                .map(|(name, text)| (name.clone(), text.clone())),
+        );
+        if !is_before_cut {
+            return Ok(());
+        }
+        let is_full = self.waiting.len() >= MAX_WAITING;
+        match self.waiting.back_mut() {
+            Some(last) if is_full => last.update(sample),
+            _ => self.waiting.push_back(sample),
+        }
+        self.apply_samples()
+    }
+
+    /// A sample counts once the log has every message that it may refer to.
+    fn apply_samples(&mut self) -> Result<()> {
+        while let Some(sample) = self.waiting.pop_front_if(|sample| sample.end <= self.end) {
+            if self.pops.count() > MANY_POPS && sample.tables.0.contains_key(OFFSETS) {
+                self.pops
+                    .forget_revived(&sample.names[0], &sample.tables.offsets()?);
+            }
+            self.origin.sample.update(sample);
+        }
+        Ok(())
+    }
+}

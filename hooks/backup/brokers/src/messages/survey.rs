@@ -1,0 +1,229 @@
+//! Asks the brokers for their roles and logs, and decides which of them a recorder may follow.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures::future::join_all;
+use midships_backup::Result;
+use midships_backup::continuous::now;
+use midships_client_rocketmq::commit_log::CommitLog;
+use midships_client_rocketmq::{
+    Answer, CallError, Client, MessageReply, MessageRequest, ProductVersion, Reply, Request,
+};
+use midships_engine::step::Problem;
+use midships_model::rocketmq::recording::is_recordable;
+use midships_operations_rocketmq::view::{BrokerSettings, ID_SETTING};
+
+use super::tables::Tables;
+
+/// Where a recorder finds the brokers. It asks at each tick, so that it follows scaling and new credentials.
+pub trait Site: Sync {
+    /// The brokers.
+    ///
+    /// # Errors
+    /// When their credentials are unreadable.
+    fn brokers(&self) -> Result<Brokers>;
+
+    /// See [`crate::rocketmq::Rocketmq::export_accounts`]. `None` for brokers that belong to no release.
+    ///
+    /// # Errors
+    /// When they cannot be read.
+    fn accounts(&self) -> Result<Option<String>>;
+}
+
+/// The brokers of a release.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Brokers {
+    /// A client with their credentials and TLS settings.
+    pub client: Client,
+    /// The addresses of each group.
+    pub groups: Vec<Vec<String>>,
+}
+
+/// A broker that has responded.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Member {
+    /// Its address.
+    pub address: String,
+    /// Its version.
+    pub version: ProductVersion,
+    /// The extent of its commit log.
+    pub log: CommitLog,
+    pub(super) settings: BTreeMap<String, String>,
+}
+
+pub(super) fn unavailable(address: &str, error: &CallError) -> Problem {
+    Problem::new(
+        address,
+        error.after_address(address),
+        "check that the broker is ready",
+    )
+}
+
+impl Brokers {
+    /// The brokers at these addresses.
+    #[must_use]
+    pub fn new(client: Client, groups: Vec<Vec<String>>) -> Self {
+        Self { client, groups }
+    }
+
+    async fn call(&self, address: &str, request: Request) -> Result<Answer> {
+        self.client
+            .call(address, &request)
+            .await
+            .map_err(|error| unavailable(address, &error))
+    }
+
+    pub(super) async fn log(&self, address: &str) -> Result<CommitLog> {
+        let log = match self.call(address, Request::RuntimeInformation).await?.reply {
+            Reply::Runtime(table) => CommitLog::of(&table),
+            _ => None,
+        };
+        log.ok_or_else(|| {
+            Problem::new(
+                address,
+                "it did not report its commit log",
+                "check that it is a broker",
+            )
+        })
+    }
+
+    async fn member(&self, address: &str) -> Result<Member> {
+        let Answer { version, reply } = self.call(address, Request::BrokerConfiguration).await?;
+        let settings = match reply {
+            Reply::Configuration(settings) => settings,
+            _ => BTreeMap::new(),
+        };
+        Ok(Member {
+            address: address.to_owned(),
+            version,
+            log: self.log(address).await?,
+            settings,
+        })
+    }
+
+    /// Each broker of a group, or why it did not respond.
+    pub async fn members(&self, group: usize) -> Vec<Result<Member>> {
+        join_all(
+            self.groups[group]
+                .iter()
+                .map(|address| self.member(address)),
+        )
+        .await
+    }
+
+    /// The tables of a master.
+    ///
+    /// # Errors
+    /// When it does not respond.
+    pub async fn tables(&self, master: &Member) -> Result<Tables> {
+        let tables = Tables::read(
+            &self.client,
+            &master.address,
+            master.version,
+            master.setting("timerWheelEnable") == "true",
+        )
+        .await;
+        tables.map_err(|error| unavailable(&master.address, &error))
+    }
+
+    /// The offset of a queue's next message.
+    ///
+    /// # Errors
+    /// When the broker does not respond.
+    pub async fn queue_end(&self, address: &str, topic: &str, queue: u32) -> Result<u64> {
+        let request = MessageRequest::Bound {
+            topic: topic.to_owned(),
+            queue,
+            is_end: true,
+        };
+        match self.client.call_for_messages(address, &request).await {
+            Ok(MessageReply::Offset(offset)) => Ok(offset),
+            Ok(_) => Err(Problem::new(
+                address,
+                "it did not report a queue's end",
+                "check that it is a broker",
+            )),
+            Err(error) => Err(unavailable(address, &error)),
+        }
+    }
+}
+
+impl Member {
+    /// The only master among the members of a group.
+    ///
+    /// # Errors
+    /// When none has responded, or an election is under way.
+    pub fn master(members: &[Result<Self>], group: usize) -> Result<&Self> {
+        let mut masters = members.iter().flatten().filter(|member| member.is_master());
+        match (
+            masters.next(),
+            masters.next(),
+            members.iter().find_map(|it| it.as_ref().err()),
+        ) {
+            (Some(master), None, _) => Ok(master),
+            (None, _, Some(problem)) => Err(problem.clone()),
+            _ => Err(Problem::new(
+                format!("broker group {group}"),
+                "it does not have exactly one master",
+                "run `doctor`",
+            )),
+        }
+    }
+
+    pub(super) fn setting(&self, key: &str) -> &str {
+        self.settings.get(key).map_or("", String::as_str)
+    }
+
+    pub(super) fn is_master(&self) -> bool {
+        self.setting(ID_SETTING) == "0"
+    }
+
+    pub(super) fn has_controllers(&self) -> bool {
+        self.setting("enableControllerMode") == "true"
+    }
+
+    /// The size of its commit log files.
+    #[must_use]
+    pub fn file_size(&self) -> u64 {
+        let size = |key| self.setting(key).parse().ok();
+        size("mappedFileSizeCommitLog")
+            .or_else(|| size("mapedFileSizeCommitLog"))
+            .unwrap_or(0)
+    }
+
+    /// A setting with which its commit log is not all of its messages and their progress, as `KEY=VALUE`.
+    #[must_use]
+    pub fn unsupported_setting(&self) -> Option<String> {
+        let (key, value) = self
+            .settings
+            .iter()
+            .find(|(key, value)| !is_recordable(key, value))?;
+        Some(format!("{key}={value}"))
+    }
+
+    pub(super) fn ha_address(&self) -> String {
+        let host = self.address.rsplit_once(':').map_or("", |(host, _)| host);
+        format!("{host}:{}", self.setting("haListenPort"))
+    }
+
+    /// Without controllers, a synchronous master takes any follower for a replica.
+    pub(super) fn may_be_followed(&self) -> bool {
+        let settings = BrokerSettings {
+            version: self.version,
+            properties: &self.settings,
+        };
+        self.has_controllers() || !self.is_master() || !settings.waits_for_replicas()
+    }
+
+    /// Whether it has every message of its master that has not expired. Brokers delete expired files independently of each other.
+    pub(super) fn is_whole(&self, master: &Self) -> bool {
+        let hours = self.setting("fileReservedTime").parse().unwrap_or(u64::MAX);
+        let retention = Duration::from_secs(hours.saturating_mul(3_600));
+        self.log
+            .retained_start(retention, now().unsigned_abs() / 1_000)
+            <= master.log.start
+    }
+}

@@ -1,0 +1,184 @@
+//! The state that a broker keeps outside its commit log, as the text of its files.
+
+use std::collections::BTreeMap;
+
+use midships_backup::Result;
+use midships_client_rocketmq::fastjson::{self, Key};
+use midships_client_rocketmq::{CallError, Client, ProductVersion};
+use midships_engine::step::Problem;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+
+pub(super) const TOPICS: &str = "topics.json";
+pub(super) const GROUPS: &str = "subscriptionGroup.json";
+pub(super) const OFFSETS: &str = "consumerOffset.json";
+const DELAYS: &str = "delayOffset.json";
+const MODES: &str = "messageRequestMode.json";
+/// Not a file: a [`TimerProgress`].
+pub(super) const TIMERS: &str = "timers";
+
+/// The request code of each table. Topics come last, so that they include those that the offsets name.
+const REQUESTS: [(&str, i32); 6] = [
+    (OFFSETS, 43),
+    (DELAYS, 45),
+    (TIMERS, 60),
+    (MODES, 402),
+    (GROUPS, 201),
+    (TOPICS, 21),
+];
+
+/// Consumer offsets by `TOPIC@GROUP` and queue ID.
+pub(super) type Offsets = BTreeMap<String, BTreeMap<u32, i64>>;
+
+/// How far a master has delivered timer messages.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct TimerProgress {
+    /// It has scheduled those before this offset of their queue.
+    pub offset: u64,
+    /// Of those, it has delivered all that were due before this time.
+    pub time: i64,
+}
+
+/// A master's topics, consumer groups, offsets and delivery progress, by file name.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(transparent)]
+pub struct Tables(pub(super) BTreeMap<String, String>);
+
+fn invalid(name: &str) -> Problem {
+    Problem::new(
+        name,
+        "this table of a broker cannot be read",
+        "report this midships bug with the RocketMQ version",
+    )
+}
+
+fn timer_progress(body: &[u8]) -> Option<String> {
+    let number = |at: usize| Some(i64::from_be_bytes(*body.get(at..)?.first_chunk()?));
+    let progress = TimerProgress {
+        time: number(0)?,
+        offset: number(24)?.try_into().ok()?,
+    };
+    Some(json!(progress).to_string())
+}
+
+impl Tables {
+    pub(super) async fn read(
+        client: &Client,
+        address: &str,
+        version: ProductVersion,
+        has_timers: bool,
+    ) -> std::result::Result<Self, CallError> {
+        let mut tables = BTreeMap::new();
+        for (name, code) in REQUESTS {
+            let exists = match name {
+                TIMERS => has_timers,
+                MODES => version >= ProductVersion::FIRST_OF_FIVE,
+                _ => true,
+            };
+            if exists {
+                let body = client.call_for_body(address, code, name).await?;
+                let text = match name {
+                    TIMERS => timer_progress(&body).unwrap_or_default(),
+                    _ => String::from_utf8_lossy(&body).into_owned(),
+                };
+                tables.insert(name.to_owned(), text);
+            }
+        }
+        Ok(Self(tables))
+    }
+
+    pub(super) fn update(&mut self, later: Self) {
+        self.0.extend(later.0);
+    }
+
+    pub(super) fn changes_since(&self, earlier: &Self) -> Self {
+        let changed = self
+            .0
+            .iter()
+            .filter(|(name, text)| earlier.0.get(*name) != Some(text));
+        Self(
+            changed
+                .map(|(name, text)| (name.clone(), text.clone()))
+                .collect(),
+        )
+    }
+
+    /// A table as standard JSON; `null` if it is absent.
+    pub(super) fn json(&self, name: &str) -> Result<Value> {
+        let Some(text) = self.0.get(name) else {
+            return Ok(Value::Null);
+        };
+        let value = fastjson::parse(text.as_bytes()).ok();
+        value
+            .and_then(|value| serde_json::from_str(&value.to_standard()).ok())
+            .ok_or_else(|| invalid(name))
+    }
+
+    /// The configuration of each topic.
+    pub(super) fn topics(&self) -> Result<Map<String, Value>> {
+        match self
+            .json(TOPICS)?
+            .get_mut("topicConfigTable")
+            .map(Value::take)
+        {
+            Some(Value::Object(topics)) => Ok(topics),
+            _ if self.0.contains_key(TOPICS) => Err(invalid(TOPICS)),
+            _ => Ok(Map::new()),
+        }
+    }
+
+    pub(super) fn offsets(&self) -> Result<Offsets> {
+        match self.json(OFFSETS)?.get("offsetTable") {
+            Some(table) => Offsets::deserialize(table).map_err(|_| invalid(OFFSETS)),
+            None => Ok(Offsets::new()),
+        }
+    }
+
+    pub(super) fn timer_progress(&self) -> Result<TimerProgress> {
+        let progress = Option::<TimerProgress>::deserialize(self.json(TIMERS)?);
+        Ok(progress.map_err(|_| invalid(TIMERS))?.unwrap_or_default())
+    }
+
+    /// The files that a restore does not change.
+    pub(super) fn unchanged_files(&self) -> impl Iterator<Item = (&'static str, String)> {
+        [DELAYS, MODES]
+            .into_iter()
+            .filter_map(|name| Some((name, self.0.get(name)?.clone())))
+    }
+}
+
+/// The text of `consumerOffset.json`, with the unquoted queue IDs that brokers write.
+pub(super) fn offsets_file(offsets: &Offsets) -> String {
+    let entry = |(id, offset): (&u32, &i64)| {
+        (
+            Key::Integer((*id).into()),
+            fastjson::Value::Integer(*offset),
+        )
+    };
+    let table = offsets.iter().map(|(key, queues)| {
+        (
+            key.as_str(),
+            fastjson::Value::Object(queues.iter().map(entry).collect()),
+        )
+    });
+    fastjson::Value::object([("offsetTable", fastjson::Value::object(table))]).to_fastjson()
+}
+
+/// The number of queues in the configuration of a topic.
+pub(super) fn queue_count(topic: &Value) -> u32 {
+    let count = topic["readQueueNums"]
+        .as_u64()
+        .max(topic["writeQueueNums"].as_u64());
+    count.and_then(|count| count.try_into().ok()).unwrap_or(0)
+}
+
+/// Whether a topic keeps messages after their commit log file has expired.
+pub(super) fn is_compacted(topic: &Value) -> bool {
+    topic["attributes"]["cleanup.policy"] == "COMPACTION"
+}
+
+/// Whether a topic has ordinary queue files.
+pub(super) fn has_simple_queues(topic: &Value) -> bool {
+    !is_compacted(topic) && topic["attributes"]["queue.type"] != "BatchCQ"
+}

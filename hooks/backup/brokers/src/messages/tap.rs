@@ -1,0 +1,218 @@
+//! Reads one group's commit log from the broker that the session offers.
+
+use std::io;
+use std::sync::Mutex;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use midships_backup::continuous::Frame;
+use midships_backup::continuous::recorder::{Queue, State, Writer};
+use midships_backup::waiting::locked;
+use midships_client_rocketmq::commit_log::{Record, Splitter};
+use midships_client_rocketmq::follower::Follower;
+
+use super::anchor::Anchor;
+
+const POLL: Duration = Duration::from_millis(50);
+/// Collects small messages into one frame.
+const BATCH: Duration = Duration::from_millis(20);
+/// How long a connection waits for room in the buffer. A broker cannot delete a file that it is sending.
+const PATIENCE: Duration = Duration::from_secs(1);
+/// The most bytes that wait for their confirmation by the other replicas.
+const MAX_UNCONFIRMED: u64 = 8 << 20;
+/// The distance between the marks of a log, and their number.
+const MARK_DISTANCE: u64 = 16 << 20;
+const MAX_MARKS: usize = 128;
+
+/// A broker to follow.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(super) struct Source {
+    /// Its HA port.
+    pub address: String,
+    pub has_controllers: bool,
+    /// Whether another replica could be elected, and lack bytes that this broker has.
+    pub awaits_confirmation: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Link {
+    pub source: Option<Source>,
+    /// The address of the last source that failed, and why.
+    pub failure: Option<(String, String)>,
+}
+
+pub(super) struct Tap {
+    group: usize,
+    pub link: Mutex<Link>,
+}
+
+/// The place in the chain at which a connection appends.
+#[derive(Eq, PartialEq)]
+struct Place {
+    since: i64,
+    offset: u64,
+}
+
+impl Tap {
+    pub fn new(group: usize) -> Self {
+        Self {
+            group,
+            link: Mutex::default(),
+        }
+    }
+
+    fn place(&self, state: &State) -> Place {
+        Place {
+            since: state.head.logs()[self.group].since,
+            offset: state.head.cursors[self.group].offset,
+        }
+    }
+
+    /// Reads until the chain ends or is closed.
+    pub fn run(&self, writer: &Writer) {
+        let mut last = None;
+        while writer.queue.state().is_recording() {
+            let source = locked(&self.link).source.clone();
+            let Some(source) = source.filter(|_| writer.queue.has_room()) else {
+                sleep(POLL);
+                continue;
+            };
+            if last.replace(source.clone()).as_ref() != Some(&source) {
+                writer.reporter.log(&format!(
+                    "group {}: recording from {}",
+                    self.group, source.address
+                ));
+            }
+            match self.read(&writer.queue, &source) {
+                Ok(()) => {}
+                Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                    let why = format!(
+                        "the commit log at {} is damaged, or differs from the recorded one: {error}",
+                        source.address
+                    );
+                    writer.queue.state().end(&why);
+                }
+                // The next tick chooses again, because the role may have changed.
+                Err(error) => {
+                    *locked(&self.link) = Link {
+                        source: None,
+                        failure: Some((source.address, error.to_string())),
+                    }
+                }
+            }
+        }
+    }
+
+    fn read(&self, queue: &Queue, source: &Source) -> io::Result<()> {
+        let state = queue.state();
+        let (mut place, recorded) = (
+            self.place(&state),
+            Anchor(state.head.cursors[self.group].id.clone()),
+        );
+        drop(state);
+        let mut log = Splitter::new(recorded.position().unwrap_or(place.offset));
+        let mut follower = Follower::connect(&source.address, source.has_controllers, &mut log)?;
+        let (mut expected, mut batch) = (recorded.position().map(|_| recorded), Vec::new());
+        while locked(&self.link).source.as_ref() == Some(source) && await_room(queue) {
+            let count = follower.receive(&mut log)?;
+            let is_waiting =
+                source.awaits_confirmation && log.end() - log.position() < MAX_UNCONFIRMED;
+            let limit = if is_waiting {
+                follower.confirmed()
+            } else {
+                u64::MAX
+            };
+            let mut last = None;
+            while log.position() < place.offset
+                && let Some((_, record)) = log.take(u64::MAX)?
+            {
+                if expected
+                    .take()
+                    .is_some_and(|anchor| record.as_ref().map(Anchor::of) != Some(anchor))
+                {
+                    return Err(io::Error::other(
+                        "its commit log differs from the recorded one",
+                    ));
+                }
+            }
+            if count > 0 && expected.is_none() {
+                locked(&self.link).failure = None;
+            }
+            while let Some((bytes, record)) = log.take(limit)? {
+                last = record
+                    .map(|_| batch.len()..batch.len() + bytes.len())
+                    .or(last);
+                batch.extend_from_slice(bytes);
+            }
+            let anchor =
+                last.and_then(|range| Record::parse(&batch[range]).as_ref().map(Anchor::of));
+            if !self.append(&mut queue.state(), &mut place, &batch, anchor) {
+                break;
+            }
+            batch.clear();
+            queue.seal_if_full();
+            if count < 16 << 10 {
+                sleep(BATCH);
+            }
+        }
+        Ok(())
+    }
+
+    /// Appends whole records. Returns `false` if the chain has ended, or the group's copy has started over.
+    fn append(
+        &self,
+        state: &mut State,
+        place: &mut Place,
+        records: &[u8],
+        anchor: Option<Anchor>,
+    ) -> bool {
+        if self.place(state) != *place || !state.is_recording() {
+            return false;
+        }
+        let segment = state.head.segments;
+        let marks = &mut state.head.logs_mut()[self.group].marks;
+        if marks
+            .last()
+            .is_some_and(|(offset, _)| place.offset >= offset + MARK_DISTANCE)
+        {
+            marks.push((place.offset, segment));
+        }
+        if marks.len() > MAX_MARKS {
+            // The mark whose neighbors are closest goes, which keeps the others evenly spaced.
+            let densest =
+                (1..MAX_MARKS).min_by_key(|index| marks[index + 1].0 - marks[index - 1].0);
+            marks.remove(densest.unwrap_or(1));
+        }
+        for piece in records.chunks(Frame::MAX_BYTES) {
+            if state
+                .push(
+                    self.group.try_into().unwrap_or(u32::MAX),
+                    place.offset,
+                    piece,
+                )
+                .is_none()
+            {
+                return false;
+            }
+            place.offset += piece.len() as u64;
+        }
+        let cursor = &mut state.head.cursors[self.group];
+        cursor.offset = place.offset;
+        if let Some(Anchor(id)) = anchor {
+            cursor.id = id;
+        }
+        true
+    }
+}
+
+fn await_room(queue: &Queue) -> bool {
+    let began = Instant::now();
+    while !queue.has_room() {
+        if began.elapsed() > PATIENCE {
+            return false;
+        }
+        queue.seal();
+        sleep(BATCH);
+    }
+    true
+}

@@ -1,0 +1,137 @@
+//! A broker's commit log: its extent, and its records.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::time::Duration;
+
+pub use crate::message::Record;
+
+/// Marks the unused end of a file.
+const BLANK: [u8; 4] = 0xcbd4_3194_u32.to_be_bytes();
+/// Twice the largest request, which bounds the memory for a damaged length.
+const MAX_RECORD: usize = 32 << 20;
+
+/// What a broker reports about its commit log.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct CommitLog {
+    /// The offset of its first byte.
+    pub start: u64,
+    /// The offset after its last byte.
+    pub end: u64,
+    /// How many bytes before the end the broker has not indexed, and so cannot serve.
+    pub unindexed: u64,
+    /// When the broker started, in milliseconds since 1970.
+    pub boot: u64,
+    /// When its oldest message was stored.
+    pub earliest: u64,
+}
+
+impl CommitLog {
+    /// Reads a broker's runtime information.
+    #[must_use]
+    pub fn of(runtime: &BTreeMap<String, String>) -> Option<Self> {
+        // An empty store reports -1.
+        let number = |key: &str| Some(runtime.get(key)?.parse::<i64>().ok()?.max(0).unsigned_abs());
+        Some(Self {
+            start: number("commitLogMinOffset").unwrap_or(0),
+            end: number("commitLogMaxOffset")?,
+            unindexed: number("dispatchBehindBytes").unwrap_or(0),
+            boot: number("bootTimestamp").unwrap_or(0),
+            earliest: number("earliestMessageTimeStamp").unwrap_or(0),
+        })
+    }
+
+    /// Its start, or 0 if all that precedes it has expired. Brokers delete expired files independently of each other.
+    #[must_use]
+    pub fn retained_start(&self, retention: Duration, now_milliseconds: u64) -> u64 {
+        let age = Duration::from_millis(now_milliseconds.saturating_sub(self.earliest));
+        if self.earliest > 0 && age > retention {
+            0
+        } else {
+            self.start
+        }
+    }
+
+    /// Whether indexing has not advanced since an `earlier` report, although the next message has arrived completely.
+    #[must_use]
+    pub fn is_stuck_since(&self, earlier: &Self, master: &Self) -> bool {
+        let indexed = |log: &Self| log.end.saturating_sub(log.unindexed);
+        earlier.unindexed > 0
+            && indexed(self) == indexed(earlier)
+            && earlier.end <= master.end
+            && self.end >= master.end
+    }
+}
+
+/// Cuts the bytes of a commit log into records.
+#[derive(Debug)]
+pub struct Splitter {
+    buffer: Vec<u8>,
+    taken: usize,
+    position: u64,
+}
+
+impl Splitter {
+    /// Starts at the offset of a record.
+    #[must_use]
+    pub fn new(position: u64) -> Self {
+        Self {
+            buffer: Vec::new(),
+            taken: 0,
+            position,
+        }
+    }
+
+    /// The offset of the next record.
+    #[must_use]
+    pub fn position(&self) -> u64 {
+        self.position
+    }
+
+    /// The offset after the last byte.
+    #[must_use]
+    pub fn end(&self) -> u64 {
+        self.position
+            .saturating_add((self.buffer.len() - self.taken) as u64)
+    }
+
+    /// Adds the next bytes.
+    pub fn push(&mut self, bytes: &[u8]) {
+        self.buffer.drain(..std::mem::take(&mut self.taken));
+        self.buffer.extend_from_slice(bytes);
+    }
+
+    /// Takes the next record if it is complete and ends by `limit`. The blank at the end of a file is no message.
+    ///
+    /// # Errors
+    /// When the bytes are not the record of that offset.
+    pub fn take(&mut self, limit: u64) -> io::Result<Option<(&[u8], Option<Record<'_>>)>> {
+        let (rest, position) = (&self.buffer[self.taken..], self.position);
+        let invalid = || {
+            io::Error::new(
+                io::ErrorKind::InvalidData,
+                format!("no message starts at offset {position}"),
+            )
+        };
+        let Some(length) = rest
+            .first_chunk()
+            .map(|length| u32::from_be_bytes(*length) as usize)
+        else {
+            return Ok(None);
+        };
+        if !(8..=MAX_RECORD).contains(&length) {
+            return Err(invalid());
+        }
+        let end = position.saturating_add(length as u64);
+        let Some(bytes) = rest.get(..length).filter(|_| end <= limit) else {
+            return Ok(None);
+        };
+        let record = Record::parse(bytes).filter(|record| record.log_offset == position);
+        if record.is_none() && bytes[4..8] != BLANK {
+            return Err(invalid());
+        }
+        (self.taken, self.position) = (self.taken + length, end);
+        Ok(Some((bytes, record)))
+    }
+}

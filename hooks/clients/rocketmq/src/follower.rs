@@ -1,0 +1,165 @@
+//! Reads a commit log from a broker's HA port, without acknowledging any of it. The port has neither TLS nor authentication.
+
+use std::io::{self, ErrorKind, Read, Write};
+use std::net::{TcpStream, ToSocketAddrs};
+use std::time::{Duration, Instant};
+
+use crate::commit_log::Splitter;
+
+const CONNECT: Duration = Duration::from_secs(2);
+const POLL: Duration = Duration::from_millis(100);
+/// A broker closes a connection that reports nothing for 20 seconds.
+const REPORT_INTERVAL: Duration = Duration::from_secs(2);
+/// A broker sends a heartbeat every five seconds.
+const SILENCE: Duration = Duration::from_secs(12);
+/// A reported offset that acknowledges nothing, and is too far behind to count as in sync.
+const NOTHING: i64 = -(1 << 40);
+/// The states of a connection with controllers.
+const HANDSHAKE: u32 = 1;
+const TRANSFER: u32 = 2;
+/// Controllers grant IDs from 1 upwards.
+const BROKER_ID: u64 = 1 << 40;
+
+/// A connection that receives a commit log from one offset on.
+#[derive(Debug)]
+pub struct Follower {
+    stream: TcpStream,
+    has_controllers: bool,
+    buffer: Vec<u8>,
+    header: Vec<u8>,
+    /// The bytes that the current header still announces.
+    left: u64,
+    confirmed: u64,
+    reported: Option<Instant>,
+    heard: Instant,
+}
+
+fn number(bytes: &[u8]) -> u64 {
+    bytes
+        .iter()
+        .fold(0, |sum, byte| sum << 8 | u64::from(*byte))
+}
+
+impl Follower {
+    /// Asks for the bytes after those of `log`. The broker must have some.
+    ///
+    /// A master counts this first request as an acknowledgement, so never connect to one whose sends wait for any follower.
+    ///
+    /// # Errors
+    /// When the broker cannot be reached.
+    pub fn connect(address: &str, has_controllers: bool, log: &mut Splitter) -> io::Result<Self> {
+        let socket = address
+            .to_socket_addrs()?
+            .next()
+            .ok_or(ErrorKind::NotFound)?;
+        let mut stream = TcpStream::connect_timeout(&socket, CONNECT)?;
+        stream.set_write_timeout(Some(CONNECT))?;
+        if has_controllers {
+            stream.set_read_timeout(Some(CONNECT))?;
+            // The second flag makes it an asynchronous learner, which never joins the in-sync set.
+            stream.write_all(
+                &[
+                    &HANDSHAKE.to_be_bytes()[..],
+                    &[0, 0, 0, 1],
+                    &BROKER_ID.to_be_bytes(),
+                ]
+                .concat(),
+            )?;
+            let mut header = [0; 20];
+            stream.read_exact(&mut header)?;
+            io::copy(&mut (&stream).take(number(&header[4..8])), &mut io::sink())?;
+        }
+        stream.set_read_timeout(Some(POLL))?;
+        // Offset 0 would ask for the newest file. The first byte of a log is the highest of a length.
+        if log.end() == 0 {
+            log.push(&[0]);
+        }
+        let mut follower = Self {
+            stream,
+            has_controllers,
+            buffer: vec![0; 256 << 10],
+            header: Vec::new(),
+            left: 0,
+            confirmed: u64::MAX,
+            reported: None,
+            heard: Instant::now(),
+        };
+        follower.report(log.end().cast_signed())?;
+        Ok(follower)
+    }
+
+    /// The offset up to which every in-sync broker has the log. Without controllers there is no such limit.
+    #[must_use]
+    pub fn confirmed(&self) -> u64 {
+        self.confirmed
+    }
+
+    fn report(&mut self, offset: i64) -> io::Result<()> {
+        let report = [&TRANSFER.to_be_bytes()[..], &offset.to_be_bytes()].concat();
+        self.stream
+            .write_all(&report[if self.has_controllers { 0 } else { 4 }..])
+    }
+
+    /// Adds to `log` what arrives within a tenth of a second, and returns its size.
+    ///
+    /// # Errors
+    /// When the connection has ended, or the broker sends another part of the log.
+    pub fn receive(&mut self, log: &mut Splitter) -> io::Result<usize> {
+        let count = match self.stream.read(&mut self.buffer) {
+            Ok(0) => return Err(io::Error::other("the broker closed the connection")),
+            Ok(count) => count,
+            Err(error)
+                if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted)
+                    && self.heard.elapsed() < SILENCE =>
+            {
+                0
+            }
+            Err(error) => return Err(error),
+        };
+        // An earlier report could be taken for the request.
+        if self
+            .reported
+            .map_or(count > 0, |time| time.elapsed() > REPORT_INTERVAL)
+        {
+            self.reported = Some(Instant::now());
+            self.report(NOTHING)?;
+        }
+        let (mut rest, header_size) = (
+            &self.buffer[..count],
+            if self.has_controllers { 36 } else { 12 },
+        );
+        while !rest.is_empty() {
+            self.heard = Instant::now();
+            let wanted = match self.left {
+                0 => header_size - self.header.len(),
+                left => left.try_into().unwrap_or(usize::MAX),
+            };
+            let piece;
+            (piece, rest) = rest.split_at(wanted.min(rest.len()));
+            if self.left > 0 {
+                self.left -= piece.len() as u64;
+                log.push(piece);
+                continue;
+            }
+            self.header.extend_from_slice(piece);
+            if self.header.len() == header_size {
+                let (offset, size) = if self.has_controllers {
+                    (8..16, 4..8)
+                } else {
+                    (0..8, 8..12)
+                };
+                self.left = number(&self.header[size]);
+                if self.left > 0 && number(&self.header[offset]) != log.end() {
+                    return Err(io::Error::other(
+                        "the broker sent another part of its commit log",
+                    ));
+                }
+                if self.has_controllers {
+                    self.confirmed = number(&self.header[28..]);
+                }
+                self.header.clear();
+            }
+        }
+        Ok(count)
+    }
+}

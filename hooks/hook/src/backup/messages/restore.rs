@@ -1,0 +1,419 @@
+//! Restores a time into a RocketMQ release that has no messages.
+//!
+//! The stores are staged while the empty brokers run read-only. Then all brokers restart at once, and their start script swaps the stores.
+//! A broker never waits for this Job, so an interrupted one leaves a release that can be upgraded.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use futures::future::join_all;
+use midships_backup::metadata::{Document, Metadata};
+use midships_backup_brokers::messages::{Brokers, GroupPlan, Member, Point, Recording};
+use midships_backup_brokers::rocketmq::Rocketmq;
+use midships_backup_redis::continuous::point::Moment;
+use midships_client_kubernetes::{Answer, Client, Query};
+use midships_client_rocketmq::Request;
+use midships_engine::step::Problem;
+use midships_engine::task::{Control, Task};
+use midships_operations_rocketmq::view::{OPEN, PERMISSION_SETTING, READ_ONLY};
+use serde::{Deserialize, Serialize};
+
+use super::fill::{self, Fill, Target};
+use crate::backup::arguments::{Overwrite, Restore};
+use crate::backup::job::{Release, Settings, mismatch, note};
+use crate::backup::{storage, times};
+use crate::families::rocketmq::backup;
+use crate::families::rocketmq::store::files::Files;
+use crate::families::rocketmq::store::volume::Place;
+use crate::input::arguments::job_name;
+use crate::kubernetes::admission;
+use crate::kubernetes::connection::Runtime;
+use crate::output::failure::Failure;
+
+const TASK: Task = Task {
+    name: "restore_messages",
+    yields: false,
+    log: note,
+};
+const POLL: Duration = Duration::from_secs(1);
+const NEW_RELEASE: &str = "restore into a new release, and start its clients afterwards";
+
+/// The state of the restore in the journal.
+#[derive(Clone, Default, Deserialize, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Checkpoint {
+    /// The flags that repeat the request.
+    request: String,
+    point: Option<Point>,
+    staged: Option<Staged>,
+    /// The Job that has finished the restore.
+    finished_by: Option<String>,
+}
+
+/// What is complete on every volume.
+#[derive(Clone, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Staged {
+    directory: String,
+    /// The end and the file size of each group's commit log.
+    logs: Vec<(u64, u64)>,
+    summary: String,
+}
+
+struct Job<'a> {
+    control: &'a Control,
+    runtime: Runtime,
+    release: &'a Release,
+    kubernetes: Client,
+    brokers: Brokers,
+    metadata: Rocketmq,
+    recording: Recording,
+}
+
+pub fn run(arguments: &Restore, settings: &Settings, moment: &Moment) -> Result<(), Failure> {
+    if !arguments.keys.is_empty() || !matches!(arguments.overwrite, Overwrite::Never) {
+        return Err(Problem::new(
+            "--keys, --overwrite",
+            "RocketMQ messages are restored as a whole, and replace none",
+            NEW_RELEASE,
+        )
+        .into());
+    }
+    let (release, backup, access) = (
+        &settings.release,
+        settings.backup()?.common,
+        &arguments.selection.place.access,
+    );
+    let from = arguments
+        .origin
+        .from
+        .clone()
+        .unwrap_or_else(|| release.directory());
+    let request = format!("--from={from} {}", times::spelled(moment));
+    release.run(&TASK, &|control| {
+        // The release may have been upgraded while this Job waited for the lease.
+        let file = release
+            .applied()?
+            .as_ref()
+            .unwrap_or(settings)
+            .file
+            .typed().map_err(mismatch)?;
+        let (runtime, brokers) = (fill::runtime()?, backup::brokers(&file, access)?);
+        admission::wait(&brokers.groups.concat());
+        let kubernetes = runtime.block_on(Client::connect(Some(&release.namespace)));
+        let (store, identities) = (
+            storage::mounted(&backup.destination)?,
+            storage::mounted_identities(&backup.encryption.identity_secret_name)?,
+        );
+        let job = Job {
+            control,
+            runtime,
+            release,
+            kubernetes: kubernetes
+                .map_err(|error| Problem::new("Kubernetes API", error, "retry"))?,
+            brokers,
+            metadata: backup::metadata(&file, access)?,
+            recording: Recording::read(
+                control,
+                store.child(&from),
+                identities,
+                fill::latest_time(moment),
+                &release.installation()?,
+            )?,
+        };
+        job.run(&request, moment)
+    })
+}
+
+fn require_fit(plan: &[GroupPlan], groups: &[Vec<Member>]) -> Result<(), Problem> {
+    if plan.len() != groups.len() {
+        let why = format!(
+            "the recording has {} broker groups at that time, but this release has {}",
+            plan.len(),
+            groups.len()
+        );
+        return Err(Problem::new(
+            "brokers.groups",
+            why,
+            format!("set it to {}; you can scale after the restore", plan.len()),
+        ));
+    }
+    for (recorded, member) in plan
+        .iter()
+        .zip(groups)
+        .flat_map(|(plan, group)| group.iter().map(move |member| (plan, member)))
+    {
+        if member.version < recorded.version {
+            let why = format!(
+                "RocketMQ {} is older than the recorded brokers",
+                member.version
+            );
+            return Err(Problem::new(
+                "brokers.image.tag",
+                why,
+                format!("use {} or later", recorded.version),
+            ));
+        }
+        if member.file_size() != recorded.file_size {
+            let (why, megabytes) = (
+                "the recorded commit log files have another size",
+                recorded.file_size >> 20,
+            );
+            return Err(Problem::new(
+                "brokers.commitLogFileMegabytes",
+                why,
+                format!("install a new release with {megabytes}"),
+            ));
+        }
+    }
+    Ok(())
+}
+
+impl Job<'_> {
+    fn run(&self, request: &str, moment: &Moment) -> Result<String, Problem> {
+        let saved = self
+            .control
+            .checkpoint::<Checkpoint>()
+            .filter(|it| it.finished_by.is_none() || it.finished_by == job_name());
+        let mut state = match saved {
+            Some(saved) if saved.request == request => saved,
+            Some(saved) if saved.staged.is_some() => {
+                let remedy = format!("finish it: run `backup restore` with {}", saved.request);
+                return Err(Problem::new(
+                    "restore",
+                    "an earlier one was interrupted while the brokers loaded it",
+                    remedy,
+                ));
+            }
+            _ => Checkpoint {
+                request: request.to_owned(),
+                ..Checkpoint::default()
+            },
+        };
+        let point = state
+            .point
+            .map_or_else(|| fill::resolve(self.control, &self.recording, moment), Ok)?;
+        let accounts = self.recording.accounts(self.control, point)?;
+        let accounts = accounts.map(|text| {
+            [Document {
+                name: "accounts.json".to_owned(),
+                content: text.into_bytes(),
+                items: 0,
+            }]
+        });
+        state.point = Some(point);
+        let staged = if let Some(staged) = state.staged.clone() {
+            staged
+        } else {
+            let groups = self.empty_groups()?;
+            accounts
+                .iter()
+                .try_for_each(|documents| self.metadata.check_accounts(documents))?;
+            let staged = self
+                .permit(READ_ONLY)
+                .and_then(|()| self.stage(point, &groups, &state));
+            staged.inspect_err(|_| drop(self.permit(OPEN)))?
+        };
+        state.staged = Some(staged.clone());
+        self.control.save(&state)?;
+        if let Some(problem) = self.load(&staged)? {
+            self.control.save(&Checkpoint {
+                staged: None,
+                ..state
+            })?;
+            return Err(problem);
+        }
+        if let Some(documents) = accounts {
+            self.metadata.import(&documents)?;
+        }
+        self.control.save(&Checkpoint {
+            finished_by: job_name(),
+            ..state
+        })?;
+        Ok(format!(
+            "restored the data of {}: {}",
+            point.time(),
+            staged.summary
+        ))
+    }
+
+    fn members(&self) -> Vec<Vec<Result<Member, Problem>>> {
+        self.runtime.block_on(join_all(
+            (0..self.brokers.groups.len()).map(|group| self.brokers.members(group)),
+        ))
+    }
+
+    /// The members of each group, if all respond and none has a message.
+    fn empty_groups(&self) -> Result<Vec<Vec<Member>>, Problem> {
+        let groups: Vec<Vec<_>> = self
+            .members()
+            .into_iter()
+            .map(Result::from_iter)
+            .collect::<Result<_, _>>()?;
+        for member in groups.iter().flatten() {
+            if member.log.end > 0 {
+                return Err(Problem::new(
+                    &member.address,
+                    "this broker has messages, or has had some",
+                    NEW_RELEASE,
+                ));
+            }
+            if let Some(setting) = member.unsupported_setting() {
+                let why = format!("a store with {setting} cannot be restored into");
+                return Err(Problem::new(
+                    "brokers.configuration",
+                    why,
+                    "install a new release without that key",
+                ));
+            }
+        }
+        Ok(groups)
+    }
+
+    /// Sets the permission of the masters until they restart.
+    fn permit(&self, permission: &str) -> Result<(), Problem> {
+        let request = Request::UpdateBrokerConfiguration {
+            properties: [(PERMISSION_SETTING.to_owned(), permission.to_owned())].into(),
+        };
+        let set = |(number, members): (usize, &Vec<_>)| {
+            let address = &Member::master(members, number)?.address;
+            let answer = self
+                .runtime
+                .block_on(self.brokers.client.call(address, &request));
+            answer.map(drop).map_err(|error| {
+                Problem::new(
+                    address,
+                    error.after_address(address),
+                    "retry when every master is ready",
+                )
+            })
+        };
+        // A failure must not keep the other masters closed.
+        self.members()
+            .iter()
+            .enumerate()
+            .map(set)
+            .fold(Ok(()), Result::and)
+    }
+
+    fn places(&self) -> impl Iterator<Item = Vec<Place<'_>>> {
+        backup::groups(&self.metadata.desired).map(|group| {
+            group
+                .iter()
+                .map(|broker| Place::Pod(Files(&self.kubernetes, broker)))
+                .collect()
+        })
+    }
+
+    fn stage(
+        &self,
+        point: Point,
+        groups: &[Vec<Member>],
+        state: &Checkpoint,
+    ) -> Result<Staged, Problem> {
+        let plan = self.recording.verify(self.control, point)?;
+        require_fit(&plan.groups, groups)?;
+        let mut targets = Vec::new();
+        for ((number, members), places) in self.members().iter().enumerate().zip(self.places()) {
+            let tables = self
+                .runtime
+                .block_on(self.brokers.tables(Member::master(members, number)?))?;
+            targets.push(Target { places, tables });
+        }
+        self.control.save(state)?;
+        let fill = Fill {
+            control: self.control,
+            runtime: &self.runtime,
+            plan: &plan,
+            targets: &targets,
+            point,
+        };
+        let summary = fill.run()?;
+        self.empty_groups()?;
+        Ok(Staged {
+            directory: fill.stage(),
+            logs: plan
+                .groups
+                .iter()
+                .map(|group| (group.log.end, group.file_size))
+                .collect(),
+            summary,
+        })
+    }
+
+    /// Restarts the brokers on their staged stores, and waits until they serve. Returns a problem if that can no longer happen.
+    fn load(&self, staged: &Staged) -> Result<Option<Problem>, Problem> {
+        let places: Vec<_> = self
+            .places()
+            .zip(&staged.logs)
+            .flat_map(|(places, (_, size))| places.into_iter().map(|it| (it, size.to_string())))
+            .collect();
+        let mut waiting: Vec<_> = places.iter().collect();
+        self.control.begin("restarting the brokers", 0);
+        while !waiting.is_empty() {
+            self.control.permit()?;
+            let offers = waiting.iter().map(async |(place, size)| {
+                place.run(&["offer", &staged.directory, size], &[]).await
+            });
+            let states = self.runtime.block_on(join_all(offers));
+            if states.iter().flatten().any(BTreeSet::is_empty) {
+                let why = "one has lost its staged store, or has taken messages meanwhile";
+                return Ok(Some(Problem::new(
+                    "brokers",
+                    why,
+                    "run the same command again",
+                )));
+            }
+            // Until every broker has its offer, one that restarts would meet an empty peer.
+            if states.iter().all(Result::is_ok) {
+                self.runtime.block_on(join_all(
+                    waiting
+                        .iter()
+                        .map(|(place, _)| place.run(&["load-replacement"], &[])),
+                ));
+            }
+            let mut has_loaded = states
+                .iter()
+                .map(|state| state.as_ref().is_ok_and(|it| it.contains("store")));
+            waiting.retain(|_| has_loaded.next() != Some(true));
+            self.control.pause(POLL)?;
+        }
+        self.control.begin("waiting for the brokers to index the messages; that must take less than brokers.pod.startupSeconds", 0);
+        loop {
+            let groups = self.members();
+            let mut members = groups
+                .iter()
+                .zip(&staged.logs)
+                .flat_map(|(group, (end, _))| group.iter().flatten().map(move |it| (it, end)));
+            if let Some((member, end)) = members.find(|(member, end)| member.log.end < **end) {
+                let why = format!("its commit log ends at {} instead of {end}", member.log.end);
+                return Ok(Some(Problem::new(
+                    &member.address,
+                    why,
+                    format!("read the broker's log, and {NEW_RELEASE}"),
+                )));
+            }
+            let is_complete = |(number, group): (usize, &Vec<Result<_, _>>)| {
+                group.iter().all(Result::is_ok) && Member::master(group, number).is_ok()
+            };
+            if groups.iter().enumerate().all(is_complete) && self.are_ready() {
+                return Ok(None);
+            }
+            self.control.pause(POLL)?;
+        }
+    }
+
+    fn are_ready(&self) -> bool {
+        let query = Query::Pods {
+            cluster: self.release.full_name.clone(),
+        };
+        let Ok(Answer::Pods(pods)) = self.runtime.block_on(self.kubernetes.ask(&query)) else {
+            return false;
+        };
+        self.metadata
+            .desired
+            .brokers
+            .iter()
+            .all(|broker| pods.iter().any(|pod| pod.name == broker.pod && pod.ready))
+    }
+}

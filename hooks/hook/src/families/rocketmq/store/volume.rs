@@ -1,0 +1,99 @@
+//! Runs `store.sh` on a broker's volume or on a local directory, and reads its report.
+
+use std::collections::BTreeSet;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use midships_engine::step::Problem;
+use midships_operations_rocketmq::copies::vocabulary::{Log, Volume};
+
+use super::files::{Files, script};
+
+/// The disk usage above which a broker stops indexing messages.
+const FULL_PERCENT: u64 = 90;
+
+/// Where a store is filled.
+pub enum Place<'a> {
+    Pod(Files<'a>),
+    Directory(PathBuf),
+}
+
+fn run_locally(directory: &Path, words: &[&str], input: &[u8]) -> io::Result<BTreeSet<String>> {
+    std::fs::create_dir_all(directory)?;
+    let mut command = Command::new("sh");
+    command
+        .args(&script(words, &[])[1..])
+        .env("MIDSHIPS_STORE_VOLUME", std::path::absolute(directory)?);
+    let mut process = command
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()?;
+    // A script that has stopped reading reports why.
+    let _ = process.stdin.take().map(|mut stdin| stdin.write_all(input));
+    let output = process.wait_with_output()?;
+    if !output.status.success() {
+        return Err(io::Error::other(
+            String::from_utf8_lossy(&output.stderr).trim().to_owned(),
+        ));
+    }
+    Ok(String::from_utf8_lossy(&output.stdout)
+        .lines()
+        .map(str::to_owned)
+        .collect())
+}
+
+impl Place<'_> {
+    /// Runs a command of the script, and returns its lines.
+    pub async fn run(&self, words: &[&str], input: &[u8]) -> Result<BTreeSet<String>, Problem> {
+        match self {
+            Self::Pod(files) => {
+                let lines = if input.is_empty() {
+                    files.edit(words, &[]).await
+                } else {
+                    files.feed(words, input).await
+                };
+                lines.map_err(|fault| {
+                    Problem::new(
+                        fault.object,
+                        fault.why,
+                        "run the same command again when the pod is ready; it resumes",
+                    )
+                })
+            }
+            Self::Directory(path) => run_locally(path, words, input).map_err(|error| {
+                Problem::new(path.display(), error, "check the path and its free space")
+            }),
+        }
+    }
+}
+
+/// Parses the output of the script's command `volume`.
+pub fn parse(lines: &BTreeSet<String>) -> Volume {
+    let numbers = |key: &str| -> Vec<u64> {
+        let words = lines.iter().filter_map(|line| line.strip_prefix(key));
+        words
+            .flat_map(str::split_whitespace)
+            .filter_map(|word| word.parse().ok())
+            .collect()
+    };
+    let mut volume = Volume::default();
+    volume.has_scripts = lines.contains("scripts");
+    volume.is_new = lines.contains("new-replica");
+    volume.has_stale_queues = lines.contains("stale-queues");
+    volume.has_stage = lines.contains("restore");
+    volume.has_seed = lines.contains("seed");
+    volume.id = numbers("id ").first().and_then(|id| (*id).try_into().ok());
+    volume.epoch = numbers("epoch ").first().copied().unwrap_or(0);
+    if let [used, free] = numbers("kibibytes ")[..] {
+        volume.room = ((used + free) / 100 * FULL_PERCENT)
+            .saturating_sub(used)
+            .saturating_mul(1024);
+    }
+    if let [start, retained_start, end] = numbers("held ")[..] {
+        let log = volume.held.insert(Log::default());
+        (log.start, log.retained_start, log.end) = (start, retained_start, end);
+    }
+    volume
+}
