@@ -1697,6 +1697,33 @@ questions:
     min: 1
     max: 1440
     show_if: "backup.enabled=true"
+  - variable: backup.continuous.enabled
+    label: "时间点恢复：启用持续备份"
+    description: "运行记录器以保存每个 Broker 组的 CommitLog。Broker 不会重启。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 高级"
+    type: "boolean"
+    show_if: "backup.enabled=true"
+  - variable: backup.continuous.keepHours
+    label: "时间点恢复：恢复窗口 (h)"
+    description: "最多可恢复到多久以前。备份存储还会保留 Broker 在该时刻仍保留的消息。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 高级"
+    type: "int"
+    min: 1
+    max: 840
+    show_if: "backup.enabled=true&&backup.continuous.enabled=true"
+  - variable: backup.drill.enabled
+    label: "恢复演练：启用演练"
+    description: "将持续备份的最新窗口恢复到临时 Broker 并比较各队列。该 Job 需要一个 Broker 的资源，以及可容纳全部保留消息的节点磁盘。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 高级"
+    type: "boolean"
+    show_if: "backup.enabled=true"
+  - variable: backup.drill.schedule
+    label: "恢复演练：演练计划"
+    description: "演练的执行时间，cron 格式。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 高级"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.drill.enabled=true"
   - variable: backup.destination.s3.stsEndpoint
     label: "目标存储：S3：STS 端点"
     description: "令牌服务的 URL。留空时使用 endpoint，若其也为空则使用该区域的 AWS STS。更改随升级生效，不重启任何 Pod。"
@@ -1726,6 +1753,22 @@ questions:
     type: "enum"
     options: ["Auto", "SHA256", "None"]
     show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.continuous.baseIntervalHours
+    label: "时间点恢复：基础快照间隔 (h)"
+    description: "两次元数据快照之间的最长时间。每次快照后会删除记录中已过期的部分。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 专家"
+    type: "int"
+    min: 1
+    max: 168
+    show_if: "backup.enabled=true&&backup.continuous.enabled=true"
+  - variable: backup.continuous.bufferMegabytes
+    label: "时间点恢复：缓冲区大小 (MB)"
+    description: "用于暂存待上传消息的本地磁盘空间。写满后记录器暂停，之后再追上。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 专家"
+    type: "int"
+    min: 16
+    max: 8192
+    show_if: "backup.enabled=true&&backup.continuous.enabled=true"
   - variable: restore.enabled
     label: "安装时恢复"
     description: "安装后恢复一次备份。之后的升级和 GitOps 同步不会重复执行。更改随升级生效，不重启任何 Pod。"

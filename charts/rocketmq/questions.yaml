@@ -1697,6 +1697,33 @@ questions:
     min: 1
     max: 1440
     show_if: "backup.enabled=true"
+  - variable: backup.continuous.enabled
+    label: "Point-in-time recovery: Enable continuous backup"
+    description: "Run a recorder that stores the commit log of each broker group. No broker restarts. Changes apply without a restart."
+    group: "Metadata backup – Advanced"
+    type: "boolean"
+    show_if: "backup.enabled=true"
+  - variable: backup.continuous.keepHours
+    label: "Point-in-time recovery: Recovery window (h)"
+    description: "How far back you can restore. The destination also keeps the messages that the brokers retained at that time. Changes apply without a restart."
+    group: "Metadata backup – Advanced"
+    type: "int"
+    min: 1
+    max: 840
+    show_if: "backup.enabled=true&&backup.continuous.enabled=true"
+  - variable: backup.drill.enabled
+    label: "Restore drill: Enable drill"
+    description: "Restore the newest window of the continuous backup into a temporary broker, and compare its queues. The Job needs the resources of one broker, and node disk for all retained messages. Changes apply without a restart."
+    group: "Metadata backup – Advanced"
+    type: "boolean"
+    show_if: "backup.enabled=true"
+  - variable: backup.drill.schedule
+    label: "Restore drill: Drill schedule"
+    description: "When the drill runs, in cron format. Changes apply without a restart."
+    group: "Metadata backup – Advanced"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.drill.enabled=true"
   - variable: backup.destination.s3.stsEndpoint
     label: "Destination: S3: STS endpoint"
     description: "URL of the token service. Leave empty to use endpoint if that is set, or else AWS STS in the region. Changes apply without a restart."
@@ -1726,6 +1753,22 @@ questions:
     type: "enum"
     options: ["Auto", "SHA256", "None"]
     show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.continuous.baseIntervalHours
+    label: "Point-in-time recovery: Base interval (h)"
+    description: "The longest time between metadata snapshots. Expired parts of the recording are deleted after each. Changes apply without a restart."
+    group: "Metadata backup – Expert"
+    type: "int"
+    min: 1
+    max: 168
+    show_if: "backup.enabled=true&&backup.continuous.enabled=true"
+  - variable: backup.continuous.bufferMegabytes
+    label: "Point-in-time recovery: Buffer size (MB)"
+    description: "Local disk space for messages that wait for the destination. When it is full, the recorder pauses, and catches up later. Changes apply without a restart."
+    group: "Metadata backup – Expert"
+    type: "int"
+    min: 16
+    max: 8192
+    show_if: "backup.enabled=true&&backup.continuous.enabled=true"
   - variable: restore.enabled
     label: "Restore at install"
     description: "Restore a backup once, after the install. Later upgrades and Argo CD or Flux syncs do not repeat it. Changes apply without a restart."

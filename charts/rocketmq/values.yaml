@@ -942,6 +942,29 @@ backup:
   # Time limit of a backup Job, including retries and the wait for other operations (`activeDeadlineSeconds`).
   # Unit: min. Allowed: 1 to 1440.
   timeoutMinutes: 60
+  # Records messages and consumer offsets in the backup destination, so that you can restore those of any
+  # second.
+  continuous:
+    # Run a recorder that stores the commit log of each broker group. No broker restarts. Allowed: true,
+    # false.
+    enabled: false
+    # How far back you can restore. The destination also keeps the messages that the brokers retained at that
+    # time. Unit: h. Allowed: 1 to 840.
+    keepHours: 72
+    # The longest time between metadata snapshots. Expired parts of the recording are deleted after each.
+    # Unit: h. Allowed: 1 to 168.
+    baseIntervalHours: 12
+    # Local disk space for messages that wait for the destination. When it is full, the recorder pauses, and
+    # catches up later. Unit: MB. Allowed: 16 to 8192.
+    bufferMegabytes: 256
+  # Scheduled proof that the recording can be restored.
+  drill:
+    # Restore the newest window of the continuous backup into a temporary broker, and compare its queues. The
+    # Job needs the resources of one broker, and node disk for all retained messages. Allowed: true, false.
+    enabled: false
+    # When the drill runs, in cron format. Allowed: a cron schedule such as "*/5 * * * *" (minute 0-59, hour
+    # 0-23, day 1-31, month 1-12, weekday 0-6) or a macro such as @hourly.
+    schedule: "0 4 * * 0"
 
 # Create the objects of a metadata backup that the release lacks, once. Messages are not restored.
 restore:

@@ -1734,29 +1734,6 @@ restore.enabled|{{ "true without brokers" }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.backup-schedule-ranges-ascend" -}}
-{{- $schedule := (.Values.backup).schedule | default "" }}
-{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
-{{- $descends := false }}
-{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
-{{- $ends := split "-" . }}
-{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
-{{- end }}
-{{- if $descends }}
-backup.schedule|{{ $schedule }}
-{{- end }}
-{{- $schedule := ((.Values.backup).drill).schedule | default "" }}
-{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
-{{- $descends := false }}
-{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
-{{- $ends := split "-" . }}
-{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
-{{- end }}
-{{- if $descends }}
-backup.drill.schedule|{{ $schedule }}
-{{- end }}
-{{- end }}
-
 {{- define "rocketmq.rule.schedule-ranges-ascend" -}}
 {{- $schedule := (.Values.selfHealing).schedule | default "" }}
 {{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
@@ -1828,6 +1805,55 @@ proxy.pod.envFrom[{{ $index }}]|{{ (ternary "no source" "two sources" (not $item
 {{- if (eq (not $item.secretRef) (not $item.configMapRef)) }}
 console.pod.envFrom[{{ $index }}]|{{ (ternary "no source" "two sources" (not $item.secretRef)) }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.store-is-recordable" -}}
+{{- range $key, $value := $.Values.brokers.configuration }}
+{{- if (and $.Values.backup.enabled $.Values.backup.continuous.enabled (or (and (eq $key "enableDLegerCommitLog" "enableLmq" "forceVerifyPropCRC" "indexRocksDBEnable" "popConsumerKVServiceEnable" "rocksdbCQDoubleWriteEnable" "timerRocksDBEnable" "transRocksDBEnable") (eq (lower (toString $value)) "true")) (and (eq $key "configManagerVersion" "storeType") (not (eq (lower (toString $value)) "v1" "default"))))) }}
+brokers.configuration.{{ $key }}|{{ $key }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.recording-has-brokers" -}}
+{{- if (and $.Values.backup.enabled $.Values.backup.continuous.enabled (not $.Values.brokers.enabled)) }}
+backup.continuous.enabled|{{ "true" }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.drill-has-recording" -}}
+{{- if (and $.Values.backup.enabled $.Values.backup.drill.enabled (not $.Values.backup.continuous.enabled)) }}
+backup.drill.enabled|{{ "true" }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.drill-can-decrypt" -}}
+{{- if (and $.Values.backup.drill.enabled $.Values.backup.encryption.recipients (not $.Values.backup.encryption.identitySecretName)) }}
+backup.encryption.identitySecretName|{{ "no value" }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.backup-schedule-ranges-ascend" -}}
+{{- $schedule := (.Values.backup).schedule | default "" }}
+{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
+{{- $descends := false }}
+{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
+{{- $ends := split "-" . }}
+{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
+{{- end }}
+{{- if $descends }}
+backup.schedule|{{ $schedule }}
+{{- end }}
+{{- $schedule := ((.Values.backup).drill).schedule | default "" }}
+{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
+{{- $descends := false }}
+{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
+{{- $ends := split "-" . }}
+{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
+{{- end }}
+{{- if $descends }}
+backup.drill.schedule|{{ $schedule }}
 {{- end }}
 {{- end }}
 
@@ -2411,6 +2437,24 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- end }}
 {{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "backup.timeoutMinutes" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.continuous" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).continuous.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.continuous.keepHours" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).continuous.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.continuous.baseIntervalHours" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).continuous.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.continuous.bufferMegabytes" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.drill" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).drill.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.drill.schedule" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "restore.source" }}
@@ -3350,13 +3394,6 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.backup-schedule-ranges-ascend" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: cron ranges from a lower to a higher value; split a range that wraps around, such as 22-2, into 22-23,0-2" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.schedule-ranges-ascend" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
@@ -3410,6 +3447,41 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: either configMapRef or secretRef in each entry; write one entry for each ConfigMap or Secret" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.store-is-recordable" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: the default store, without RocksDB or light queues, while backup.continuous.enabled is true; set backup.continuous.enabled to false, or use a release without this key" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.recording-has-brokers" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: false in a release without brokers; enable it in the release that has the brokers" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.drill-has-recording" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: false, unless backup.continuous.enabled is true; enable the continuous backup, which is what the drill restores" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.drill-can-decrypt" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a Secret name when backups are encrypted and the drill is enabled; name the Secret with the age private key, or set backup.drill.enabled to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.backup-schedule-ranges-ascend" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: cron ranges from a lower to a higher value; split a range that wraps around, such as 22-2, into 22-23,0-2" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

@@ -1,5 +1,39 @@
 {{- include "rocketmq.prepare" . -}}
-{{/* The Jobs that back up and restore metadata. */}}
+{{/* Metadata backups, the restore at install time, `backup restore`, and the restore drill. */}}
+{{- /* A storeJob that runs the hook program in the server's image, where it starts a server of its own. */}}
+{{- define "rocketmq.serverJob" -}}
+{{- $job := include "rocketmq.storeJob" . | fromYaml }}
+{{- with .root }}
+{{- $pod := $job.template.spec }}
+{{- $hook := first $pod.containers }}
+{{- $mount := dict "name" "scratch" "mountPath" "/tmp" }}
+{{- $copy := pick $hook "image" "imagePullPolicy" "resources" "securityContext" }}
+{{- $_ := set $pod "initContainers" (list (merge (dict "name" "copy" "args" (list "place" "/tmp") "volumeMounts" (list $mount)) $copy)) }}
+{{- $_ := set $pod "volumes" (append $pod.volumes (dict "name" "scratch" "emptyDir" (dict))) }}
+{{- $resources := include "rocketmq.resources" .Values.brokers.resources | fromYaml }}
+{{- $memory := add (include "rocketmq.mebibytes" .Values.brokers.resources.limits.memory) (include "rocketmq.mebibytes" .Values.hook.resources.limits.memory) }}
+{{- $_ := set $resources.limits "memory" (printf "%dMi" $memory) }}
+{{- $_ := set $hook "resources" $resources }}
+{{- $_ := set $hook "image" (include "rocketmq.image" (dict "root" . "image" .Values.brokers.image)) }}
+{{- $_ := set $hook "imagePullPolicy" .Values.brokers.image.pullPolicy }}
+{{- $_ := set $hook "command" (list "/tmp/midships-hook") }}
+{{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts $mount) }}
+{{- /* Some images let only the brokers' user read RocketMQ. */}}
+{{- $broker := (include "rocketmq.brokerTemplate" (merge (dict "group" 0 "number" 0) .) | fromYaml).spec }}
+{{- $_ := set $pod "securityContext" $broker.securityContext }}
+{{- range prepend $pod.initContainers $hook }}
+{{- $_ := set . "securityContext" (first $broker.containers).securityContext }}
+{{- end }}
+{{- $_ := set $pod "volumes" (concat $pod.volumes (list (dict "name" "home" "emptyDir" (dict)) (dict "name" "scripts" "configMap" (dict "name" (print (include "rocketmq.fullName" .) "-scripts"))))) }}
+{{- $_ := set $hook "volumeMounts" (concat $hook.volumeMounts (list (dict "name" "home" "mountPath" "/var/rocketmq") (dict "name" "scripts" "mountPath" "/scripts" "readOnly" true))) }}
+{{- range (first $broker.containers).env }}
+{{- if has .name (list "MIDSHIPS_HEAP_MEGABYTES" "MIDSHIPS_DIRECT_MEMORY_MEGABYTES" "MIDSHIPS_JVM_OPTIONS" "JAVA_HOME" "JAVA_TOOL_OPTIONS" "ROCKETMQ_HOME") }}
+{{- $_ := set $hook "env" (append $hook.env .) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- toYaml $job }}
+{{- end }}
 {{- define "rocketmq.plainJob" -}}
 spec:
   backoffLimit: 3
@@ -211,6 +245,19 @@ age:
 {{- if and $isWritten $pod.securityContext.runAsGroup }}
 {{- $_ := merge $pod.securityContext (dict "fsGroup" $pod.securityContext.runAsGroup "fsGroupChangePolicy" "OnRootMismatch") }}
 {{- end }}
+{{- end }}
+{{- if and (eq .location.type "PVC") (ne .command "record") .root.Values.backup.enabled .root.Values.backup.continuous.enabled }}
+{{- /* The recorder keeps a ReadWriteOnce volume attached to its node. */}}
+{{- $recorder := dict "matchLabels" (dict "midships/metrics" (print (include "rocketmq.fullName" .root) "-recorder")) }}
+{{- $term := dict "weight" 100 "podAffinityTerm" (dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $recorder) }}
+{{- $_ := set $pod "affinity" (dict "podAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list $term))) }}
+{{- end }}
+{{- if eq .command "record" }}
+{{- /* Without a limit, the variable has the node's allocatable storage. */}}
+{{- $limit := dict "name" "MIDSHIPS_EPHEMERAL_STORAGE" "valueFrom" (dict "resourceFieldRef" (dict "resource" "limits.ephemeral-storage" "divisor" "1")) }}
+{{- $_ := set $hook "env" (append $hook.env $limit) }}
+{{- $_ := set $pod "volumes" (append $pod.volumes (dict "name" "backup-spool" "emptyDir" (dict))) }}
+{{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" "backup-spool" "mountPath" "/backup/spool")) }}
 {{- end }}
 {{- toYaml $job }}
 {{- end }}
@@ -444,4 +491,155 @@ metadata:
     {{- end }}
 spec:
   {{- include "rocketmq.storeJob" $load | nindent 2 }}
+{{- end }}
+{{- if and $backup.enabled $.Values.brokers.enabled (not .midships.hasOlderHook) (not (has .midships.hookVersion (list "0.3" "0.4"))) }}
+{{- $replay := dict "root" $ "command" "restore" "flags" (list "--on-request") "account" (print $name "-replay") "desired" $create.desired "location" $create.location "identity" $create.identity "minutes" $restore.timeoutMinutes }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name }}-replay
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rocketmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with include "rocketmq.serviceAccountAnnotations" $ | fromJson }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-replay
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rocketmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    verbs: [get, update]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [get]
+  # To yield to Helm's hook Jobs.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-before"]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create]
+  # The record of a finished restore, which lives as long as the PVCs.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-restored"]
+    verbs: [get, create, patch]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [list]
+  # To fill the brokers' volumes, and to wait for their pods. WebSocket requests need both verbs.
+  - apiGroups: [""]
+    resources: [pods/exec]
+    resourceNames:
+      {{- range $group := until (int $.Values.brokers.groups) }}
+      {{- range $number := until (add (int $.Values.brokers.replicasPerGroup) 1 | int) }}
+      - {{ $name }}-broker-{{ $group }}-{{ include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}-0
+      {{- end }}
+      {{- end }}
+    verbs: [get, create]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-replay
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rocketmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}-replay
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}-replay
+    namespace: {{ $.Release.Namespace | quote }}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ $name }}-replay
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rocketmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    kubernetes.io/description: "Template for midships-hook backup restore; never scheduled"
+    argocd.argoproj.io/ignore-healthcheck: "true"
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  suspend: {{ or $.Values.stopped (empty "") }}
+  schedule: {{ "" | default "0 0 1 1 *" | quote }}
+  startingDeadlineSeconds: 3600
+  concurrencyPolicy: Forbid
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 1
+  jobTemplate:
+    metadata:
+      labels:
+        {{- include "rocketmq.labels" $ | nindent 8 }}
+        midships/component: hook
+    spec:
+      {{- include "rocketmq.storeJob" $replay | nindent 6 }}
+{{- if $backup.drill.enabled }}
+{{- $drill := include "rocketmq.serverJob" (set $create "command" "drill") | fromYaml }}
+{{- $_ := set $drill.template.spec "automountServiceAccountToken" false }}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ $name }}-drill
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rocketmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    kubernetes.io/description: "Restores the newest window into a temporary broker"
+    argocd.argoproj.io/ignore-healthcheck: "true"
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  suspend: {{ or $.Values.stopped (empty $backup.drill.schedule) }}
+  schedule: {{ $backup.drill.schedule | default "0 0 1 1 *" | quote }}
+  startingDeadlineSeconds: 3600
+  concurrencyPolicy: Forbid
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 1
+  jobTemplate:
+    metadata:
+      labels:
+        {{- include "rocketmq.labels" $ | nindent 8 }}
+        midships/component: hook
+    spec:
+      {{- toYaml $drill | nindent 6 }}
+{{- end }}
 {{- end }}

@@ -35,12 +35,22 @@ spec:
       ports:
         - port: 9876
         - port: {{ ternary "broker" 10911 $.Values.outside.nodePorts }}
-        - port: {{ ternary "replication" 10912 $.Values.outside.nodePorts }}
         - port: {{ ternary "fast" 10909 $.Values.outside.nodePorts }}
         - port: 9878
         - port: 9880
         - port: 8081
         - port: 8080
+    # The HA port sends every message, without authentication.
+    - from:
+        - podSelector:
+            matchLabels:
+              midships/cluster: {{ include "rocketmq.fullName" . }}
+              midships/component: broker
+        - podSelector:
+            matchLabels:
+              midships/metrics: {{ include "rocketmq.fullName" . }}-recorder
+      ports:
+        - port: {{ ternary "replication" 10912 $.Values.outside.nodePorts }}
     # Brokers, proxies, consoles and hook Jobs of other releases, which may share the name servers, whatever the clients are.
     - from:
         - namespaceSelector: {}

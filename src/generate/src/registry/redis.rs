@@ -28,7 +28,8 @@ macro_rules! family_sources {
             "templates/certificate.yaml",
             "templates/connection.yaml",
             "templates/extra-services.yaml",
-            "templates/receivers.yaml";
+            "templates/receivers.yaml",
+            "templates/recorder.yaml";
             "redis":
             "macros",
             "scripts/certificates.sh",
@@ -47,7 +48,6 @@ macro_rules! family_sources {
             "templates/_names.tpl",
             "templates/_rules.tpl",
             "templates/backup.yaml",
-            "templates/recorder.yaml",
             "templates/check.yaml",
             "templates/configuration.yaml",
             "templates/hooks.yaml",

@@ -35,7 +35,8 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/certificate.yaml",
         "templates/connection.yaml",
         "templates/extra-services.yaml",
-        "templates/receivers.yaml";
+        "templates/receivers.yaml",
+        "templates/recorder.yaml";
         "rocketmq":
         "macros",
         "about.md",

@@ -28,7 +28,7 @@ pub use self::access::{CERTIFICATE_NAME_PATTERN, KIND_PATTERN, with_issued_secre
 use self::access::{ConnectionAccount, ConnectionUser, Issuance, SharedUsers};
 use self::alerts::{CertificateThresholds, Robots};
 use self::cluster_replication::ClusterSites;
-use self::continuous::ContinuousBackup;
+use self::continuous::{ContinuousBackup, MessageBackup, MessageDrill};
 use self::egress::{OperationPolicy, Policy};
 use self::fields::{OtherResources, PodAdditions, Root, Security, ServerChecks};
 use self::fleet::FleetRoot;
@@ -76,7 +76,7 @@ impl Extension {
     }
 
     /// The extensions of the group with this name, which is empty for the root.
-    fn of_group(name: &str, group: &Map<String, Value>) -> Vec<Self> {
+    fn of_group(name: &str, group: &Map<String, Value>, is_rocketmq: bool) -> Vec<Self> {
         let mut extensions = match name {
             "" => vec![
                 Self::of::<Root>("imagePullSecrets"),
@@ -92,6 +92,10 @@ impl Extension {
                     .only(|chart| has_servers(chart) && chart != "rocketmq"),
             ],
             "alerts" => vec![Self::of::<Robots>("webhook")],
+            "backup" if is_rocketmq => vec![
+                Self::of::<MessageBackup>("retention"),
+                Self::of::<MessageDrill>("retention"),
+            ],
             "backup" => vec![Self::of::<ContinuousBackup>("drill")],
             "thresholds" => vec![Self::of::<CertificateThresholds>("backupAgeHours")],
             "selfHealing" => vec![Self::of::<HealingRestarts>("schedule")],
@@ -141,7 +145,7 @@ pub(crate) fn extend(chart: &str, name: &str, schema: &mut Value, defaults: &mut
             property["pattern"] = json!(BYTES_OR_ZERO_PATTERN);
         }
     }
-    for extension in Extension::of_group(name, properties) {
+    for extension in Extension::of_group(name, properties, chart == "rocketmq") {
         if !(extension.applies_to)(chart) {
             continue;
         }
@@ -186,14 +190,14 @@ fn inherit(schema: &mut Value, neighbor: &Value) {
 #[must_use]
 pub fn strip(values: &Value) -> Value {
     let mut values = values.clone();
-    remove("", &mut values, |_, _| true);
+    remove_all(&mut values, |_, _| true);
     values
 }
 
 /// Complete values without the manifest fields that have their default.
 #[must_use]
 pub fn strip_defaults(mut values: Value) -> Value {
-    remove("", &mut values, |value, default| value == default);
+    remove_all(&mut values, |value, default| value == default);
     values
 }
 
@@ -216,15 +220,20 @@ pub fn restore(mut values: Value, stored: &Value) -> Value {
     values
 }
 
-fn remove(name: &str, values: &mut Value, matches: fn(&Value, &Value) -> bool) {
+fn remove_all(values: &mut Value, matches: fn(&Value, &Value) -> bool) {
+    let is_rocketmq = values.get("brokers").is_some();
+    remove("", values, matches, is_rocketmq);
+}
+
+fn remove(name: &str, values: &mut Value, matches: fn(&Value, &Value) -> bool, is_rocketmq: bool) {
     let Value::Object(group) = values else {
         return;
     };
-    let extensions = Extension::of_group(name, group);
+    let extensions = Extension::of_group(name, group, is_rocketmq);
     let is_added = |key: &str| extensions.iter().any(|it| it.defaults.contains_key(key));
     for (key, value) in &mut *group {
         if key == "connectionSecret" || !is_added(key) {
-            remove(key, value, matches);
+            remove(key, value, matches, is_rocketmq);
         }
     }
     for Extension { defaults, .. } in &extensions {

@@ -7,6 +7,32 @@ use super::catalog::Severity::{Critical, Warning};
 use super::catalog::Trigger::When;
 use super::catalog::{Alert, Panel, Unit};
 
+/// For the families that have a recorder.
+pub(super) const RECORDING_BEHIND: Alert = Alert {
+    name: "RecordingBehind",
+    severity: Warning,
+    duration: "5m",
+    requires: "recorder",
+    trigger: When(
+        r#"absent(midships_recorder_recoverable_timestamp_seconds{@scope@,pod=~"@fullName@-recorder-.+"} > time() - 120)"#,
+    ),
+    summary: "The continuous backup is behind",
+    description: "The latest writes cannot be restored. The Deployment @fullName@-recorder is down, or cannot reach the servers or the store.",
+};
+
+/// For the same families.
+pub(super) const RECORDING_GAP: Alert = Alert {
+    name: "RecordingGap",
+    severity: Warning,
+    duration: "1m",
+    requires: "recorder",
+    trigger: When(
+        r#"max(midships_recorder_gap_timestamp_seconds{@scope@,pod=~"@fullName@-recorder-.+"}) > time() - 3600"#,
+    ),
+    summary: "The continuous backup has a gap",
+    description: "A period up to {{ $value | humanizeTimestamp }} cannot be restored.",
+};
+
 /// Thresholds of the shared alerts.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]

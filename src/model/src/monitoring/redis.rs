@@ -150,28 +150,8 @@ const ALERTS: &[Alert] = &[
         summary: "The standby is behind",
         description: "It lacks the writes of {{ $value | humanize }} seconds, in addition to its delay.",
     },
-    Alert {
-        name: "RecordingBehind",
-        severity: Warning,
-        duration: "5m",
-        requires: "recorder",
-        trigger: When(
-            r#"absent(midships_recorder_recoverable_timestamp_seconds{@scope@,pod=~"@fullName@-recorder-.+"} > time() - 120)"#,
-        ),
-        summary: "The continuous backup is behind",
-        description: "The latest writes cannot be restored. The Deployment @fullName@-recorder is down, or cannot reach the servers or the store.",
-    },
-    Alert {
-        name: "RecordingGap",
-        severity: Warning,
-        duration: "1m",
-        requires: "recorder",
-        trigger: When(
-            r#"max(midships_recorder_gap_timestamp_seconds{@scope@,pod=~"@fullName@-recorder-.+"}) > time() - 3600"#,
-        ),
-        summary: "The continuous backup has a gap",
-        description: "A period up to {{ $value | humanizeTimestamp }} cannot be restored.",
-    },
+    common::RECORDING_BEHIND,
+    common::RECORDING_GAP,
     // A standby announces port 1, and is no candidate for a failover.
     Alert {
         name: "ReplicasMissing",

@@ -301,6 +301,8 @@ const ALERTS: &[Alert] = &[
         description: "Group {{ $labels.consumer_group }} exhausted the retries of a message in the \
                       last 15 minutes.",
     },
+    common::RECORDING_BEHIND,
+    common::RECORDING_GAP,
 ];
 
 const OVERVIEW: &[Stat] = &[

@@ -82,10 +82,12 @@ pub(crate) const DRILL_CAN_DECRYPT: Spec = Spec {
         .because(&["backup.drill.enabled"]),
     sections: &[""],
     examples: &[
-        accepted(with_destination!(r#""drill":{"enabled":true}"#)),
+        accepted(with_destination!(
+            r#""continuous":{"enabled":true},"drill":{"enabled":true}"#
+        )),
         refused(
             with_destination!(
-                r#""drill":{"enabled":true},"encryption":{"recipients":["age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq"]}"#
+                r#""continuous":{"enabled":true},"drill":{"enabled":true},"encryption":{"recipients":["age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq"]}"#
             ),
             &["backup.encryption.identitySecretName"],
         ),

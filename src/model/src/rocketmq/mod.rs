@@ -10,6 +10,7 @@ pub mod jvm;
 pub mod name_server_settings;
 pub mod names;
 pub mod properties;
+pub mod recording;
 mod risks;
 pub mod rules;
 pub mod settings;

@@ -16,7 +16,6 @@ pub use self::configuration::{
 };
 pub use self::pods::{OWNED_MOUNT_PATHS, OWNED_VOLUMES};
 use super::{CHART, Values, properties, risks};
-use crate::backup::rules as backup_rules;
 use crate::model::ChartValues;
 use crate::monitoring::rules as alerts;
 use crate::risk::Assessment;
@@ -151,7 +150,6 @@ pub const RULES: &[Rule<Values>] = &[
     rule!(super::zone_rules::MAJORITY_SURVIVES),
     rule!(super::zone_rules::COPIES_SURVIVE),
     rule!(super::backup::NEEDS_BROKERS),
-    backup_rules::schedules_ascend(),
     schedule::ranges_ascend(),
 ];
 

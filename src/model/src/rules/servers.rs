@@ -3,8 +3,10 @@
 use serde_json::Value;
 
 use super::prelude::*;
-use crate::backup::rules::with_destination;
+use crate::backup::rules::{schedules_ascend, with_destination};
+use crate::redis::backup::DRILL_CAN_DECRYPT;
 use crate::redis::version::Version;
+use crate::rocketmq::recording;
 
 /// The caller passes the release as `RELEASE/FULLNAME`, so no chart name is needed.
 const FULL_NAME: Text = full_name("");
@@ -355,6 +357,11 @@ pub(crate) fn of_chart(chart: &str) -> Vec<Rule<Value>> {
             service_names_are_free!("NameServer", OF_ROCKETMQ),
             json_rule!(SERVICE_ROLE_IS_DEPLOYED),
             ROCKETMQ_ENV_FROM,
+            json_rule!(recording::STORE_IS_RECORDABLE),
+            json_rule!(recording::RECORDING_HAS_BROKERS),
+            json_rule!(recording::DRILL_HAS_RECORDING),
+            json_rule!(DRILL_CAN_DECRYPT),
+            schedules_ascend(),
         ],
         crate::midships_console::CHART => return super::fleet::rules(),
         _ => return Vec::new(),

@@ -1,28 +1,10 @@
 {{/* Backups, the restore at install time, `backup restore`, and the restore drill. */}}
-<% from "shared/backup" import account, backup_objects, cron_job %>
-{{- /* A storeJob that runs the hook program in the server's image, where it starts a server of its own. */}}
-{{- define "<< chart >>.serverJob" -}}
-{{- $job := include "<< chart >>.storeJob" . | fromYaml }}
-{{- with .root }}
-{{- $pod := $job.template.spec }}
-{{- $hook := first $pod.containers }}
-{{- $mount := dict "name" "scratch" "mountPath" "/tmp" }}
-{{- $copy := pick $hook "image" "imagePullPolicy" "resources" "securityContext" }}
-{{- $_ := set $pod "initContainers" (list (merge (dict "name" "copy" "args" (list "place" "/tmp") "volumeMounts" (list $mount)) $copy)) }}
-{{- $_ := set $pod "volumes" (append $pod.volumes (dict "name" "scratch" "emptyDir" (dict))) }}
-{{- $resources := include "<< chart >>.resources" .Values.server.resources | fromYaml }}
-{{- $memory := add (include "<< chart >>.mebibytes" .Values.server.resources.limits.memory) (include "<< chart >>.mebibytes" .Values.hook.resources.limits.memory) }}
-{{- $_ := set $resources.limits "memory" (printf "%dMi" $memory) }}
-{{- $_ := set $hook "resources" $resources }}
-{{- $_ := set $hook "image" (include "<< chart >>.serverImage" .) }}
-{{- $_ := set $hook "imagePullPolicy" .Values.server.image.pullPolicy }}
-{{- $_ := set $hook "command" (list "/tmp/midships-hook") }}
-{{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts $mount) }}
+<% from "shared/backup" import account, backup_objects, cron_job, server_job %>
+<% set configuration %>
 {{- $_ := set $pod "volumes" (append $pod.volumes (dict "name" "backup-server" "configMap" (dict "name" (print (include "<< chart >>.fullName" .) "-configuration")))) }}
 {{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" "backup-server" "mountPath" "/backup/server" "readOnly" true)) }}
-{{- end }}
-{{- toYaml $job }}
-{{- end }}
+<%- endset %>
+<< server_job("server", 'include "' ~ chart ~ '.serverImage" .', configuration) >>
 {{- /* A serverJob whose server runs in a sidecar. That executes what the storage holds, so it gets no token and no Secret. */}}
 {{- define "<< chart >>.sandboxedJob" -}}
 {{- $job := include "<< chart >>.serverJob" . | fromYaml }}

@@ -10,6 +10,8 @@
 # As process 1, the shell would ignore the signal while it waits.
 trap 'exit 143' TERM
 require_data_node brokers
+load_replacement
+await_restored_peers
 hold_empty_member
 await_registration
 discard_marked_store
@@ -64,6 +66,8 @@ configuration=/var/rocketmq/broker.conf
   cat /config/brokers/broker.conf
   echo
   file_size_settings
+  # Since 5.4.0, crash recovery otherwise indexes only the ten newest files.
+  [ ! -e /data/reindex ] || echo commitLogRecoverMaxNum=2147483647
   printf 'namesrvAddr=%s\n' "$(cat /config/brokers/name-servers)"
   printf 'brokerClusterName=%s\n' "$MIDSHIPS_CLUSTER"
   printf 'brokerName=%s\n' "$MIDSHIPS_BROKER"

@@ -128,5 +128,6 @@ record_version() {
   until [ /data/store/lock -nt "$2" ]; do
     sleep 1
   done
+  rm -f /data/reindex
   echo "$1" >"$version_record.new" && mv "$version_record.new" "$version_record"
 }

@@ -28,12 +28,22 @@ spec:
       ports:
         - port: << nameServerPort >>
         - port: {{ ternary "broker" << brokerPort >> $.Values.outside.nodePorts }}
-        - port: {{ ternary "replication" << replicationPort >> $.Values.outside.nodePorts }}
         - port: {{ ternary "fast" << fastPort >> $.Values.outside.nodePorts }}
         - port: << controller.port >>
         - port: << controller.raftPort >>
         - port: << proxyGrpcPort >>
         - port: << proxyRemotingPort >>
+    # The HA port sends every message, without authentication.
+    - from:
+        - podSelector:
+            matchLabels:
+              midships/cluster: {{ include "rocketmq.fullName" . }}
+              midships/component: broker
+        - podSelector:
+            matchLabels:
+              midships/metrics: {{ include "rocketmq.fullName" . }}-recorder
+      ports:
+        - port: {{ ternary "replication" << replicationPort >> $.Values.outside.nodePorts }}
     # Brokers, proxies, consoles and hook Jobs of other releases, which may share the name servers, whatever the clients are.
     - from:
         - namespaceSelector: {}

@@ -2,7 +2,7 @@
 <% from "shared/macros" import exporter_policy, metadata, metrics, scraped %>
 <% from "shared/pods" import service_account %>
 {{- if and .Values.backup.enabled .Values.backup.continuous.enabled }}
-{{- if .midships.hasOlderHook }}
+{{- if <% if chart == "rocketmq" %>or (has .midships.hookVersion (list "0.3" "0.4")) <% endif %>.midships.hasOlderHook }}
 {{- fail "backup.continuous.enabled: the hook image is too old to record. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
 {{- end }}
 {{- $fullName := include "<< chart >>.fullName" . }}
@@ -31,7 +31,13 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $fullName }}-journal"]
     verbs: [get]
-<% if isCluster %>
+<% if chart == "rocketmq" %>
+  # To learn of a new broker group before it takes messages.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $fullName }}-after"]
+    verbs: [get]
+<% elif chart == "redis-cluster" %>
   {{- if include "<< chart >>.siteRole" . }}
   # It names the recording that a promoted standby continues.
   - apiGroups: [""]
