@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-import shutil
 import subprocess
 import tempfile
 import time
@@ -12,7 +11,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from .measure import CACHE, ROOT, Failed, Measure, built, given_inside, measure, measure_apart, nothing
+from scenarios.rocketmq_loopback import server_jars
+
+from .measure import ROOT, Failed, Measure, built, given_inside, measure, measure_apart, nothing
 
 HERE = Path(__file__).resolve().parent / "rocketmq"
 RECORDINGS = ROOT / "hooks/clients/rocketmq/recordings"
@@ -46,15 +47,7 @@ def version() -> str:
 
 def jars() -> Path:
     """A directory with the jars in a folder of the version's name, downloaded once, and the compiled class in `classes`."""
-    directory = CACHE / "bench" / f"rocketmq-{version()}"
-    if not (directory / "ready").exists():
-        print(f"downloading RocketMQ {version()}, once", flush=True)
-        shutil.rmtree(directory, ignore_errors=True)
-        options = [f"-DoutputDirectory={directory / version()}", "-DincludeScope=runtime"]
-        command = ["nice", "mvn", "-q", "-B", "-f", HERE / "pom.xml", "dependency:copy-dependencies", *options]
-        if subprocess.run(command, check=False).returncode != 0:
-            raise Failed("the jars cannot be downloaded; the lines above say why")
-        (directory / "ready").touch()
+    directory = server_jars(version()).parent
     classes = directory / "classes"
     command = ["nice", "javac", "-cp", directory / version() / "*", "-d", classes, *HERE.glob("*.java")]
     if subprocess.run(command, check=False).returncode != 0:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 # A parsed YAML or JSON object.
@@ -108,6 +108,19 @@ def with_common(pod: str, own: Topology) -> Topology:
     return Topology(own.chart, own.product, own.values | backup | TLS, own.healthy | healthy, own.faults + faults, harmless)
 
 
+def with_recorder(own: Topology) -> Topology:
+    """Adds the continuous backup and its alerts."""
+    recorder, recoverable = "recorder-5d8f7c9b6d-x2x4k", "midships_recorder_recoverable_timestamp_seconds"
+    healthy = each(recorder, midships_recorder_gap_timestamp_seconds=-HOUR - 1) | on(recorder, recoverable, 100 * HOUR)
+    faults = [
+        ("RecordingBehind", on(recorder, recoverable, -121)),
+        ("RecordingBehind", on(recorder, recoverable, None)),
+        ("RecordingGap", each(recorder, midships_recorder_gap_timestamp_seconds=1)),
+    ]
+    values = own.values | {"backup": {"continuous": {"enabled": True}}}
+    return replace(own, values=values, healthy=own.healthy | healthy, faults=own.faults + faults)
+
+
 def role(pods: str, name: str, value: int | None = 1, policy: str = "noeviction") -> State:
     """The role of Redis servers."""
     return on(pods, "redis_instance_info", value, f'role="{name}",maxmemory_policy="{policy}"')
@@ -148,15 +161,8 @@ def standalone() -> Topology:
         ("WritesRejected", on(pod, "redis_errors_total", Rising(), 'err="OOM"')),
     ]
     full_cache = each(pod, redis_memory_used_bytes=100) | role(pod, "master", None) | role(pod, "master", policy="allkeys-lru")
-    recorder, recoverable = "recorder-5d8f7c9b6d-x2x4k", "midships_recorder_recoverable_timestamp_seconds"
-    recording = each(recorder, midships_recorder_gap_timestamp_seconds=-HOUR - 1) | on(recorder, recoverable, 100 * HOUR)
-    faults += [
-        ("RecordingBehind", on(recorder, recoverable, -121)),
-        ("RecordingBehind", on(recorder, recoverable, None)),
-        ("RecordingGap", each(recorder, midships_recorder_gap_timestamp_seconds=1)),
-    ]
-    values = {"version": "Redis 8.8", "backup": {"continuous": {"enabled": True}}}
-    return with_common(pod, Topology("redis", "Redis", values, redis_servers(pod, "", 0) | recording, faults, full_cache))
+    topology = Topology("redis", "Redis", {"version": "Redis 8.8"}, redis_servers(pod, "", 0), faults, full_cache)
+    return with_common(pod, with_recorder(topology))
 
 
 SENTINELS = "sentinel-0 sentinel-1 sentinel-2"
@@ -275,7 +281,7 @@ def rocketmq() -> Topology:
     values = {"nameServers": {"count": 2}, "brokers": {"groups": 2, "replicasPerGroup": 1}}
     # An idle topic, in a cluster without kube-state-metrics.
     harmless = lag(0) | delay(9999) | {NAME_SERVERS: None}
-    return with_common(master, Topology("rocketmq", "RocketMQ", values, healthy, faults, harmless))
+    return with_common(master, with_recorder(Topology("rocketmq", "RocketMQ", values, healthy, faults, harmless)))
 
 
 def rocketmq_with_controllers() -> Topology:

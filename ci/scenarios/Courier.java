@@ -8,9 +8,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.rocketmq.acl.common.AclClientRPCHook;
+import org.apache.rocketmq.acl.common.SessionCredentials;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
+import org.apache.rocketmq.client.consumer.rebalance.AllocateMessageQueueAveragely;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
 import org.apache.rocketmq.common.message.Message;
@@ -21,10 +24,12 @@ public class Courier {
   static final String RETRIED = "retried";
   static final String TAG = "parcel";
   static final AtomicInteger SEQUENCE = new AtomicInteger();
-  static final Set<String> SENT = ConcurrentHashMap.newKeySet();
+  static final Map<String, Long> SENT = new ConcurrentHashMap<>();
   static final Map<String, Set<String>> ACCEPTED = new ConcurrentHashMap<>();
   static final Map<String, DefaultMQPushConsumer> CONSUMERS = new ConcurrentHashMap<>();
-  static final DefaultMQProducer PRODUCER = new DefaultMQProducer("couriers");
+  static final AclClientRPCHook SIGNER = System.getenv("ACCESS_KEY") == null ? null
+      : new AclClientRPCHook(new SessionCredentials(System.getenv("ACCESS_KEY"), System.getenv("SECRET_KEY")));
+  static final DefaultMQProducer PRODUCER = new DefaultMQProducer("couriers", SIGNER);
   static final List<String> FLOW_ERRORS = new CopyOnWriteArrayList<>();
   static volatile boolean isFlowing;
   static Thread flow;
@@ -38,7 +43,7 @@ public class Courier {
       message.getProperties().put(property[0], property[1]);
     }
     PRODUCER.send(message);
-    SENT.add(key);
+    SENT.put(key, System.currentTimeMillis());
   }
 
   static void flow(String topic) {
@@ -54,7 +59,7 @@ public class Courier {
 
   static void consume(String group, String... topics) throws Exception {
     Set<String> accepted = ACCEPTED.computeIfAbsent(group, name -> ConcurrentHashMap.newKeySet());
-    DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(group);
+    DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(group, SIGNER, new AllocateMessageQueueAveragely());
     consumer.setNamesrvAddr(PRODUCER.getNamesrvAddr());
     consumer.setPollNameServerInterval(2000);
     consumer.setHeartbeatBrokerInterval(2000);
@@ -96,7 +101,10 @@ public class Courier {
       case "consume" -> consume(words[1], words[2].split(","));
       case "stop" -> CONSUMERS.remove(words[1]).shutdown();
       case "sent" -> {
-        return SENT;
+        return SENT.keySet();
+      }
+      case "times" -> {
+        return SENT.entrySet().stream().map(Object::toString).toList();
       }
       case "accepted" -> {
         return ACCEPTED.get(words[1]);

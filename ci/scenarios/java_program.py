@@ -39,13 +39,14 @@ class JavaProgram:
 
 
 @contextmanager
-def java_program(bed: Bed, home: Path, words: list[str], environment: dict[str, str] | None = None) -> Iterator[JavaProgram]:
-    """Compiles the class that the first word names, and starts it in the cluster's network."""
+def java_program(bed: Bed | None, home: Path, words: list[str], environment: dict[str, str] | None = None) -> Iterator[JavaProgram]:
+    """Compiles the class that the first word names, and starts it in the cluster's network, or without a bed on this machine."""
     libraries = Path(output([CI / "load/build"]).strip()) / "lib/*"
     output(["javac", "-cp", libraries, "-d", home, Path(__file__).with_name(f"{words[0]}.java")])
     options = ["-Xmx200m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", f"-Duser.home={home}"]
     options.append("-Drocketmq.client.rebalance.waitInterval=2000")
-    command = bed.net("java", *options, "-cp", f"{home}:{libraries}", *words)
+    command = ["java", *options, "-cp", f"{home}:{libraries}", *words]
+    command = bed.net(*command) if bed else command
     with subprocess.Popen(
         command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env={**os.environ, **(environment or {})}
     ) as process:

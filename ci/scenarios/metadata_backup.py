@@ -8,8 +8,9 @@ from typing import Any
 
 from .bed import output
 from .chart_release import ChartRelease
+from .guide import Guide
 from .object_store import ObjectStore, backup_command, listed_backups
-from .rabbitmq_clients import connected
+from .rabbitmq_clients import connected, run
 from .rabbitmq_release import RabbitMQ
 from .release import Release
 from .rocketmq_client import ONE_BROKER, PUT_GROUP, PUT_TOPIC, Server
@@ -140,3 +141,28 @@ def rabbitmq(trial: Trial, namespace: str, store: ObjectStore) -> None:
     new.helm("uninstall", "--wait", "--cascade", "foreground")
     new.install()
     trial.equal(new.api("policies/shop"), [], "policies after a reinstall on the kept volume")
+
+
+REPLAY = """
+import amqp
+for text in ("first", "second"):
+    channel.basic_publish_confirm(amqp.Message(text), "events", "order.paid")
+for start in ("first", "2h"):
+    found = []
+    own = connection.channel()
+    own.basic_qos(0, 10, False)
+    own.basic_consume("events-archive", callback=lambda message: found.append(message.body), arguments={"x-stream-offset": start})
+    while len(found) < 2:
+        connection.drain_events(timeout=20)
+    print(*found)
+"""
+
+
+@scenario("rabbitmq-archive")
+def archive(trial: Trial) -> None:
+    """The manual's stream keeps what an exchange routes, and replays it twice."""
+    with trial.bed.namespace("accept-rabbitmq-archive") as namespace:
+        release = RabbitMQ(trial, namespace, values={"replicas": 1})
+        release.change(Guide(release, "broker-backup.md").save("values.yaml", "events-archive"))
+        release.install()
+        trial.equal(run(release, REPLAY), "first second\n" * 2, "the replayed messages")

@@ -11,6 +11,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from .bed import command_result, program
+from .chart_release import ChartRelease
 from .kubernetes import lives
 from .object_store import ObjectStore, backup_command
 from .redis_backup import check_restored, contents, directory, installed
@@ -29,13 +30,13 @@ FLUSH = 'for host; do sh /scripts/cli.sh -h "$host" FLUSHALL || true; done'
 CLOCK = 'while sh /scripts/cli.sh SET clock "$(date +%s.%N)"; do sleep 0.05; done'
 
 
-def status(release: RedisRelease) -> dict[str, str]:
+def status(release: ChartRelease) -> dict[str, str]:
     """What the recorder publishes."""
     found = release.bed.api.get("configmaps", release.namespace, f"{release.full_name}-recorder") or {}
     return dict(found.get("data", {}))
 
 
-def await_recorded(release: RedisRelease) -> datetime:
+def await_recorded(release: ChartRelease) -> datetime:
     """Waits until the writes so far can be restored, and returns a time after them."""
     moment = datetime.now(UTC) + timedelta(seconds=1)
     never = "2000-01-01T00:00:00Z"
@@ -43,12 +44,12 @@ def await_recorded(release: RedisRelease) -> datetime:
     return moment
 
 
-def listed(release: RedisRelease) -> dict[str, Any]:
+def listed(release: ChartRelease) -> dict[str, Any]:
     """The windows and the gaps."""
     return dict(json.loads(backup_command(release, "list", "--output", "json")))
 
 
-def findings(release: RedisRelease) -> str:
+def findings(release: ChartRelease) -> str:
     """The output of `doctor`."""
     return command_result(release.bed.net(program("midships-hook"), "doctor", release.name, "-n", release.namespace, "-o", "json")).stdout
 
@@ -129,9 +130,9 @@ def record_through_faults(release: RedisRelease, store: ObjectStore) -> None:
     trial.check(gap["from"] in said and gap["to"] in said, f"the refusal lacks the nearest times: {said}")
 
 
-def recorder(release: RedisRelease) -> str:
+def recorder(release: ChartRelease) -> str:
     """The name of the recorder's pod."""
-    [name] = [name for name in release.pod_names("hook") if "-recorder-" in name]
+    [name] = [pod["metadata"]["name"] for pod in release.pods("hook") if "-recorder-" in pod["metadata"]["name"]]
     return name
 
 

@@ -16,8 +16,8 @@ import sys
 from typing import Any
 
 
-def call(address: str, code: int, fields: dict[str, str], body: bytes, keys: list[str]) -> dict[str, Any]:
-    """Send one request, and return the response header with the body under `body`."""
+def exchange(address: str, code: int, fields: dict[str, str], body: bytes, keys: list[str]) -> tuple[dict[str, Any], bytes]:
+    """Send one request, and return the header and the body of the response."""
     if keys:
         fields = {**fields, "AccessKey": keys[0]}
         signed = "".join(value for _, value in sorted(fields.items())).encode() + body
@@ -27,8 +27,13 @@ def call(address: str, code: int, fields: dict[str, str], body: bytes, keys: lis
     with socket.create_connection((host, int(port)), 30) as connection, connection.makefile("rb") as stream:
         connection.sendall(struct.pack(">ii", 4 + len(header) + len(body), len(header)) + header + body)
         total, length = struct.unpack(">ii", stream.read(8))
-        response = json.loads(stream.read(length))
-        return {**response, "body": stream.read(total - length - 4).decode(errors="replace")}
+        return json.loads(stream.read(length)), stream.read(total - length - 4)
+
+
+def call(address: str, code: int, fields: dict[str, str], body: bytes, keys: list[str]) -> dict[str, Any]:
+    """Send one request, and return the response header with the body under `body`."""
+    header, content = exchange(address, code, fields, body, keys)
+    return {**header, "body": content.decode(errors="replace")}
 
 
 if __name__ == "__main__":
