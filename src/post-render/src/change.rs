@@ -195,7 +195,8 @@ fn images(
     if policy.images.mirrors.is_empty() && lock.is_none() && !refuse {
         return Ok(faults);
     }
-    for place in object.images(document) {
+    let images = object.pod(document).map(|pod| pod.images(document));
+    for place in images.unwrap_or_default() {
         let Some(text) = document.text(place.id) else {
             continue;
         };

@@ -8,7 +8,6 @@ use crate::document::{Document, Id};
 use crate::field::Field;
 use crate::image::Reference;
 use crate::object::Object;
-use crate::pattern::{matches, matches_any};
 use crate::policy::{Check, Deny, Policy};
 
 /// What is wrong with an object.
@@ -76,7 +75,8 @@ pub(crate) fn judge(
             continue;
         }
         let mut found = Vec::new();
-        check_images(rule, document, object, &mut found);
+        let has_mirrors = !policy.images.mirrors.is_empty();
+        check_images(rule, has_mirrors, document, object, &mut found);
         check_fields(rule, document, object, &mut found);
         if !rule.has_checks() {
             found.push("this object is not allowed".to_owned());
@@ -91,38 +91,47 @@ pub(crate) fn judge(
 }
 
 impl Deny {
+    pub(crate) fn checks_images(&self) -> bool {
+        !self.images.allowed.is_empty() || !self.images.forbidden.is_empty()
+    }
+
     fn has_checks(&self) -> bool {
-        let images = !self.images.allowed.is_empty() || !self.images.forbidden.is_empty();
-        images || !self.forbidden.is_empty() || !self.required.is_empty()
+        self.checks_images() || !self.forbidden.is_empty() || !self.required.is_empty()
     }
 }
 
 fn check_images(
     rule: &Deny,
+    has_mirrors: bool,
     document: &Document<'_>,
     object: &Object<'_>,
     found: &mut Vec<String>,
 ) {
     let check = &rule.images;
-    if check.allowed.is_empty() && check.forbidden.is_empty() {
+    if !rule.checks_images() {
         return;
     }
-    for place in object.images(document) {
-        let image = Reference::read(document.text(place.id).unwrap_or_default()).full();
-        let path = &place.path;
-        for pattern in check
-            .forbidden
-            .iter()
-            .filter(|pattern| matches(pattern, &image))
-        {
-            found.push(format!(
-                "`{path}`: the image `{image}` is forbidden by `{pattern}`"
-            ));
+    let remark = if has_mirrors && object.template_path().is_none() {
+        " (mirrors do not rewrite custom resources, so set this image in the chart's values)"
+    } else {
+        ""
+    };
+    let pods = object.pods(document);
+    for place in pods.iter().flat_map(|pod| pod.images(document)) {
+        let reference = Reference::read(document.text(place.id).unwrap_or_default());
+        let (path, image) = (&place.path, reference.full());
+        for pattern in &check.forbidden {
+            if reference.matches(pattern) || reference.names_tag_of(pattern) {
+                found.push(format!(
+                    "`{path}`: the image `{image}` is forbidden by `{pattern}`{remark}"
+                ));
+            }
         }
-        if !matches_any(&check.allowed, &image) {
+        let is_allowed = |pattern: &String| reference.matches(pattern);
+        if !check.allowed.is_empty() && !check.allowed.iter().any(is_allowed) {
             let allowed = check.allowed.join("`, `");
             found.push(format!(
-                "`{path}`: the image `{image}` does not match any of `{allowed}`"
+                "`{path}`: the image `{image}` does not match any of `{allowed}`{remark}"
             ));
         }
     }

@@ -71,18 +71,24 @@ impl Field {
         Some(Self { start, parts })
     }
 
+    /// Whether the path starts at `pod` or `container`.
+    pub(crate) fn needs_pod(&self) -> bool {
+        self.start != Start::Object
+    }
+
     /// Every place of an object that the path leads to. An object without pods has none for paths that begin in them.
     pub(crate) fn find(&self, document: &Document<'_>, object: &Object) -> Vec<Found> {
         let starts = match self.start {
             Start::Object => vec![(String::new(), object.id)],
             Start::Pod => object
-                .pod(document)
+                .pods(document)
                 .into_iter()
                 .map(|pod| (pod.path, pod.id))
                 .collect(),
             Start::Container => object
-                .containers(document)
-                .into_iter()
+                .pods(document)
+                .iter()
+                .flat_map(|pod| pod.containers(document))
                 .map(|container| (container.path, container.id))
                 .collect(),
         };

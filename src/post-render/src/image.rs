@@ -3,6 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::pattern::matches;
+
 /// The registry of references that name none.
 const DEFAULT_REGISTRY: &str = "docker.io";
 /// Other names of it.
@@ -63,6 +65,50 @@ impl Reference {
     /// The reference with no more than was written behind the name.
     pub(crate) fn short(&self) -> String {
         self.written(self.tag.as_deref())
+    }
+
+    /// Whether a pattern matches the full reference, either as written or after it is resolved as an image name.
+    /// A resolved pattern without a tag or digest matches any.
+    pub(crate) fn matches(&self, pattern: &str) -> bool {
+        if matches(pattern, &self.full()) {
+            return true;
+        }
+        if pattern.starts_with('*') {
+            return false;
+        }
+        let pattern = Self::read(pattern);
+        let has_version = match (&pattern.digest, &self.digest) {
+            (Some(wanted), Some(digest)) => matches(wanted, digest),
+            (Some(_), None) => false,
+            // The runtime ignores the tag of a pinned image, so only `*` vouches for it.
+            (None, Some(_)) => pattern.tag.as_deref().is_none_or(|tag| tag == "*"),
+            (None, None) => self.has_tag_of(&pattern),
+        };
+        has_version && self.has_name_of(&pattern)
+    }
+
+    /// Whether a pinned image also carries the name and tag of a pattern.
+    pub(crate) fn names_tag_of(&self, pattern: &str) -> bool {
+        let resolved = Self::read(pattern);
+        !pattern.starts_with('*')
+            && self.tag.is_some()
+            && resolved.digest.is_none()
+            && self.has_name_of(&resolved)
+            && self.has_tag_of(&resolved)
+    }
+
+    /// Host names ignore letter case, and repositories have no capitals.
+    fn has_name_of(&self, pattern: &Self) -> bool {
+        let [pattern, name] = [pattern, self].map(|image| full_name(&image.name.to_lowercase()));
+        matches(&pattern, &name)
+    }
+
+    fn has_tag_of(&self, pattern: &Self) -> bool {
+        let tag = self.tag.as_deref().unwrap_or(DEFAULT_TAG);
+        pattern
+            .tag
+            .as_deref()
+            .is_none_or(|wanted| matches(wanted, tag))
     }
 
     fn written(&self, tag: Option<&str>) -> String {
@@ -155,6 +201,43 @@ mod tests {
         ] {
             assert_eq!(Reference::read(text).full(), full);
         }
+    }
+
+    #[test]
+    fn every_spelling_of_a_pattern_matches_every_spelling_of_its_image() {
+        let hosts = [
+            "",
+            "library/",
+            "docker.io/",
+            "DOCKER.io/library/",
+            "index.docker.io/library/",
+        ];
+        let spellings = |rest: &'static str| hosts.map(|host| format!("{host}{rest}"));
+        for (pattern, image, expected) in [
+            ("nginx", "nginx:1", true),
+            ("nginx:latest", "nginx", true),
+            ("nginx:1.*", "nginx:1.27", true),
+            ("ngin*", "nginx:1", true),
+            ("nginx:*", "nginx:1@sha256:1", true),
+            ("nginx@sha256:1", "nginx:1@sha256:1", true),
+            ("nginx@sha256:1", "nginx:1", false),
+            ("nginx:1", "nginx:1@sha256:1", false),
+            ("nginx:1", "nginx:2", false),
+            ("nginx", "nginx-other", false),
+        ] {
+            for image in spellings(image) {
+                for pattern in spellings(pattern) {
+                    assert_eq!(
+                        Reference::read(&image).matches(&pattern),
+                        expected,
+                        "{pattern} {image}"
+                    );
+                }
+            }
+        }
+        assert!(!Reference::read("quay.io/vendor/app").matches("vendor/*"));
+        assert!(Reference::read("nginx:1@sha256:1").names_tag_of("nginx:1"));
+        assert!(!Reference::read("nginx@sha256:1").names_tag_of("nginx:latest"));
     }
 
     #[test]

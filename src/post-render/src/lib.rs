@@ -22,6 +22,7 @@ mod scalar;
 mod schema;
 mod simple;
 mod stream;
+mod warnings;
 mod yaml;
 
 pub use deny::Violation;

@@ -98,48 +98,27 @@ impl Object<'_> {
         Some(Place { path, id })
     }
 
-    /// Every container of its pods.
-    pub(crate) fn containers(&self, document: &Document<'_>) -> Vec<Place> {
+    /// The pod specs that deny rules check. In a kind that is not built in, these are the mappings that list containers.
+    pub(crate) fn pods(&self, document: &Document<'_>) -> Vec<Place> {
+        if self.template_path().is_some() {
+            return self.pod(document).into_iter().collect();
+        }
         let mut found = Vec::new();
-        if let Some(pod) = self.pod(document) {
-            for name in CONTAINER_LISTS {
-                let items = document.get(pod.id, name);
-                for (number, id) in items
-                    .into_iter()
-                    .flat_map(|id| document.items(id))
-                    .enumerate()
-                {
-                    let path = format!("{}[{number}]", joined(&pod.path, name));
-                    found.push(Place { path, id });
-                }
+        let mut open = vec![Place {
+            path: String::new(),
+            id: self.id,
+        }];
+        while let Some(place) = open.pop() {
+            let lists_containers = place
+                .containers(document)
+                .iter()
+                .any(|container| document.entries(container.id).next().is_some());
+            if lists_containers {
+                found.push(place);
+            } else {
+                open.extend(place.members(document).into_iter().rev());
             }
         }
-        found
-    }
-
-    /// Every image that its pods use, as text: those of containers and those that are mounted as volumes.
-    pub(crate) fn images(&self, document: &Document<'_>) -> Vec<Place> {
-        let mut found = Vec::new();
-        for container in self.containers(document) {
-            if let Some(id) = document.get(container.id, "image") {
-                let path = joined(&container.path, "image");
-                found.push(Place { path, id });
-            }
-        }
-        if let Some(pod) = self.pod(document) {
-            let volumes = document.get(pod.id, "volumes");
-            for (number, id) in volumes
-                .into_iter()
-                .flat_map(|id| document.items(id))
-                .enumerate()
-            {
-                if let Some(id) = document.find(id, &["image", "reference"]) {
-                    let path = format!("{}.volumes[{number}].image.reference", pod.path);
-                    found.push(Place { path, id });
-                }
-            }
-        }
-        found.retain(|image| document.text(image.id).is_some_and(|text| !text.is_empty()));
         found
     }
 
@@ -161,6 +140,62 @@ impl Object<'_> {
             namespace: self.namespace.or(namespace),
             label: &label,
         })
+    }
+}
+
+impl Place {
+    /// The mappings and sequences directly below this node.
+    fn members(&self, document: &Document<'_>) -> Vec<Self> {
+        let is_collection = |id| document.text(id).is_none();
+        let entries = document
+            .entries(self.id)
+            .filter(|&(_, id)| is_collection(id));
+        let entries = entries.map(|(key, id)| Self {
+            path: joined(&self.path, document.text(key).unwrap_or_default()),
+            id,
+        });
+        let items = document.items(self.id).enumerate();
+        let items = items
+            .filter(|&(_, id)| is_collection(id))
+            .map(|(number, id)| Self {
+                path: format!("{}[{number}]", self.path),
+                id,
+            });
+        entries.chain(items).collect()
+    }
+
+    /// The items of the list at a key.
+    fn list(&self, document: &Document<'_>, key: &str) -> Vec<Self> {
+        let items = document.get(self.id, key).into_iter();
+        let items = items.flat_map(|id| document.items(id)).enumerate();
+        let place = |(number, id)| Self {
+            path: format!("{}[{number}]", joined(&self.path, key)),
+            id,
+        };
+        items.map(place).collect()
+    }
+
+    /// Every container of a pod spec.
+    pub(crate) fn containers(&self, document: &Document<'_>) -> Vec<Self> {
+        let lists = CONTAINER_LISTS.into_iter();
+        lists.flat_map(|key| self.list(document, key)).collect()
+    }
+
+    /// Every image of a pod spec: those of containers and those that are mounted as volumes.
+    pub(crate) fn images(&self, document: &Document<'_>) -> Vec<Self> {
+        let below = |places: Vec<Self>, keys: &'static [&str]| {
+            places.into_iter().filter_map(move |place| {
+                let id = document.find(place.id, keys)?;
+                let path = format!("{}.{}", place.path, keys.join("."));
+                (!document.text(id)?.is_empty()).then_some(Self { path, id })
+            })
+        };
+        below(self.containers(document), &["image"])
+            .chain(below(
+                self.list(document, "volumes"),
+                &["image", "reference"],
+            ))
+            .collect()
     }
 }
 

@@ -32,7 +32,7 @@ pub enum PolicyError {
     },
     /// The prefix of a mirror has a tag, a digest, or letters that references have not.
     #[snafu(display(
-        "`images.mirrors`: `{prefix}` is not a valid image prefix; use HOST[:PORT][/PATH] without a tag or digest"
+        "`images.mirrors`: `{prefix}` is not a valid image prefix; use HOST[:PORT][/PATH] without a tag, digest or wildcard"
     ))]
     Prefix {
         /// The prefix.
@@ -252,7 +252,7 @@ pub struct Deny {
     pub required: Vec<Check>,
 }
 
-/// Image patterns, matched against the fully qualified reference: `docker.io/library/nginx:latest` for `nginx`.
+/// Image patterns. Images and patterns are compared by their full names: `docker.io/library/nginx` for `nginx`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct ImageCheck {
@@ -305,8 +305,9 @@ impl Policy {
         let mirrors = &self.images.mirrors;
         for (number, mirror) in mirrors.iter().enumerate() {
             for prefix in [&mirror.from, &mirror.to] {
-                ensure!(has_registry(prefix), NoRegistrySnafu { prefix });
+                // The second error suggests a spelling, which must pass the first check.
                 ensure!(is_prefix(prefix), PrefixSnafu { prefix });
+                ensure!(has_registry(prefix), NoRegistrySnafu { prefix });
             }
             for (other, another) in mirrors.iter().enumerate() {
                 let (to, from) = (&mirror.to, &another.from);
@@ -451,6 +452,32 @@ mod tests {
     }
 
     #[test]
+    fn a_suggested_prefix_is_accepted() {
+        let read = |from: &str| {
+            Policy::read(&format!(
+                "images: {{mirrors: [{{from: '{from}', to: m.test}}]}}"
+            ))
+        };
+        let parts = ["", "a", "B", "*", "/", "_", "-", ".", ":1", "@x", " "];
+        let mut suggestions = 0;
+        for from in parts.iter().flat_map(|a| {
+            parts
+                .iter()
+                .flat_map(move |b| parts.map(|c| format!("{a}{b}{c}")))
+        }) {
+            let message = read(&from)
+                .err()
+                .map(|error| error.to_string())
+                .unwrap_or_default();
+            if let Some((_, example)) = message.split_once("for example `") {
+                assert!(read(example.trim_end_matches('`')).is_ok(), "{message}");
+                suggestions += 1;
+            }
+        }
+        assert!(suggestions > 20);
+    }
+
+    #[test]
     fn a_policy_with_a_mistake_is_refused_with_what_is_allowed() {
         let refused = |text: &str| {
             let error = Policy::read(text).unwrap_err().to_string();
@@ -474,7 +501,7 @@ mod tests {
         insta::assert_snapshot!(all.join("\n"), @r#"
         line 1, column 1: `image`: unknown field `image`, expected one of images, labels, annotations, pullSecrets, placement, keep, deny
         `images.mirrors`: `nginx` has no registry host; add one, for example `docker.io/nginx`
-        `images.mirrors`: `docker.io/a:1` is not a valid image prefix; use HOST[:PORT][/PATH] without a tag or digest
+        `images.mirrors`: `docker.io/a:1` is not a valid image prefix; use HOST[:PORT][/PATH] without a tag, digest or wildcard
         `images.mirrors`: `b.test` is itself under the mirrored prefix `b.test`, but mirrors cannot be chained; set `to` to the final registry
         `images.mirrors`: `a.test/` is mirrored twice; remove one of the entries
         line 1, column 30: `images.digests.unlocked`: unknown value `Forget`, expected one of Leave, Refuse

@@ -15,7 +15,7 @@ use crate::edit::{Edit, Editor, OddLayout, apply};
 use crate::lock::Lock;
 use crate::object::{Object, objects};
 use crate::policy::Policy;
-use crate::simple;
+use crate::{simple, warnings};
 
 /// How long a part of the stream is at least for which another processor is worth the trouble, in bytes.
 const LEAST_PART: usize = 256 * 1024;
@@ -190,6 +190,15 @@ impl PostRenderer {
             lock,
             namespace,
         }
+    }
+
+    /// The parts of the policy that cannot apply to a stream, each with its fix.
+    #[must_use]
+    pub fn warnings(&self, stream: &[u8]) -> Vec<String> {
+        if self.idle() {
+            return vec!["the policy is empty, so nothing is changed or denied".to_owned()];
+        }
+        warnings::of(&self.policy, self.namespace.is_some(), stream)
     }
 
     /// Turns a stream into what is to be deployed. A stream that is not touched comes back as it is.

@@ -309,3 +309,42 @@ fn the_schema_takes_what_the_program_takes() {
         assert!(Policy::read(text).is_err(), "{text}");
     }
 }
+
+#[test]
+fn deny_rules_cover_a_pod_template_at_any_depth_of_any_kind() {
+    let policy = "deny:
+  - {name: image, images: {forbidden: [vendor/kiosk]}}
+  - {name: container, required: [{path: container.resources}]}
+  - {name: pod, forbidden: [{path: pod.hostNetwork}]}";
+    let mut spec =
+        "{hostNetwork: true, containers: [{name: a, image: 'vendor/kiosk:3'}]}".to_owned();
+    let mut path = String::new();
+    for (wrapper, step) in [
+        ("{spec: X}", ".spec"),
+        ("{template: X}", ".template"),
+        ("[1, X]", "[1]"),
+        ("{jobs: X}", ".jobs"),
+    ] {
+        let stream = format!(
+            "{{apiVersion: example.org/v1, kind: Rollout, metadata: {{name: a}}, spec: {spec}}}"
+        );
+        let refusal = renderer(policy)
+            .render(stream.into_bytes())
+            .unwrap_err()
+            .to_string();
+        for field in [
+            "containers[0].image",
+            "containers[0].resources",
+            "hostNetwork",
+        ] {
+            assert!(
+                refusal.contains(&format!("`spec{path}.{field}`")),
+                "{refusal}"
+            );
+        }
+        spec = wrapper.replace('X', &spec);
+        path.insert_str(0, step);
+    }
+    let names = "{apiVersion: example.org/v1, kind: Watch, spec: {containers: [a, b]}}";
+    assert!(renderer(policy).render(names.into()).is_ok());
+}

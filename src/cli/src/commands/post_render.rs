@@ -30,6 +30,12 @@ pub fn run(options: &arguments::PostRender, printer: &mut Printer<'_>) -> Result
         Err(error) if error.kind() == ErrorKind::FileTooLarge => Err(Error::TooLarge { limit }),
         other => other.context(ReadSnafu { path }),
     }?;
+    for warning in renderer.warnings(&stream) {
+        printer.note(format_args!(
+            "warning: `{}`: {warning}",
+            options.policy.display()
+        ));
+    }
     let manifests = renderer.render(stream).context(PostRenderSnafu)?;
     printer.bytes(&manifests).context(OutputSnafu)?;
     Ok(Verdict::Done)

@@ -1,0 +1,208 @@
+//! Finds the parts of a policy that cannot apply, so that they do not pass in silence.
+
+use std::collections::BTreeSet;
+
+use crate::field::Field;
+use crate::pattern::matches;
+use crate::policy::{Deny, Policy, Selector};
+
+/// The built-in kinds that have pods.
+const WORKLOADS: [&str; 9] = [
+    "CronJob",
+    "DaemonSet",
+    "Deployment",
+    "Job",
+    "Pod",
+    "PodTemplate",
+    "ReplicaSet",
+    "ReplicationController",
+    "StatefulSet",
+];
+/// The other built-in kinds that charts commonly have.
+const WITHOUT_PODS: [&str; 17] = [
+    "ClusterRole",
+    "ClusterRoleBinding",
+    "ConfigMap",
+    "CustomResourceDefinition",
+    "HorizontalPodAutoscaler",
+    "Ingress",
+    "Namespace",
+    "NetworkPolicy",
+    "PersistentVolume",
+    "PersistentVolumeClaim",
+    "PodDisruptionBudget",
+    "Role",
+    "RoleBinding",
+    "Secret",
+    "Service",
+    "ServiceAccount",
+    "StorageClass",
+];
+
+/// One message for each entry of the policy that selects or checks nothing.
+pub(crate) fn of(policy: &Policy, has_namespace: bool, stream: &[u8]) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let selectors = selectors(policy);
+    let text = if selectors
+        .iter()
+        .any(|(_, selector)| !selector.kinds.is_empty())
+    {
+        String::from_utf8_lossy(stream)
+    } else {
+        "".into()
+    };
+    let kinds: BTreeSet<&str> = WORKLOADS
+        .into_iter()
+        .chain(WITHOUT_PODS)
+        .chain(kinds_in(&text))
+        .collect();
+    for (entry, selector) in selectors {
+        for pattern in &selector.kinds {
+            if let Some(problem) = wrong_case(pattern, &kinds) {
+                warnings.push(format!("{entry}: the kind `{pattern}` selects nothing, because kinds are case-sensitive; {problem}"));
+            }
+        }
+        if !selector.namespaces.is_empty() && !has_namespace {
+            warnings.push(format!("{entry}: `namespaces` skips objects without a namespace; pass --namespace or set HELM_NAMESPACE"));
+        }
+    }
+    for rule in policy.deny.iter().filter(|rule| checks_absent_pods(rule)) {
+        warnings.push(format!(
+            "`deny`, rule `{}`: it checks pods, but the selected kinds have none; select workloads, or remove `match.kinds`",
+            rule.name
+        ));
+    }
+    warnings
+}
+
+/// Each selector with the name of its entry.
+fn selectors(policy: &Policy) -> Vec<(String, &Selector)> {
+    fn named<'a, T>(
+        key: &str,
+        entries: &'a [T],
+        selector: fn(&T) -> &Selector,
+    ) -> Vec<(String, &'a Selector)> {
+        let entries = entries.iter().enumerate();
+        entries
+            .map(|(number, entry)| (format!("`{key}[{number}]`"), selector(entry)))
+            .collect()
+    }
+    let rules = policy.deny.iter();
+    [
+        named("labels", &policy.labels, |entry| &entry.selector),
+        named("annotations", &policy.annotations, |entry| &entry.selector),
+        named("pullSecrets", &policy.pull_secrets, |entry| &entry.selector),
+        named("placement", &policy.placement, |entry| &entry.selector),
+        named("keep", &policy.keep, |selector| selector),
+        rules
+            .map(|rule| (format!("`deny`, rule `{}`", rule.name), &rule.selector))
+            .collect(),
+    ]
+    .concat()
+}
+
+/// The capitalized words after `kind:`. This only feeds suggestions, so it is not worth parsing the stream twice.
+fn kinds_in(text: &str) -> impl Iterator<Item = &str> {
+    text.split("kind").skip(1).filter_map(|rest| {
+        let value = rest.trim_start_matches(['"', '\'']).strip_prefix(':')?;
+        let mut words = value
+            .trim_start_matches([' ', '"', '\''])
+            .split(|letter: char| !letter.is_ascii_alphanumeric());
+        words
+            .next()
+            .filter(|word| word.starts_with(char::is_uppercase))
+    })
+}
+
+/// The fix for a pattern that can match a kind only in another letter case.
+fn wrong_case(pattern: &str, kinds: &BTreeSet<&str>) -> Option<String> {
+    if kinds.iter().any(|kind| matches(pattern, kind)) {
+        return None;
+    }
+    let lower = pattern.to_lowercase();
+    match kinds
+        .iter()
+        .find(|kind| matches(&lower, &kind.to_lowercase()))
+    {
+        Some(kind) => Some(format!("write `{kind}`")),
+        None => pattern
+            .starts_with(char::is_lowercase)
+            .then(|| "write it as in the `kind` field of a manifest".to_owned()),
+    }
+}
+
+fn checks_absent_pods(rule: &Deny) -> bool {
+    let kinds = &rule.selector.kinds;
+    let mut paths = rule
+        .forbidden
+        .iter()
+        .chain(&rule.required)
+        .filter_map(|check| Field::read(&check.path));
+    !kinds.is_empty()
+        && kinds
+            .iter()
+            .all(|kind| WITHOUT_PODS.contains(&kind.as_str()))
+        && (rule.checks_images() || paths.any(|path| path.needs_pod()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn warnings(policy: &str) -> Vec<String> {
+        let stream = br#"{"apiVersion": "example.org/v1", "kind": "ServiceMonitor"}"#;
+        of(&Policy::read(policy).unwrap(), false, stream)
+    }
+
+    #[test]
+    fn a_kind_in_another_case_gets_a_fix_that_draws_no_warning() {
+        let entries = [
+            "keep: [{kinds: [KIND]}]",
+            "deny: [{name: a, match: {kinds: [KIND]}}]",
+            "labels: [{set: {a: b}, match: {kinds: [KIND]}}]",
+            "annotations: [{set: {a: b}, match: {kinds: [KIND]}}]",
+            "pullSecrets: [{names: [a], match: {kinds: [KIND]}}]",
+            "placement: [{match: {kinds: [KIND]}}]",
+        ];
+        for entry in entries {
+            for kind in WORKLOADS
+                .into_iter()
+                .chain(WITHOUT_PODS)
+                .chain(["ServiceMonitor"])
+            {
+                for wrong in [kind.to_lowercase(), kind.to_uppercase()] {
+                    let found = warnings(&entry.replace("KIND", &wrong));
+                    assert!(
+                        found.len() == 1 && found[0].ends_with(&format!("write `{kind}`")),
+                        "{found:?}"
+                    );
+                }
+                assert_eq!(warnings(&entry.replace("KIND", kind)), [""; 0]);
+            }
+        }
+    }
+
+    #[test]
+    fn other_rules_that_cannot_apply_are_reported() {
+        for (rule, count) in [
+            ("match: {kinds: [rollout]}", 1),
+            ("match: {kinds: [Rollout, '*Set']}", 0),
+            ("match: {namespaces: [shop]}", 1),
+            ("match: {kinds: [Service]}, images: {allowed: [a]}", 1),
+            (
+                "match: {kinds: [Service]}, required: [{path: container.name}]",
+                1,
+            ),
+            (
+                "match: {kinds: [Service]}, required: [{path: spec.type}]",
+                0,
+            ),
+        ] {
+            assert_eq!(
+                warnings(&format!("deny: [{{name: a, {rule}}}]")).len(),
+                count,
+                "{rule}"
+            );
+        }
+    }
+}
