@@ -24,6 +24,9 @@ exposed:
     help: At least twice the memory. It cannot shrink later.
     helpZh: 至少为内存的两倍。之后不能缩小。
     choices: [2Gi, 4Gi, 8Gi, 16Gi, 32Gi, 64Gi, 128Gi, 256Gi]
+  - path: persistence.storage.className
+    help: Leave empty to use the cluster's default StorageClass.
+    helpZh: 留空则使用集群默认的 StorageClass。
   - path: server.resources.limits.memory
     title: Memory per server
     titleZh: 每个节点的内存

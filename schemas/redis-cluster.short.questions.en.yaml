@@ -27,6 +27,11 @@ questions:
     group: "Basic"
     type: "enum"
     options: ["2Gi", "4Gi", "8Gi", "16Gi", "32Gi", "64Gi", "128Gi", "256Gi"]
+  - variable: persistence.storage.className
+    label: "Storage class"
+    description: "Leave empty to use the cluster's default StorageClass."
+    group: "Basic"
+    type: "storageclass"
   - variable: server.resources.limits.memory
     label: "Memory per server"
     description: "The memory limit. Part of it is kept free for persistence and buffers."

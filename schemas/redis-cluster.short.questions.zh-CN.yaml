@@ -27,6 +27,11 @@ questions:
     group: "基本"
     type: "enum"
     options: ["2Gi", "4Gi", "8Gi", "16Gi", "32Gi", "64Gi", "128Gi", "256Gi"]
+  - variable: persistence.storage.className
+    label: "存储类"
+    description: "留空则使用集群默认的 StorageClass。"
+    group: "基本"
+    type: "storageclass"
   - variable: server.resources.limits.memory
     label: "每个节点的内存"
     description: "即内存上限，其中一部分留给持久化和缓冲区。"

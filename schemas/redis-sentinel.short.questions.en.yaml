@@ -32,6 +32,16 @@ questions:
     group: "Basic"
     type: "enum"
     options: ["2Gi", "4Gi", "8Gi", "16Gi", "32Gi", "64Gi", "128Gi", "256Gi"]
+  - variable: persistence.storage.className
+    label: "StorageClass of servers"
+    description: "Leave empty to use the cluster's default StorageClass."
+    group: "Basic"
+    type: "storageclass"
+  - variable: sentinels.storage.className
+    label: "StorageClass of Sentinels"
+    description: "Leave empty to use the cluster's default StorageClass."
+    group: "Basic"
+    type: "storageclass"
   - variable: haproxy.enabled
     label: "Proxy to the master"
     description: "Run HAProxy for clients outside the cluster or without Sentinel support."

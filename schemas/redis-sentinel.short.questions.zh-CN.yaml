@@ -32,6 +32,16 @@ questions:
     group: "基本"
     type: "enum"
     options: ["2Gi", "4Gi", "8Gi", "16Gi", "32Gi", "64Gi", "128Gi", "256Gi"]
+  - variable: persistence.storage.className
+    label: "数据节点的 StorageClass"
+    description: "留空则使用集群默认的 StorageClass。"
+    group: "基本"
+    type: "storageclass"
+  - variable: sentinels.storage.className
+    label: "Sentinel 的 StorageClass"
+    description: "留空则使用集群默认的 StorageClass。"
+    group: "基本"
+    type: "storageclass"
   - variable: haproxy.enabled
     label: "主节点代理"
     description: "为集群外或不支持 Sentinel 的客户端运行 HAProxy。"

@@ -28,6 +28,11 @@ exposed:
     help: The size of each PVC. It cannot shrink later.
     helpZh: 每个 PVC 的容量，之后不能缩小。
     choices: [10Gi, 20Gi, 50Gi, 100Gi, 200Gi, 500Gi, 1Ti, 2Ti]
+  - path: brokers.storage.className
+    title: StorageClass of brokers
+    titleZh: Broker 的 StorageClass
+    help: Leave empty to use the cluster's default StorageClass.
+    helpZh: 留空则使用集群默认的 StorageClass。
   - path: brokers.resources.limits.memory
     title: Memory per broker
     titleZh: 每个 Broker 的内存
@@ -40,6 +45,11 @@ exposed:
     help: At most the limit. In production, set both the same.
     helpZh: 不能超过内存上限。生产环境建议两者相同。
     choices: [1Gi, 2Gi, 4Gi, 8Gi, 16Gi, 32Gi, 64Gi]
+  - path: nameServers.storage.className
+    title: StorageClass of name servers
+    titleZh: NameServer 的 StorageClass
+    help: Leave empty to use the cluster's default StorageClass.
+    helpZh: 留空则使用集群默认的 StorageClass。
   - path: proxy.enabled
     title: Proxy
     titleZh: Proxy

@@ -26,6 +26,11 @@ questions:
     group: "Basic"
     type: "enum"
     options: ["10Gi", "20Gi", "50Gi", "100Gi", "200Gi", "500Gi", "1Ti", "2Ti"]
+  - variable: brokers.storage.className
+    label: "StorageClass of brokers"
+    description: "Leave empty to use the cluster's default StorageClass."
+    group: "Basic"
+    type: "storageclass"
   - variable: brokers.resources.limits.memory
     label: "Memory per broker"
     description: "The memory limit. The JVM heap is sized from it."
@@ -38,6 +43,11 @@ questions:
     group: "Basic"
     type: "enum"
     options: ["1Gi", "2Gi", "4Gi", "8Gi", "16Gi", "32Gi", "64Gi"]
+  - variable: nameServers.storage.className
+    label: "StorageClass of name servers"
+    description: "Leave empty to use the cluster's default StorageClass."
+    group: "Basic"
+    type: "storageclass"
   - variable: proxy.enabled
     label: "Proxy"
     description: "For gRPC clients and clients outside the cluster."

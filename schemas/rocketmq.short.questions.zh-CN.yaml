@@ -26,6 +26,11 @@ questions:
     group: "基本"
     type: "enum"
     options: ["10Gi", "20Gi", "50Gi", "100Gi", "200Gi", "500Gi", "1Ti", "2Ti"]
+  - variable: brokers.storage.className
+    label: "Broker 的 StorageClass"
+    description: "留空则使用集群默认的 StorageClass。"
+    group: "基本"
+    type: "storageclass"
   - variable: brokers.resources.limits.memory
     label: "每个 Broker 的内存"
     description: "即内存上限，JVM 堆大小据此计算。"
@@ -38,6 +43,11 @@ questions:
     group: "基本"
     type: "enum"
     options: ["1Gi", "2Gi", "4Gi", "8Gi", "16Gi", "32Gi", "64Gi"]
+  - variable: nameServers.storage.className
+    label: "NameServer 的 StorageClass"
+    description: "留空则使用集群默认的 StorageClass。"
+    group: "基本"
+    type: "storageclass"
   - variable: proxy.enabled
     label: "Proxy"
     description: "供 gRPC 客户端和集群外的客户端使用。"

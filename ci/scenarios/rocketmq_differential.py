@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import shlex
 import time
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -208,7 +209,8 @@ def restore(trial: Trial, servers: Loopback, history: History, number: int, mome
 def drill(trial: Trial, servers: Loopback) -> None:
     """The drill passes, and fails on a damaged segment before it writes."""
     script = servers.home / "mqbroker"
-    script.write_text("#!/bin/sh\n" + " ".join(f"'{word}'" for word in servers.java(servers.home / "drill", "broker.BrokerStartup")) + ' "$@"\n')
+    command = shlex.join(map(str, servers.java(servers.home / "drill", "broker.BrokerStartup")))
+    script.write_text(f'#!/bin/sh\n{command} "$@"\n')
     script.chmod(0o755)
     trial.check("drill passed" in output(servers.backup("drill", "--server-program", script)), "the drill did not pass")
     segment = max(servers.home.glob("backups.continuous/*/log-0/*"), key=lambda path: path.stat().st_size)
@@ -216,7 +218,7 @@ def drill(trial: Trial, servers: Loopback) -> None:
     content[len(content) // 2] ^= 1
     segment.write_bytes(content)
     refused = command_result(servers.backup("download", "--at", "latest", "--to", servers.home / "damaged"))
-    trial.equal((refused.returncode, (servers.home / "damaged").exists()), (10, False), f"the result for a damaged segment: {refused.stdout}")
+    trial.equal((refused.returncode, (servers.home / "damaged").exists()), (10, False), f"a damaged segment: {refused.stdout}")
 
 
 def compare(trial: Trial, version: str) -> None:

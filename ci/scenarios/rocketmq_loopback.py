@@ -23,7 +23,7 @@ from .trial import Failed, until
 RUNTIME, QUEUE_END, QUEUE_START, CLUSTER_INFO = 28, 30, 31, 106
 JAVA_OPTIONS = [
     "-XX:+UseSerialGC",
-    "-XX:MaxDirectMemorySize=256m",
+    "-XX:MaxDirectMemorySize=1g",
     "-Dtls.server.mode=disabled",
     *(f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in ("java.nio", "sun.nio.ch", "java.lang", "java.util")),
     *(f"--add-exports=java.base/{package}=ALL-UNNAMED" for package in ("jdk.internal.ref", "sun.nio.ch")),
@@ -195,6 +195,11 @@ def loopback(version: str, hook: Path, settings: dict[str, object], options: lis
         servers = Loopback(version, hook, Path(home), settings, options)
         try:
             yield servers
+        except Exception:
+            kept = CACHE / "accept" / Path(home).name
+            shutil.copytree(home, kept, ignore=shutil.ignore_patterns("store"))
+            print(f"  the logs are kept in {kept}")
+            raise
         finally:
             for process in servers.processes:
                 process.stop()

@@ -29,8 +29,20 @@ from .sabotage import pod_processes
 from .second_cluster import second_cluster
 from .trial import Trial, scenario, until
 
-DECLARED = {"topics": [{"name": name, "queues": 2} for name in ("busy", "unread")], "consumerGroups": [{"name": "steady"}, {"name": "late"}]}
+DECLARED = {
+    "topics": [{"name": name, "queues": 2} for name in ("busy", "unread")],
+    "consumerGroups": [{"name": "steady"}, {"name": "late"}],
+}
 RECORDED = {"backup": {"continuous": {"enabled": True}, "drill": {"enabled": True}}}
+CLIENT_LEFT = {"consumers-missing"}
+
+
+@dataclass
+class Read:
+    """The keys that a group has read long before it stopped, and all that it has read."""
+
+    committed: set[str]
+    accepted: set[str]
 
 
 @dataclass
@@ -92,7 +104,7 @@ def record_through_faults(release: Release, store: ObjectStore) -> None:
     release.succeed("upgrade", {"brokers": {"groups": 2}})
     await_recorded(release)
     found = listed(release)
-    release.trial.equal(([window["groups"] for window in found["windows"]], found["gaps"]), ([2], []), "the groups of each window, and the gaps")
+    release.trial.equal(([window["groups"] for window in found["windows"]], found["gaps"]), ([2], []), "groups by window, and gaps")
 
 
 def restore_with_a_kill(release: Release, text: str, *flags: str) -> str:
@@ -106,28 +118,28 @@ def restore_with_a_kill(release: Release, text: str, *flags: str) -> str:
         return restore.result()
 
 
-def check_consumers(trial: Trial, client: JavaProgram, sent: dict[str, float], read: set[str], moment: float) -> float:
+def check_consumers(trial: Trial, client: JavaProgram, sent: dict[str, float], read: Read, moment: float) -> float:
     """A late group gets every message up to a time, and the other one resumes. Returns the time of the newest message."""
     client("consume", "late", "unread,busy")
     received = client.receives("late", {key for key, time in sent.items() if time < moment})
     client("consume", "steady", "busy")
-    again = client.receives("steady", {key for key, time in sent.items() if key.startswith("busy") and time < moment} - read)
-    trial.equal(sorted(set(again) & read), [], "the old messages that the group reads again")
+    again = client.receives("steady", {key for key, time in sent.items() if key.startswith("busy") and time < moment} - read.accepted)
+    trial.equal(sorted(set(again) & read.committed), [], "the old messages that the group reads again")
     trial.equal(client("find", "unread", "unread-1"), ["unread-1"], "the oldest message, by its key")
     client("send", "busy", 4, 10)
     return max(sent.get(key, 0) for key in client.receives("late", set(received)))
 
 
-def consume_for_a_while(client: JavaProgram) -> set[str]:
+def consume_for_a_while(client: JavaProgram) -> Read:
     """Leaves a group behind the flow, and returns what it has read."""
     client("send", "unread", 80, 500_000)
     client("flow", "busy")
     client("consume", "steady", "busy")
     until("the group has read messages", lambda: len(client("accepted", "steady")) > 50, 120, 1)
-    read = set(client("accepted", "steady"))
+    committed = set(client("accepted", "steady"))
     time.sleep(REREAD / 2)
     client("stop", "steady")
-    return read
+    return Read(committed, set(client("accepted", "steady")))
 
 
 @scenario("rocketmq-point-in-time", needs_power=True, alone=True)
@@ -168,7 +180,7 @@ def point_in_time(trial: Trial) -> None:
         with target.client(home) as client:
             loss = lost - check_consumers(trial, client, sent, read, lost - TARGET_LOSS_SECONDS)
         trial.figure("RPO, seconds", round(loss, 1))
-        trial.equal(list(findings(target.release)), [], "the findings of doctor")
+        trial.equal(set(findings(target.release)) - CLIENT_LEFT, set(), "the findings of doctor")
 
 
 @scenario("rocketmq-restore-messages")
@@ -176,8 +188,10 @@ def restore_messages(trial: Trial) -> None:
     """4.9.7 without controllers: a time is restored with the Job killed, and the replica is a whole copy."""
     with trial.bed.namespace("accept-rocketmq-restore") as namespace, TemporaryDirectory() as home:
         store = ObjectStore(trial, namespace)
-        values = {"brokers": {"groups": 1, "replication": "Synchronous"}, "backup": {"enabled": True, "schedule": "", "destination": store.location}}
-        source, target = (Release(trial, namespace, "4.9.7", name, merged(values, own)) for name, own in (("old", DECLARED), ("new", RECORDED)))
+        backup = {"enabled": True, "schedule": "", "destination": store.location}
+        values = {"brokers": {"groups": 1, "replication": "Synchronous"}, "backup": backup}
+        source = Release(trial, namespace, "4.9.7", "old", merged(values, DECLARED))
+        target = Release(trial, namespace, "4.9.7", "new", merged(values, RECORDED))
         source.install()
         with java_program(trial.bed, Path(home), ["Courier", source.name_server(0)]) as client:
             read = consume_for_a_while(client)
@@ -192,4 +206,4 @@ def restore_messages(trial: Trial) -> None:
         trial.check(newest < moment.timestamp() + 1, f"a message from {newest - moment.timestamp():.1f} seconds later was restored")
         await_recorded(target)
         trial.check("drill passed" in backup_command(target, "drill"), "the restored release cannot be restored in turn")
-        trial.equal(set(findings(target)) - {"recording-gap"}, set(), "the findings of doctor")
+        trial.equal(set(findings(target)) - CLIENT_LEFT, set(), "the findings of doctor")

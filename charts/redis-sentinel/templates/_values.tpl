@@ -104,7 +104,9 @@
 {{- define "redis-sentinel.applyGlobal" -}}
 {{- $root := first . }}
 {{- $target := last . }}
-{{- with $given := get (get $root.Values "global" | default (dict)) $target.key }}
+{{- $given := get $root.Values "global" }}
+{{- range splitList "." $target.key }}{{ $given = and (kindIs "map" $given) (get $given .) }}{{ end }}
+{{- with $given }}
 {{- $group := $root.Values }}
 {{- range splitList "." $target.path | initial }}{{ $group = get $group . | default (dict) }}{{ end }}
 {{- $key := splitList "." $target.path | last }}
@@ -123,7 +125,11 @@
 {{- else if eq $current $target.default }}
   {{- $new = first $names }}
 {{- end }}
+{{- /* Rancher sends its registry unasked, and that may lack the images of a release that runs without it. */}}
+{{- $running := dig "data" "desired.json" "{}" $root.midships.installed }}
 {{- if deepEqual $new $current }}
+{{- else if and (hasPrefix "cattle." $target.key) (eq (fromJson $running | dig "values" "imageRegistry" "none") "") }}
+  {{- $_ := set $root.midships "warnings" (append $root.midships.warnings (printf "global.%s is ignored because this release was installed without it. To apply it, set imageRegistry." $target.key)) }}
 {{- else if and $isValid (not $root.midships.legacyDefaults) }}
   {{- $_ := set $group $key $new }}
   {{- with $root.midships.legacy }}

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args, Parser, Subcommand, ValueEnum};
-use midships_generate::{DocsUrl, DocsUrlError};
+use midships_generate::{DocsUrl, DocsUrlError, Portal, PortalForm};
 use midships_import::Source;
 use midships_publish::Timestamp;
 
@@ -133,6 +133,7 @@ pub struct Completions {
 
 /// Options of `midships generate`.
 #[derive(Debug, Args)]
+#[command(group = ArgGroup::new("adapted").arg("portal").requires("out"))]
 pub struct Generate {
     /// Write nothing; list out-of-date files and exit with code 1 if there are any
     #[arg(long)]
@@ -146,6 +147,63 @@ pub struct Generate {
     /// Overwrite conflicting files that midships did not generate
     #[arg(long, conflicts_with = "check")]
     pub force: bool,
+    /// The portal that the charts are for.
+    #[command(flatten)]
+    pub portal: PortalOptions,
+}
+
+/// Options that adapt charts to a portal's form renderer.
+#[derive(Debug, Args)]
+pub struct PortalOptions {
+    /// Put the form that this portal can draw into each chart
+    #[arg(long, value_enum, ignore_case = true, help_heading = PORTAL)]
+    portal: Option<PortalName>,
+    /// Language of that form
+    #[arg(long, requires = "portal", ignore_case = true, value_parser = ["en", "zh-CN"], default_value = "en", help_heading = PORTAL)]
+    language: String,
+    /// Which form; an offering always shows its exposed fields
+    #[arg(long, requires = "portal", value_parser = ["short", "full"], default_value = "short", help_heading = PORTAL)]
+    form: String,
+}
+
+const PORTAL: &str = "Charts for a portal";
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+#[value(rename_all = "lower")]
+enum PortalName {
+    OpenShift,
+    KubeSphere,
+    KubeGems,
+    Rancher,
+}
+
+impl PortalOptions {
+    /// The selected form, if a portal is named.
+    pub fn form(&self) -> Option<PortalForm> {
+        let mut form = PortalForm::new(match self.portal? {
+            PortalName::OpenShift => Portal::OpenShift,
+            PortalName::KubeSphere => Portal::KubeSphere,
+            PortalName::KubeGems => Portal::KubeGems,
+            PortalName::Rancher => Portal::Rancher,
+        });
+        form.is_chinese = !self.language.eq_ignore_ascii_case("en");
+        form.is_full = self.form == "full";
+        Some(form)
+    }
+
+    /// These options as arguments, each after a space.
+    pub fn arguments(&self) -> String {
+        let name = self.portal.and_then(|portal| portal.to_possible_value());
+        name.map(|name| {
+            format!(
+                " --portal {} --language {} --form {}",
+                name.get_name(),
+                self.language,
+                self.form
+            )
+        })
+        .unwrap_or_default()
+    }
 }
 
 /// Options of `midships form`.
@@ -183,6 +241,9 @@ pub struct Offering {
     /// Write nothing; list out-of-date files and exit with code 1 if there are any
     #[arg(long)]
     pub check: bool,
+    /// The portal that the chart is for.
+    #[command(flatten)]
+    pub portal: PortalOptions,
 }
 
 /// What values are for: a chart, or an offering.
@@ -212,18 +273,21 @@ pub struct Charts {
     /// URL of your midships repository, recorded as `home` and `sources` in the built-in charts
     #[arg(long, value_name = "URL", value_parser = web_address)]
     pub source_url: Option<String>,
+    /// The portal that the charts are for.
+    #[command(flatten)]
+    pub portal: PortalOptions,
 }
 
 fn web_address(text: &str) -> Result<String, DocsUrlError> {
     DocsUrl::parse(text).map(|_| text.to_owned())
 }
 
-/// How `midships check` writes what it finds.
+/// How a command writes its result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// Human-readable diagnostics
+    /// Text for people
     Text,
-    /// One JSON document, also when the values are valid
+    /// One JSON document
     Json,
 }
 
@@ -232,7 +296,7 @@ pub enum Format {
 #[command(after_help = "Exit codes: 0 valid, 1 invalid values, 2 the check could not run")]
 pub struct Check {
     /// Values files, merged in order as Helm does; `-` reads standard input
-    #[arg(required_unless_present = "values_flags")]
+    #[arg(required_unless_present_any = ["values_flags", "set", "set_string", "set_json"])]
     pub values: Vec<PathBuf>,
     /// Values file, as in Helm (repeatable); an alternative to the positional arguments
     #[arg(
@@ -261,8 +325,17 @@ pub struct Check {
     /// Current values of the release, to also report changes that an upgrade would reject
     #[arg(long, value_name = "FILE")]
     pub before: Option<PathBuf>,
+    /// Set a value after the files, as in Helm (repeatable)
+    #[arg(long, value_name = "KEY=VALUE")]
+    pub set: Vec<String>,
+    /// Set a string value, as in Helm (repeatable)
+    #[arg(long, value_name = "KEY=VALUE")]
+    pub set_string: Vec<String>,
+    /// Set a JSON value, as in Helm (repeatable)
+    #[arg(long, value_name = "KEY=JSON")]
+    pub set_json: Vec<String>,
     /// Output format
-    #[arg(long, value_enum, default_value_t = Format::Text)]
+    #[arg(short = 'o', long = "output", visible_alias = "format", value_enum, default_value_t = Format::Text)]
     pub format: Format,
 }
 
@@ -276,8 +349,11 @@ pub struct Change {
     /// What the values are for.
     #[command(flatten)]
     pub target: Target,
-    /// Print JSON
-    #[arg(long)]
+    /// Output format
+    #[arg(short = 'o', long = "output", visible_alias = "format", value_enum, default_value_t = Format::Text)]
+    pub format: Format,
+    /// Same as --output json
+    #[arg(long, conflicts_with = "format")]
     pub json: bool,
 }
 
@@ -309,7 +385,7 @@ pub struct Import {
     #[arg(long)]
     pub sentinel: bool,
     /// Format of the report
-    #[arg(long, value_enum, default_value_t = Format::Text)]
+    #[arg(short = 'o', long = "output", visible_alias = "format", value_enum, default_value_t = Format::Text)]
     pub format: Format,
 }
 
@@ -460,7 +536,7 @@ pub struct Image {
 /// Options of `midships index`.
 #[derive(Debug, Args)]
 pub struct Index {
-    /// Directory of chart archives (*.tgz); existing entries in its index.yaml are kept
+    /// Directory of chart archives (*.tgz), which may be one directory down; existing entries in its index.yaml are kept
     pub directory: PathBuf,
     /// URL at which the directory is served: `https://HOST[:PORT][/PATH]`
     #[arg(long, value_name = "BASE")]

@@ -6,6 +6,7 @@ mod arguments;
 mod commands;
 mod input;
 mod printer;
+mod set_values;
 
 use std::io;
 use std::process::ExitCode;

@@ -892,3 +892,73 @@ fn completions_cover_commands_and_flags() {
         );
     }
 }
+
+#[test]
+fn check_applies_set_flags_over_its_files_as_helm_does() {
+    let stage = Stage::new();
+    fs::write(
+        stage.path().join("a.yaml"),
+        "topics: [{name: a, queues: 0}]\nbrokers: {groups: 0}\n",
+    )
+    .unwrap();
+    for (flags, expected) in [
+        ("a.yaml --set brokers.groups=1,topics[0].queues=2", "exit 0"),
+        (
+            "a.yaml --set-json brokers.groups=1,topics=[] --set imagePullSecrets={a,b}",
+            "exit 0",
+        ),
+        ("a.yaml --set brokers.groups=1", "topics[0].queues"),
+        ("--set brokers.groups=2 --set brokers.groups=0", "--set:2:"),
+        (
+            "--set-string brokers.groups=1 --set brokers.groups=1",
+            "exit 1",
+        ),
+        ("--set brokers.groups=01", "exit 1"),
+        (
+            r"--set commonAnnotations.example\.org/a=b\,c --set proxy=null",
+            "exit 0",
+        ),
+        ("--set commonAnnotations.a=b,c", "a key has no value"),
+        ("--set topics[x].name=a", "exit 2"),
+    ] {
+        let text = stage.run(&format!("check --chart rocketmq {flags}"));
+        assert!(text.contains(expected), "{flags}: {text}");
+    }
+}
+
+#[test]
+fn every_command_with_json_output_takes_the_same_flag() {
+    let stage = Stage::new();
+    fs::write(stage.path().join("a.yaml"), "{}").unwrap();
+    fs::write(stage.path().join("redis.conf"), "appendonly yes\n").unwrap();
+    for (command, released) in [
+        ("check a.yaml --chart redis", "--format json"),
+        ("change a.yaml a.yaml --chart redis", "--json"),
+        ("import redis.conf", "--format json"),
+    ] {
+        let expected = stage.run(&format!("{command} {released}"));
+        assert_ne!(stage.run(command), expected);
+        for flag in ["--output json", "-o json", "--format json"] {
+            assert_eq!(stage.run(&format!("{command} {flag}")), expected);
+        }
+    }
+}
+
+#[test]
+fn the_index_lists_one_directory_down_and_names_what_it_skips() {
+    let stage = Stage::new();
+    for out in ["site/older", "site/second", "site/older/deeper"] {
+        stage.run(&format!("package --chart nfs-storage --out {out}"));
+    }
+    fs::write(stage.path().join("site/older/logs.tgz"), "no chart").unwrap();
+    let text = stage.run("index site --url https://charts.example.org");
+    assert!(
+        text.starts_with("exit 0") && text.matches("warning: skipped").count() == 3,
+        "{text}"
+    );
+    let index = fs::read_to_string(stage.path().join("site/index.yaml")).unwrap();
+    assert!(
+        index.contains("https://charts.example.org/older/nfs-storage-"),
+        "{index}"
+    );
+}

@@ -21,6 +21,7 @@ use crate::offering::completion::Completion;
 use crate::offering::file::offering_schema;
 use crate::offering::short;
 use crate::own_image::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};
+use crate::portal::{PortalForm, Source};
 use crate::registry::{ABOUT, ABOUT_OFFERING, CHARTS, Entry};
 use crate::rendered::Chart;
 use crate::template::{Context, Renderer};
@@ -102,11 +103,17 @@ pub(crate) struct Plan<'a> {
     pub values: Value,
     /// What an offering sets.
     pub completion: Option<&'a Completion>,
+    /// The portal whose form it carries.
+    pub portal: Option<PortalForm>,
 }
 
 impl<'a> Plan<'a> {
     /// The chart as the model has it.
-    fn of_model(entry: &'static Entry, description: &'a Description) -> Self {
+    fn of_model(
+        entry: &'static Entry,
+        description: &'a Description,
+        portal: Option<PortalForm>,
+    ) -> Self {
         let keywords = entry.keywords.iter();
         Self {
             entry,
@@ -121,6 +128,7 @@ impl<'a> Plan<'a> {
             forms: description,
             values: description.defaults().clone(),
             completion: None,
+            portal,
         }
     }
 }
@@ -130,7 +138,7 @@ impl<'a> Plan<'a> {
 /// # Errors
 /// When a template source does not render: a fault of this program.
 pub fn charts() -> Result<Vec<Chart>, Error> {
-    of_model(&[], None)
+    of_model(&[], None, None)
 }
 
 /// All charts, with images as their defaults: so that a published chart needs no further values.
@@ -138,7 +146,7 @@ pub fn charts() -> Result<Vec<Chart>, Error> {
 /// # Errors
 /// When a template source does not render: a fault of this program.
 pub fn charts_with(images: &[OwnImage]) -> Result<Vec<Chart>, Error> {
-    of_model(images, None)
+    of_model(images, None, None)
 }
 
 /// All charts for use outside a checkout: with `images` as defaults, and with README and runbook links that lead to `docs`.
@@ -147,7 +155,19 @@ pub fn charts_with(images: &[OwnImage]) -> Result<Vec<Chart>, Error> {
 /// # Errors
 /// If a template source does not render, which is a bug.
 pub fn published_charts(images: &[OwnImage], docs: Option<&DocsUrl>) -> Result<Vec<Chart>, Error> {
-    let mut charts = of_model(images, docs)?;
+    portal_charts(images, docs, None)
+}
+
+/// Like [`published_charts`], but each chart carries a portal's form.
+///
+/// # Errors
+/// If a template source does not render, which is a bug.
+pub fn portal_charts(
+    images: &[OwnImage],
+    docs: Option<&DocsUrl>,
+    portal: Option<PortalForm>,
+) -> Result<Vec<Chart>, Error> {
+    let mut charts = of_model(images, docs, portal)?;
     for chart in &mut charts {
         if let Some(readme) = chart.files.get_mut("README.md") {
             *readme = docs_url::rewrite_links(&String::from_utf8_lossy(readme), docs).into_bytes();
@@ -156,13 +176,17 @@ pub fn published_charts(images: &[OwnImage], docs: Option<&DocsUrl>) -> Result<V
     Ok(charts)
 }
 
-fn of_model(images: &[OwnImage], docs: Option<&DocsUrl>) -> Result<Vec<Chart>, Error> {
+fn of_model(
+    images: &[OwnImage],
+    docs: Option<&DocsUrl>,
+    portal: Option<PortalForm>,
+) -> Result<Vec<Chart>, Error> {
     let charts = CHARTS.into_iter().map(|entry| {
         let description = entry
             .description(images)
             .and_then(|base| docs_url::with_runbook(entry.model.chart, base, docs))
             .context(DescribeSnafu)?;
-        make(&Plan::of_model(entry, &description))
+        make(&Plan::of_model(entry, &description, portal))
     });
     charts.collect()
 }
@@ -173,9 +197,14 @@ fn of_model(images: &[OwnImage], docs: Option<&DocsUrl>) -> Result<Vec<Chart>, E
 /// When a template source does not render, or the templates and the model do not name the same fields: a fault of this
 /// program.
 pub fn outputs() -> Result<BTreeMap<String, Vec<u8>>, Error> {
+    outputs_for(None)
+}
+
+/// Like [`outputs`], but each chart carries a portal's form.
+pub(crate) fn outputs_for(portal: Option<PortalForm>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
     let mut files = BTreeMap::new();
     for entry in CHARTS {
-        files.extend(outputs_of(entry)?);
+        files.extend(outputs_of(entry, portal)?);
     }
     let offering = offering_schema().context(DescribeSnafu)?;
     let schemas = [
@@ -193,9 +222,12 @@ pub fn outputs() -> Result<BTreeMap<String, Vec<u8>>, Error> {
 ///
 /// # Errors
 /// As [`outputs`].
-pub(crate) fn outputs_of(entry: &'static Entry) -> Result<BTreeMap<String, Vec<u8>>, Error> {
+pub(crate) fn outputs_of(
+    entry: &'static Entry,
+    portal: Option<PortalForm>,
+) -> Result<BTreeMap<String, Vec<u8>>, Error> {
     let description = entry.description(&[]).context(DescribeSnafu)?;
-    files_of(&Plan::of_model(entry, &description))
+    files_of(&Plan::of_model(entry, &description, portal))
 }
 
 /// Every generated file of one chart by its path below the root.
@@ -246,14 +278,21 @@ fn files_of_forms(plan: &Plan<'_>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
         format!("schemas/{name}.questions.zh-CN.yaml"),
         questions.into_bytes(),
     );
-    if let Some(source) = short::source(name).filter(|_| plan.completion.is_none()) {
-        let fields = short::describe(source, plan.base).context(DescribeSnafu)?;
+    if let Some((source, fields)) = short_form(plan)? {
         let forms = forms::short::files(&fields).context(JsonSnafu)?;
         for (kind, bytes) in forms.into_iter().chain([("offering.yaml", source.into())]) {
             files.insert(format!("schemas/{name}.short.{kind}"), bytes);
         }
     }
     Ok(files)
+}
+
+/// The offering file and the fields of a built-in chart's short form.
+fn short_form(plan: &Plan<'_>) -> Result<Option<(&'static str, Description)>, Error> {
+    let source = short::source(&plan.name).filter(|_| plan.completion.is_none());
+    let described =
+        source.map(|source| short::describe(source, plan.base).map(|fields| (source, fields)));
+    described.transpose().context(DescribeSnafu)
 }
 
 /// The fields whose defaults publishing replaces.
@@ -301,22 +340,43 @@ pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
     let about = renderer
         .named(about, &context)
         .context(RenderSnafu { name: about })?;
-    let texts = [
-        (
-            "values.yaml",
-            values_file::write(name, plan.described.schema(), plan.described.defaults()),
-        ),
+    let mut texts = BTreeMap::from([
         ("README.md", readme::write(&about, described)),
         (
             "questions.yaml",
             forms::questions(plan.forms, Language::English),
         ),
-    ];
+    ]);
+    let mut values_schema = schema::values(plan.described);
+    forms::plain_descriptions(&mut values_schema);
+    let mut omitted = Vec::new();
+    if let Some(portal) = plan.portal {
+        omitted = published_fields(plan);
+        let short = short_form(plan)?;
+        let source = Source {
+            full: plan.forms,
+            short: short.as_ref().map(|(_, fields)| fields),
+            defaults: plan.described.defaults(),
+            published: &omitted,
+        };
+        portal.apply(&source, &mut values_schema, &mut texts);
+    }
+    // The templates take the default of an omitted field from fields.json.
+    let mut defaults = plan.described.defaults().clone();
+    for (group, field) in omitted.iter().filter_map(|path| path.rsplit_once('.')) {
+        if let Some(Value::Object(group)) =
+            defaults.pointer_mut(&format!("/{}", group.replace('.', "/")))
+        {
+            group.shift_remove(field);
+        }
+    }
+    texts.insert(
+        "values.yaml",
+        values_file::write(name, plan.described.schema(), &defaults),
+    );
     for (path, text) in texts {
         files.insert(path.to_owned(), text.into_bytes());
     }
-    let mut values_schema = schema::values(plan.described);
-    forms::plain_descriptions(&mut values_schema);
     files.insert(
         "values.schema.json".to_owned(),
         schema::file(&values_schema).context(JsonSnafu)?,
@@ -399,7 +459,7 @@ fn context(renderer: &Renderer, plan: &Plan<'_>) -> Result<Value, Error> {
         "settable": settable,
         "hidden": hidden,
         "kubeVersion": KUBERNETES,
-        "prerelease": plan.version.contains('-').to_string(),
+        "prerelease": plan.version.split('+').next().is_some_and(|version| version.contains('-')).to_string(),
         "icon": plan.icon.clone().unwrap_or_else(
             || format!("data:image/svg+xml;base64,{}", BASE64_STANDARD.encode(plan.entry.icon))
         ),
@@ -414,6 +474,7 @@ fn context(renderer: &Renderer, plan: &Plan<'_>) -> Result<Value, Error> {
         "hasServers": plan.base.schema_at("extraServices").is_some(),
         "hasClients": plan.base.schema_at("networkPolicy.clients").is_some(),
         "ownImageGroups": plan.entry.own_image_groups(plan.base),
+        "portalImages": portal_images(plan),
         "desiredAnnotation": ANNOTATION,
         "publishedDefaults": published_defaults(plan),
     });
@@ -424,6 +485,22 @@ fn context(renderer: &Renderer, plan: &Plan<'_>) -> Result<Value, Error> {
         context.extend(facts);
     }
     Ok(context)
+}
+
+/// In a portal's chart, each own image that values can set, with the group that it is in.
+fn portal_images(plan: &Plan<'_>) -> Vec<Value> {
+    let groups = plan.portal.map(|_| plan.entry.own_image_groups(plan.base));
+    let settable = groups.into_iter().flatten().filter(|group| {
+        plan.described
+            .schema_at(&format!("{group}.image.tag"))
+            .is_some()
+    });
+    let image = |group| {
+        let [repository, tag] =
+            ["repository", "tag"].map(|key| plan.values[group]["image"][key].to_string());
+        json!({ "group": group, "repository": repository, "tag": tag })
+    };
+    settable.map(image).collect()
 }
 
 /// For each storage group, the fields and values under which it uses a `hostPath`.
@@ -554,7 +631,7 @@ mod tests {
     fn the_model_and_the_templates_name_the_same_fields() {
         for entry in registry::CHARTS {
             let description = entry.description(&[]).unwrap();
-            let chart = make(&Plan::of_model(entry, &description)).unwrap();
+            let chart = make(&Plan::of_model(entry, &description, None)).unwrap();
             assert_eq!(crate::lint(&chart).unwrap(), Vec::<String>::new());
         }
     }

@@ -10,7 +10,8 @@ use std::path::{Path, PathBuf};
 
 use snafu::{OptionExt, ResultExt, Snafu, ensure};
 
-use crate::chart::{self, outputs, outputs_of};
+use crate::chart::{self, outputs_for, outputs_of};
+use crate::portal::PortalForm;
 use crate::registry;
 use inventory::{Inventory, SHARED, digest, is_offering_template, owner_of};
 use tree::Tree;
@@ -147,9 +148,25 @@ impl OutputPlan {
     /// # Errors
     /// When the files cannot be generated or read, or the chart is unknown.
     pub fn for_charts(root: &Path, chart: Option<&str>) -> Result<Self, DiskError> {
+        Self::for_portal(root, chart, None)
+    }
+
+    /// Like [`Self::for_charts`], but each chart carries a portal's form.
+    ///
+    /// # Errors
+    /// As [`Self::for_charts`].
+    pub fn for_portal(
+        root: &Path,
+        chart: Option<&str>,
+        portal: Option<PortalForm>,
+    ) -> Result<Self, DiskError> {
         if let Some(name) = chart {
             let entry = registry::named(name).context(UnknownChartSnafu { name })?;
-            return Self::for_files(root, name, outputs_of(entry).context(GenerateSnafu)?);
+            return Self::for_files(
+                root,
+                name,
+                outputs_of(entry, portal).context(GenerateSnafu)?,
+            );
         }
         let tree = Tree(root.to_owned());
         // Includes built-in charts that an earlier version generated and this one does not.
@@ -163,7 +180,7 @@ impl OutputPlan {
                 built_in.insert(owner.to_owned());
             }
         }
-        Self::new(tree, built_in, outputs().context(GenerateSnafu)?)
+        Self::new(tree, built_in, outputs_for(portal).context(GenerateSnafu)?)
     }
 
     /// Plans the output of the given files of one chart, such as an offering.

@@ -111,15 +111,6 @@ fn kubeapps(path: &str, schema: &mut Value, description: &Description) {
         return;
     }
     let condition = description.condition(path);
-    let hidden: Vec<Value> = condition
-        .terms
-        .iter()
-        .flat_map(|term| {
-            let path = term.path.replace('.', "/");
-            let others = term.others.iter();
-            others.map(move |value| json!({ "path": path, "value": value }))
-        })
-        .collect();
     let mut is_shown = schema["x-level"] == "basic";
     if let Some(properties) = schema.get_mut("properties").and_then(Value::as_object_mut) {
         for (name, property) in properties.iter_mut() {
@@ -130,8 +121,8 @@ fn kubeapps(path: &str, schema: &mut Value, description: &Description) {
     if is_shown {
         schema["form"] = json!(true);
     }
-    if !hidden.is_empty() {
-        schema["hidden"] = json!({ "conditions": hidden, "operator": "or" });
+    if condition.terms.iter().any(|term| !term.others.is_empty()) {
+        schema["hidden"] = hidden_unless(condition);
     }
     if schema["x-widget"] == "yaml" {
         schema["render"] = json!("textArea");
@@ -148,6 +139,16 @@ fn kubeapps(path: &str, schema: &mut Value, description: &Description) {
             schema["sliderUnit"] = json!(unit);
         }
     }
+}
+
+/// The `hidden` key of Kubeapps and `KubeGems` for a field that applies under a condition.
+pub(crate) fn hidden_unless(condition: &Condition) -> Value {
+    let failures = condition.terms.iter().flat_map(|term| {
+        let path = term.path.replace('.', "/");
+        let others = term.others.iter();
+        others.map(move |value| json!({ "path": path, "value": value }))
+    });
+    json!({ "conditions": failures.collect::<Vec<_>>(), "operator": "or" })
 }
 
 /// The longest range of whole numbers that a slider shows.

@@ -20,6 +20,7 @@ mod offering_charts;
 mod ordinary_values;
 mod platforms;
 mod pod_restarts;
+mod portals;
 mod rabbitmq_chart;
 mod redis_charts;
 mod rendering;
@@ -81,8 +82,12 @@ fn least(model: &Model) -> &'static str {
 
 fn checkout() -> tempfile::TempDir {
     static CHARTS: LazyLock<Vec<Chart>> = LazyLock::new(|| charts().unwrap());
+    written(&CHARTS)
+}
+
+fn written(charts: &[Chart]) -> tempfile::TempDir {
     let root = tempfile::tempdir().unwrap();
-    for chart in &*CHARTS {
+    for chart in charts {
         for (path, bytes) in &chart.files {
             let path = root.path().join("charts").join(&chart.name).join(path);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();

@@ -261,3 +261,52 @@ fn an_invalid_key_is_refused_even_if_its_value_is_null() {
     assert!(rules("disk").contains("wrong-key"));
     assert!(!rules("ephemeral-storage").contains("wrong-key"));
 }
+
+/// Misspells each field's key, and writes wrong values for it. Wherever a message suggests a replacement, the error must then be gone.
+#[test]
+fn every_suggested_replacement_removes_its_error() {
+    let mut applied = 0;
+    for model in models() {
+        for (number, field) in model.description().unwrap().fields().iter().enumerate() {
+            let default = midships_model::condition::word(field.default);
+            let wrong = [
+                default.to_lowercase(),
+                default.to_uppercase(),
+                format!("{default}B"),
+                format!("'{default}'"),
+                "1.10".to_owned(),
+            ];
+            let wrong = wrong
+                .into_iter()
+                .filter(|_| !field.default.is_array() && !field.default.is_object());
+            let cases = wrong
+                .map(|value| (field.path.to_owned(), value))
+                .chain([(format!("{}x", field.path), field.default.to_string())]);
+            // Every mistake is tried on every third field.
+            for (path, value) in cases.skip(number % 3).step_by(3) {
+                let text = path
+                    .rsplit('.')
+                    .fold(value, |inner, key| format!("{{{key}: {inner}}}"));
+                for finding in validate(model.chart, &text, None).unwrap() {
+                    let Some(suggestion) = &finding.suggestion else {
+                        continue;
+                    };
+                    let mut fixed = text.clone();
+                    fixed.replace_range(
+                        suggestion.place.start..suggestion.place.end,
+                        &suggestion.text,
+                    );
+                    let after = validate(model.chart, &fixed, None).unwrap();
+                    assert!(
+                        after
+                            .iter()
+                            .all(|left| left.path != finding.path || left.rule != finding.rule),
+                        "{text} became {fixed}: {after:?}"
+                    );
+                    applied += 1;
+                }
+            }
+        }
+    }
+    assert!(applied > 300, "{applied}");
+}

@@ -48,7 +48,7 @@ fn paths(description: &Description) -> Vec<String> {
 #[test]
 fn every_example_is_a_chart_whose_templates_and_fields_agree() {
     let examples = examples::all();
-    assert_eq!(examples.len(), 3);
+    assert_eq!(examples.len(), 5);
     for offering in examples {
         let chart = offering.chart().unwrap();
         assert_eq!(offering.lint(&chart).unwrap(), Vec::<String>::new());
@@ -552,4 +552,68 @@ fn an_offering_may_leave_the_topic_of_a_transfer_to_its_form() {
     let text = "{chart: rocketmq-topic-transfer, name: move, version: 1.0.0, title: Move, description: Moves a topic.,
         locked: {source: {release: old}, target: {release: new}}, exposed: [{path: topic}]}";
     assert_eq!(refused(text), "nothing\n");
+}
+
+#[test]
+fn bounds_of_quantities_are_checked_against_their_field() {
+    let with = |entry: &str| refused(&format!("{GOOD}  - {{path: {entry}}}\n"));
+    for good in [
+        "brokers.storage.size, minimum: 1Gi, maximum: 1Ti",
+        "brokers.resources.requests.cpu, minimum: 0.1, maximum: 2",
+    ] {
+        assert_eq!(with(good), "nothing\n");
+    }
+    for (entry, expected) in [
+        (
+            "brokers.storage.size, maximum: 2",
+            "a quantity such as 512Mi",
+        ),
+        (
+            "brokers.storage.size, maximum: 2GB",
+            "a quantity such as 512Mi",
+        ),
+        (
+            "brokers.storage.size, minimum: 1Ti, maximum: 999Gi",
+            "swap minimum and maximum",
+        ),
+        (
+            "brokers.resources.limits.memory, maximum: 1Gi",
+            "add brokers.resources.limits.memory to presets",
+        ),
+        (
+            "brokers.resources.limits.memory, maximum: 4Gi, choices: [2Gi, 8Gi]",
+            "remove the choice",
+        ),
+        (
+            "brokers.resources.limits.cpu, maximum: 2",
+            "add brokers.resources.limits.cpu to presets",
+        ),
+        ("brokers.replicasPerGroup, maximum: 2Gi", "an integer"),
+    ] {
+        assert!(with(entry).contains(expected), "{}", with(entry));
+    }
+}
+
+#[test]
+fn metadata_reaches_chart_yaml_as_text() {
+    let annotations = json!({"artifacthub.io/images": "a: b\n", "artifacthub.io/license": "MIT", "a/b": "true", "{{ x }}": "# y"});
+    let maintainers = json!([{"name": "Team: a", "email": "a@example.org"}]);
+    let text = GOOD.replace("1.0.0", "1.0.0+build-7");
+    let offering = examples::sound(&format!(
+        "{text}annotations: {annotations}\nmaintainers: {maintainers}\n"
+    ));
+    let chart = offering.chart().unwrap();
+    assert_eq!(
+        offering.outputs().unwrap()["charts/queue/Chart.yaml"],
+        chart.files["Chart.yaml"]
+    );
+    let read = examples::value(std::str::from_utf8(&chart.files["Chart.yaml"]).unwrap());
+    assert_eq!(
+        (&read["version"], &read["maintainers"]),
+        (&json!("1.0.0+build-7"), &maintainers)
+    );
+    assert_eq!(read["annotations"]["artifacthub.io/prerelease"], "false");
+    for (key, value) in annotations.as_object().unwrap() {
+        assert_eq!(&read["annotations"][key], value);
+    }
 }

@@ -143,12 +143,12 @@ impl BaseAddress {
         Ok(Self(url))
     }
 
-    /// The address of a file.
+    /// The address of a file, which may be in a subdirectory.
     fn file(&self, name: &str) -> String {
         let mut url = self.0.clone();
         // Never refused: addresses with a host have segments.
         if let Ok(mut segments) = url.path_segments_mut() {
-            segments.pop_if_empty().push(name);
+            segments.pop_if_empty().extend(name.split('/'));
         }
         url.to_string()
     }

@@ -7,7 +7,7 @@ use snafu::{ResultExt, ensure};
 
 use super::offering::Target;
 use super::{BothInputSnafu, Error, JsonSnafu, OutputSnafu, Verdict, is_coloured, read_text};
-use crate::arguments;
+use crate::arguments::{self, Format};
 use crate::printer::Printer;
 
 /// Writes each changed field with what its change takes, and which operations the upgrade runs.
@@ -40,7 +40,7 @@ pub fn run(options: &arguments::Change, printer: &mut Printer<'_>) -> Result<Ver
             Ok(Verdict::Refused)
         }
         Answer::Changes(changes) => {
-            if options.json {
+            if options.json || options.format == Format::Json {
                 let text = serde_json::to_string_pretty(&changes).context(JsonSnafu)?;
                 printer.data(text).context(OutputSnafu)?;
             } else {

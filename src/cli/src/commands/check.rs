@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use midships_generate::{Finding, Release, Report, Severity, ValuesFiles, decode, render};
+use midships_generate::{
+    Finding, Release, Report, Severity, ValuesFiles, decode, read_yaml, render, write_yaml,
+};
 use serde_json::Value;
 use snafu::{ResultExt, ensure};
 
@@ -13,6 +15,7 @@ use super::{
 };
 use crate::arguments::{self, Format};
 use crate::printer::Printer;
+use crate::set_values::{self, Syntax};
 
 /// A values file and the findings located in it.
 struct File {
@@ -40,6 +43,7 @@ pub fn run(options: &arguments::Check, printer: &mut Printer<'_>) -> Result<Verd
             findings: Vec::new(),
         });
     }
+    files.extend(from_flags(options, &files)?);
     let release = options.release.as_ref().map(|name| Release {
         name: name.clone(),
         namespace: options.namespace.clone(),
@@ -108,6 +112,38 @@ pub fn run(options: &arguments::Check, printer: &mut Printer<'_>) -> Result<Verd
         printer.note("object names were not checked; pass --release NAME to check them");
     }
     Ok(Verdict::Done)
+}
+
+/// The values of the `--set` flags as one more file, so that findings can point into them. Helm applies them in this order.
+fn from_flags(options: &arguments::Check, files: &[File]) -> Result<Option<File>, Error> {
+    let mut settings = Vec::new();
+    for (flag, arguments, syntax) in [
+        ("--set-json", &options.set_json, Syntax::Json),
+        ("--set", &options.set, Syntax::Typed),
+        ("--set-string", &options.set_string, Syntax::Text),
+    ] {
+        for argument in arguments {
+            let parsed = set_values::parse(argument, syntax);
+            settings.extend(parsed.map_err(|problem| Error::Set { flag, problem })?);
+        }
+    }
+    if settings.is_empty() && !files.is_empty() {
+        return Ok(None);
+    }
+    // The errors of the files are reported when all are validated.
+    let texts: Vec<&str> = files
+        .iter()
+        .filter_map(|file| decode(&file.bytes).ok())
+        .collect();
+    let merged = ValuesFiles::merge(&texts).unwrap_or_default();
+    let values = read_yaml(merged.text())
+        .ok()
+        .and_then(|(mut documents, _)| documents.pop());
+    Ok(Some(File {
+        name: "--set".to_owned(),
+        bytes: write_yaml(&set_values::layer(&settings, &values.unwrap_or_default())).into_bytes(),
+        findings: Vec::new(),
+    }))
 }
 
 /// Recognizes a file for another chart or an operator, whose fields should be translated instead of removed.

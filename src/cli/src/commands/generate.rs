@@ -27,11 +27,13 @@ pub fn run(options: &arguments::Generate, printer: &mut Printer<'_>) -> Result<V
     let selection = chart
         .map(|chart| format!(" --chart {chart}"))
         .unwrap_or_default();
-    let plan = OutputPlan::for_charts(&root, chart).context(GenerateSnafu)?;
+    let plan =
+        OutputPlan::for_portal(&root, chart, options.portal.form()).context(GenerateSnafu)?;
     if options.check {
         let command = format!(
-            "midships generate --out {}{selection}",
-            output::shell_word(&root)
+            "midships generate --out {}{selection}{}",
+            output::shell_word(&root),
+            options.portal.arguments()
         );
         return output::check(&plan, &command, printer);
     }

@@ -1,10 +1,11 @@
 //! `midships index`: the index of a chart repository on a plain web server.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use midships_publish::{BaseAddress, Existing, Index};
+use midships_publish::{BaseAddress, Existing, Index, Timestamp};
 use snafu::{OptionExt, ResultExt, ensure};
 
 use super::{
@@ -24,7 +25,11 @@ const FILE: &str = "index.yaml";
 pub fn run(options: &arguments::Index, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
     let base = BaseAddress::parse(&options.url).context(IndexSnafu)?;
     let directory = &options.directory;
-    let archives = archives(directory)?;
+    let created = options.created.timestamp;
+    let (mut archives, subdirectories) = archives(directory)?;
+    for subdirectory in subdirectories {
+        add_subdirectory(&mut archives, &subdirectory, &base, created, printer)?;
+    }
     let path = directory.join(FILE);
     let mut earlier = Vec::new();
     if path.exists() {
@@ -38,7 +43,6 @@ pub fn run(options: &arguments::Index, printer: &mut Printer<'_>) -> Result<Verd
         EmptySnafu { path: directory }
     );
     let existing = Existing::replaced_if(options.force);
-    let created = options.created.timestamp;
     let index = Index::build(&archives, &base, &earlier, existing, created).context(IndexSnafu)?;
     // In one step, as somebody may ask the web server for it meanwhile.
     let unfinished = directory.join(".index.yaml.unfinished");
@@ -62,16 +66,77 @@ fn parse(path: &Path) -> Result<Index, Error> {
     Index::parse(&text).context(EarlierIndexSnafu { path })
 }
 
-/// The archives of a directory by the names of their files.
-fn archives(directory: &Path) -> Result<BTreeMap<String, Vec<u8>>, Error> {
-    let mut archives = BTreeMap::new();
+/// Chart archives by their path below the indexed directory.
+type Archives = BTreeMap<String, Vec<u8>>;
+
+/// The archives of a directory, and its subdirectories that are not hidden.
+fn archives(directory: &Path) -> Result<(Archives, BTreeSet<PathBuf>), Error> {
+    let (mut archives, mut subdirectories) = (Archives::new(), BTreeSet::new());
     for entry in fs::read_dir(directory).context(ReadSnafu { path: directory })? {
-        let path = entry.context(ReadSnafu { path: directory })?.path();
-        if path.extension().is_some_and(|extension| extension == "tgz") {
-            let name = path.file_name().and_then(|name| name.to_str());
-            let name = name.context(NotTextSnafu { path: &path })?.to_owned();
-            archives.insert(name, read(&path)?);
+        let entry = entry.context(ReadSnafu { path: directory })?;
+        let path = entry.path();
+        if path.is_dir() {
+            if !entry.file_name().as_encoded_bytes().starts_with(b".") {
+                subdirectories.insert(path);
+            }
+        } else if path.extension().is_some_and(|extension| extension == "tgz") {
+            archives.insert(file_name(&path)?.to_owned(), read(&path)?);
         }
     }
-    Ok(archives)
+    Ok((archives, subdirectories))
+}
+
+fn file_name(path: &Path) -> Result<&str, Error> {
+    let name = path.file_name().and_then(|name| name.to_str());
+    name.context(NotTextSnafu { path })
+}
+
+/// Adds the archives one directory down, as `helm repo index` does. Anything else there is skipped with a warning.
+fn add_subdirectory(
+    all: &mut Archives,
+    directory: &Path,
+    base: &BaseAddress,
+    created: Timestamp,
+    printer: &mut Printer<'_>,
+) -> Result<(), Error> {
+    let mut skip = |path: &Path, reason: &dyn Display| {
+        printer.note(format_args!(
+            "warning: skipped `{}`: {reason}",
+            path.display()
+        ));
+    };
+    let (found, deeper) = match archives(directory) {
+        Ok(contents) => contents,
+        Err(error) => {
+            skip(directory, &error);
+            return Ok(());
+        }
+    };
+    for (name, bytes) in found {
+        let one = Archives::from([(format!("{}/{name}", file_name(directory)?), bytes)]);
+        if let Some(first) = all
+            .keys()
+            .find(|path| path.rsplit('/').next() == Some(&name))
+        {
+            skip(
+                &directory.join(&name),
+                &format!("`{first}` has the same name"),
+            );
+        } else if let Err(error) =
+            Index::build(&one, base, &[], Existing::replaced_if(false), created)
+        {
+            skip(&directory.join(&name), &error);
+        } else {
+            all.extend(one);
+        }
+    }
+    for path in deeper {
+        if archives(&path).is_ok_and(|(found, _)| !found.is_empty()) {
+            skip(
+                &path,
+                &"only archives at most one directory down are indexed",
+            );
+        }
+    }
+    Ok(())
 }

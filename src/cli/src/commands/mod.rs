@@ -147,6 +147,14 @@ pub enum Error {
         /// The file.
         path: PathBuf,
     },
+    /// The argument of a `--set` flag is malformed.
+    #[snafu(display("{flag}: {problem}"))]
+    Set {
+        /// The flag.
+        flag: &'static str,
+        /// What is wrong, and what to do.
+        problem: String,
+    },
     /// Two files would both be standard input.
     #[snafu(display("standard input (`-`) can be used for only one file"))]
     BothInput,

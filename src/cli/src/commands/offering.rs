@@ -118,7 +118,7 @@ impl Target {
 /// When a file cannot be read or written, or a chart of that name is there that is none of an offering.
 pub fn run(options: &arguments::Offering, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
     let offering = match read(&options.file, &[], None)? {
-        Ok(offering) => offering,
+        Ok(offering) => offering.for_portal(options.portal.form()),
         Err(refusal) => {
             printer.data(&refusal.shown).context(OutputSnafu)?;
             printer.note(format_args!("error: {}", refusal.sum()));
@@ -135,7 +135,10 @@ pub fn run(options: &arguments::Offering, printer: &mut Printer<'_>) -> Result<V
     if options.check {
         return output::check(
             &plan,
-            &format!("midships offering {file} --out {out}"),
+            &format!(
+                "midships offering {file} --out {out}{}",
+                options.portal.arguments()
+            ),
             printer,
         );
     }

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::Path;
 
 use flate2::read::GzDecoder;
-use midships_generate::{Chart, OwnImage, published_charts};
+use midships_generate::{Chart, OwnImage, portal_charts};
 use midships_publish::{Package, Timestamp};
 use snafu::{OptionExt, ResultExt, ensure};
 
@@ -77,10 +77,10 @@ pub fn chosen(
     images: &[OwnImage],
     printer: &mut Printer<'_>,
 ) -> Result<Vec<Chart>, Error> {
-    let docs = options.docs_url.as_ref();
+    let (docs, portal) = (options.docs_url.as_ref(), options.portal.form());
     let mut chosen: Vec<Chart> = Vec::new();
     if options.offerings.is_empty() || !options.names.is_empty() {
-        chosen = published_charts(images, docs).context(ChartsSnafu)?;
+        chosen = portal_charts(images, docs, portal).context(ChartsSnafu)?;
     }
     for name in &options.names {
         named(&chosen, name)?;
@@ -96,6 +96,7 @@ pub fn chosen(
     }
     for file in &options.offerings {
         let chart = sound(file, images, docs, printer)?
+            .for_portal(portal)
             .chart()
             .context(ChartsSnafu)?;
         ensure!(

@@ -49,7 +49,7 @@ pub(crate) fn questions(description: &Description, language: Language) -> String
 }
 
 /// The same for a short form, which has one tab and no change notes.
-pub(super) fn short_questions(description: &Description, language: Language) -> String {
+pub(crate) fn short_questions(description: &Description, language: Language) -> String {
     let mut text = String::from(HEADER);
     for field in description.fields() {
         let (label, help) = (language.title(field.schema), language.help(field.schema));

@@ -14,6 +14,9 @@ pub(crate) const KEYS: [&str; 4] = [
     "defaultStorageClass",
 ];
 
+/// The registry that Rancher passes to every chart. It counts after `imageRegistry`.
+const RANCHER_REGISTRY: &str = "cattle.systemDefaultRegistry";
+
 /// A field that takes its value from a global one.
 #[derive(Debug, Serialize)]
 pub(crate) struct Target<'a> {
@@ -34,7 +37,7 @@ pub(crate) fn targets(description: &Description) -> Vec<Target<'_>> {
             continue;
         }
         let (keys, pattern) = match field.path {
-            "imageRegistry" => (&KEYS[..1], IMAGE_REGISTRY_PATTERN),
+            "imageRegistry" => (&[KEYS[0], RANCHER_REGISTRY][..], IMAGE_REGISTRY_PATTERN),
             "imagePullSecrets" => (&KEYS[1..2], NAME_PATTERN),
             _ if field.schema["x-widget"] == "storage-class" => (&KEYS[2..], NAME_PATTERN),
             _ => continue,
@@ -86,7 +89,10 @@ pub(crate) fn apply(description: &Description, values: &mut Value) -> Vec<&'stat
         return usable;
     }
     for target in targets(description) {
-        let given = &global[target.key];
+        let given = target
+            .key
+            .split('.')
+            .fold(&global, |value, key| &value[key]);
         let field = values.pointer_mut(&format!("/{}", target.path.replace('.', "/")));
         if !is_empty(given) && field.and_then(|field| target.apply(given, field)).is_some() {
             usable.push(target.key);

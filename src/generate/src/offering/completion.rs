@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use midships_model::rules::Finding;
 use serde_json::{Map, Value, json};
+
+use super::range::Range;
 
 /// A field and its value.
 pub(super) type Setting = (String, Value);
@@ -24,6 +27,8 @@ pub(crate) struct Completion {
     pub(super) locked: Vec<Setting>,
     /// What depends on the size.
     pub(super) choice: Option<Choice>,
+    /// The bounds of quantities.
+    pub(super) ranges: Vec<Range>,
 }
 
 impl Completion {
@@ -31,7 +36,16 @@ impl Completion {
     pub(crate) const NOTHING: Self = Self {
         locked: Vec::new(),
         choice: None,
+        ranges: Vec::new(),
     };
+
+    /// The quantities that are outside the offering's bounds.
+    pub(crate) fn out_of_range(&self, values: &Value) -> Vec<Finding> {
+        self.ranges
+            .iter()
+            .filter_map(|range| range.finding(values))
+            .collect()
+    }
 
     /// The fields at the root that the base chart does not have.
     pub(crate) fn of_offering(&self) -> Vec<&str> {
@@ -102,6 +116,7 @@ impl Completion {
                 choice.field
             );
         }
+        text.extend(self.ranges.iter().map(|range| range.template(chart)));
         text.push_str("{{- end }}\n");
         text
     }
@@ -201,6 +216,7 @@ mod tests {
                 field: "size".to_owned(),
                 sizes: vec![size("small", 1), size("large", 4)],
             }),
+            ranges: Vec::new(),
         }
     }
 

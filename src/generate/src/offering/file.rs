@@ -1,14 +1,17 @@
 //! The file of an offering: what a platform team makes of a chart, as it is written.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+use midships_model::condition::word;
 use midships_model::description::{Description, DescriptionError};
 
+use super::metadata::Maintainer;
+use super::range::{Range, is_quantity};
 use crate::registry::CHARTS;
 
 /// Part of a chart's values, as in its `values.yaml`.
@@ -76,12 +79,14 @@ pub(super) struct Exposed {
     /// Require a non-empty value.
     #[serde(default)]
     pub required: bool,
-    /// Minimum value. Cannot be lower than the base chart's.
+    /// Minimum value: an integer, or a quantity such as `512Mi` or `100m`. Cannot be lower than the base chart's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub minimum: Option<i64>,
-    /// Maximum value. Cannot be higher than the base chart's.
+    #[schemars(extend("type" = ["number", "string", "null"]))]
+    pub minimum: Option<Value>,
+    /// Maximum value: an integer, or a quantity such as `2Gi`. Cannot be higher than the base chart's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub maximum: Option<i64>,
+    #[schemars(extend("type" = ["number", "string", "null"]))]
+    pub maximum: Option<Value>,
     /// Allowed values. Each must be valid in the base chart.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 50), inner(length(max = 500)), extend("uniqueItems" = true))]
@@ -94,6 +99,24 @@ pub(super) struct Exposed {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub max_items: Option<u64>,
+}
+
+impl Exposed {
+    /// The minimum and the maximum, where they are integers.
+    pub(super) fn integer_bounds(&self) -> [Option<i64>; 2] {
+        [&self.minimum, &self.maximum].map(|bound| bound.as_ref()?.as_i64())
+    }
+
+    /// The bounds of a field that is a quantity, if it has any.
+    pub(super) fn range(&self, schema: &Value) -> Option<Range> {
+        let [minimum, maximum] =
+            [&self.minimum, &self.maximum].map(|bound| bound.as_ref().map(word));
+        (is_quantity(schema) && (minimum.is_some() || maximum.is_some())).then(|| Range {
+            path: self.path.clone(),
+            minimum,
+            maximum,
+        })
+    }
 }
 
 /// A named size and the values it sets.
@@ -178,7 +201,7 @@ pub(super) struct File {
     /// The version of the offering's chart.
     #[schemars(
         regex(
-            pattern = r"^(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)(-(0|[1-9][0-9]*|[0-9]*[A-Za-z-][0-9A-Za-z-]*)(\.(0|[1-9][0-9]*|[0-9]*[A-Za-z-][0-9A-Za-z-]*))*)?$"
+            pattern = r"^(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)(-(0|[1-9][0-9]*|[0-9]*[A-Za-z-][0-9A-Za-z-]*)(\.(0|[1-9][0-9]*|[0-9]*[A-Za-z-][0-9A-Za-z-]*))*)?(\+[0-9A-Za-z-]+(\.[0-9A-Za-z-]+)*)?$"
         ),
         length(max = 60)
     )]
@@ -200,6 +223,13 @@ pub(super) struct File {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 20), inner(length(min = 1, max = 40)))]
     pub keywords: Vec<String>,
+    /// Maintainers for Chart.yaml.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 20))]
+    pub maintainers: Vec<Maintainer>,
+    /// Annotations for Chart.yaml. They replace generated ones with the same key.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub annotations: BTreeMap<String, String>,
     /// Overrides of the base chart's defaults, in `values.yaml` format.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     pub presets: Excerpt,
@@ -360,17 +390,24 @@ pub(super) fn leaves(entry: &Exposed, value: &Value) -> bool {
     let is_choice = value.as_str().is_none_or(|text| {
         entry.choices.is_empty() || entry.choices.iter().any(|choice| choice == text)
     });
+    let [minimum, maximum] = entry.integer_bounds();
     is_choice
-        && is_in(entry.minimum, |number, bound| number < bound)
-        && is_in(entry.maximum, |number, bound| number > bound)
+        && is_in(minimum, |number, bound| number < bound)
+        && is_in(maximum, |number, bound| number > bound)
 }
 
 /// Tighter bounds for a field.
 pub(super) fn bounds(schema: &mut Value, entry: &Exposed) {
-    let numbers = [("minimum", entry.minimum), ("maximum", entry.maximum)];
-    for (key, number) in numbers {
-        if let Some(number) = number {
-            schema[key] = json!(number);
+    if let Some(range) = entry.range(schema) {
+        range.describe(schema);
+    } else {
+        for (key, number) in ["minimum", "maximum"]
+            .into_iter()
+            .zip(entry.integer_bounds())
+        {
+            if let Some(number) = number {
+                schema[key] = json!(number);
+            }
         }
     }
     let lengths = [

@@ -5,8 +5,12 @@
 //! first sets what the offering sets, so that no value from outside reaches a locked field, and the schema does not have it.
 
 pub(crate) mod completion;
+mod constraints;
 pub(crate) mod file;
+mod findings;
+mod metadata;
 mod narrowed;
+mod range;
 pub(crate) mod short;
 mod states;
 
@@ -26,6 +30,7 @@ use crate::chart::{self, Plan};
 use crate::docs_url::{self, DocsUrl};
 use crate::lint::LintError;
 use crate::own_image::OwnImage;
+use crate::portal::PortalForm;
 use crate::registry::{self, Entry};
 use crate::rendered::Chart;
 use crate::review::Review;
@@ -33,8 +38,9 @@ use crate::validate::{self, Fields, Target, ValidateError, dotted};
 use crate::yaml;
 use completion::{Choice, Completion};
 use file::File;
+use findings::{Findings, finding};
 use narrowed::{Reader, narrowed};
-use states::{Findings, States, finding};
+use states::States;
 
 pub use file::offering_schema;
 
@@ -77,6 +83,7 @@ pub struct Offering {
     fields: Arc<Fields>,
     forms: Description,
     completion: Completion,
+    portal: Option<PortalForm>,
 }
 
 /// What became of the file of an offering.
@@ -205,6 +212,11 @@ impl Offering {
                 field: sizes.field.clone(),
                 sizes: states.settings_of_sizes(),
             }),
+            ranges: file
+                .exposed
+                .iter()
+                .filter_map(|entry| entry.range(base.schema_at(&entry.path)?))
+                .collect(),
         };
         let offering = Self {
             entry,
@@ -214,6 +226,7 @@ impl Offering {
             fields: Arc::new(Fields::new(described).context(CheckSnafu)?),
             forms,
             completion,
+            portal: None,
         };
         let findings = offering.defaults_findings()?;
         if findings.is_empty() {
@@ -221,6 +234,12 @@ impl Offering {
         } else {
             Ok(Reading::Refused(placed(findings, &root)))
         }
+    }
+
+    /// The same offering, with a chart that carries a portal's form.
+    #[must_use]
+    pub fn for_portal(self, portal: Option<PortalForm>) -> Self {
+        Self { portal, ..self }
     }
 
     /// The name of the offering's chart.
@@ -341,7 +360,9 @@ impl Offering {
     /// # Errors
     /// When a template source does not render: a fault of this program.
     pub fn chart(&self) -> Result<Chart, chart::Error> {
-        chart::make(&self.plan())
+        let mut chart = chart::make(&self.plan())?;
+        self.add_metadata(chart.files.get_mut("Chart.yaml"));
+        Ok(chart)
     }
 
     /// Every generated file by its path below a root, as `midships generate` lays them out.
@@ -349,7 +370,21 @@ impl Offering {
     /// # Errors
     /// When a template source does not render: a fault of this program.
     pub fn outputs(&self) -> Result<BTreeMap<String, Vec<u8>>, chart::Error> {
-        chart::files_of(&self.plan())
+        let mut files = chart::files_of(&self.plan())?;
+        self.add_metadata(files.get_mut(&format!("charts/{}/Chart.yaml", self.name())));
+        Ok(files)
+    }
+
+    fn add_metadata(&self, chart_file: Option<&mut Vec<u8>>) {
+        if let Some(bytes) = chart_file {
+            let File {
+                maintainers,
+                annotations,
+                ..
+            } = &self.file;
+            *bytes = metadata::extend(&String::from_utf8_lossy(bytes), maintainers, annotations)
+                .into_bytes();
+        }
     }
 
     /// What is wrong between the templates and the fields, as [`crate::lint()`] tells of a chart.
@@ -389,6 +424,7 @@ impl Offering {
             forms: &self.forms,
             values: self.complete(self.description().defaults()),
             completion: Some(&self.completion),
+            portal: self.portal,
         }
     }
 

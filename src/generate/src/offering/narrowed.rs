@@ -1,6 +1,7 @@
 //! The description of the fields that an offering leaves to its users, made from that of its base chart.
 
 use midships_model::change::words;
+use midships_model::condition::{Condition, Term};
 use midships_model::description::{Description, is_within};
 use serde_json::{Map, Value, json};
 
@@ -178,7 +179,7 @@ impl Narrowing<'_> {
         else {
             return;
         };
-        match simplified(&condition, self.states) {
+        match self.simplified(&condition) {
             Some(condition) if !condition.is_always() => {
                 schema["x-mutability-while"]["condition"] = json!(condition.to_string());
                 return;
@@ -191,8 +192,23 @@ impl Narrowing<'_> {
         }
     }
 
+    /// A condition on the fields that are left. A form cannot change a hidden field, so it assumes the default.
+    fn simplified(&self, condition: &Condition) -> Option<Condition> {
+        let terms = simplified(condition, self.states)?.terms.into_iter();
+        let (hidden, terms): (Vec<_>, Vec<_>) = terms.partition(|term| {
+            self.reader == Reader::Forms
+                && matches!(self.states.of(&term.path), Some(State::Hidden))
+        });
+        let holds = |term: &Term| {
+            self.states
+                .default_of(&term.path)
+                .is_some_and(|default| term.values.contains(default))
+        };
+        hidden.iter().all(holds).then_some(Condition { terms })
+    }
+
     fn condition(&self, path: &str, schema: &mut Value) {
-        let condition = simplified(self.base.condition(path), self.states);
+        let condition = self.simplified(self.base.condition(path));
         match condition {
             Some(condition) if !condition.is_always() => {
                 schema["x-visible-if"] = json!(condition.to_string());
@@ -227,5 +243,52 @@ fn texts(schema: &mut Value, entry: &Exposed) {
         if let Some(text) = text {
             schema[key] = json!(text);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::findings::Findings;
+    use super::*;
+    use crate::registry::models;
+
+    /// Exposes each field and group alone, with the other fields hidden and with them locked.
+    #[test]
+    fn any_single_field_is_accepted_or_refused_with_a_finding() {
+        let mut accepted = 0;
+        for model in models() {
+            let base = model.description().unwrap();
+            let fields = base.fields();
+            let paths = fields
+                .iter()
+                .map(|field| field.path)
+                .chain(super::super::file::groups(&base));
+            for (path, others) in paths.flat_map(|path| [(path, "Hidden"), (path, "Locked")]) {
+                let file = json!({
+                    "chart": model.chart, "name": "one", "version": "1.0.0", "title": "One", "description": "One field.",
+                    "others": others, "exposed": [{"path": path}],
+                });
+                let file: File = serde_json::from_value(file).unwrap();
+                let mut findings = Findings::default();
+                let states = States::of_file(&file, &base, &mut findings);
+                if findings.0.is_empty() {
+                    // With hidden others, the description for values has the conditions of the base chart.
+                    let readers = if others == "Hidden" {
+                        Reader::Forms
+                    } else {
+                        Reader::Values
+                    };
+                    let (schema, defaults) = narrowed(&file, &base, &states, readers);
+                    let described = Description::of_finished("one", schema, defaults);
+                    assert!(
+                        described.is_ok(),
+                        "{} {path} {others}: {described:?}",
+                        model.chart
+                    );
+                    accepted += 1;
+                }
+            }
+        }
+        assert!(accepted > 1_000, "{accepted}");
     }
 }

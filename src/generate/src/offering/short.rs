@@ -8,8 +8,9 @@ use midships_model::rabbitmq;
 use serde_json::{Value, json};
 
 use super::file::File;
+use super::findings::Findings;
 use super::narrowed::{Reader, narrowed};
-use super::states::{Findings, States};
+use super::states::States;
 use crate::yaml;
 
 /// Each file ends in its `exposed` list, which the shared backup fields continue.

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use midships_model::condition::{Condition, Term, at};
 use midships_model::description::{Description, Field, OF_PARENTS, is_empty, is_within};
-use midships_model::rules::Finding;
 use serde_json::{Map, Value, json};
 
 use super::completion::Setting;
-use super::file::{Excerpt, Exposed, File, Others, Sizes, bounds, groups, leaves};
-use crate::schema;
-use crate::validate::{dotted, nearest};
+use super::constraints::{self, given_bounds};
+use super::file::{Excerpt, Exposed, File, Others, Sizes, groups, leaves};
+use super::findings::Findings;
+use crate::validate::nearest;
 
 /// What becomes of a field.
 #[derive(Clone, Debug)]
@@ -33,41 +33,11 @@ pub(super) struct States<'a> {
     defaults: BTreeMap<String, Value>,
 }
 
-/// Findings about the file of an offering; they have no places yet.
-#[derive(Debug, Default)]
-pub(super) struct Findings(pub Vec<Finding>);
-
-impl Findings {
-    /// Adds a finding about what stands at some steps.
-    fn add(&mut self, steps: &[&str], rule: &str, found: String, allowed: String, hint: String) {
-        self.0.push(finding(steps, rule, found, allowed, hint));
-    }
-}
-
 /// Fields that depend on where a chart is installed, and that its error messages tell users to set.
 const SETTABLE_UNLESS_LOCKED: [&str; 3] = ["nameOverride", "fullnameOverride", "platform"];
 
 /// Words that are no text in YAML unless they are quoted.
 const WORDS_OF_YAML: [&str; 9] = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
-
-/// A finding about what stands at some steps; it has no place yet.
-pub(super) fn finding(
-    steps: &[&str],
-    rule: &str,
-    found: String,
-    allowed: String,
-    hint: String,
-) -> Finding {
-    let steps: Vec<String> = steps.iter().map(ToString::to_string).collect();
-    Finding {
-        path: dotted(&steps),
-        rule: rule.to_owned(),
-        found,
-        allowed,
-        hint,
-        ..Finding::default()
-    }
-}
 
 impl<'a> States<'a> {
     /// Settles what becomes of every field, and finds what makes no sense.
@@ -293,7 +263,7 @@ impl<'a> States<'a> {
                 is_shown = true;
                 self.judge_visibility(&index, &field, findings);
                 if field.path == entry.path {
-                    self.judge_bounds(&index, entry, &field, findings);
+                    constraints::judge(&index, entry, &field, &self.defaults[field.path], findings);
                 }
             }
             if !is_shown {
@@ -387,166 +357,6 @@ impl<'a> States<'a> {
             );
         }
     }
-
-    fn judge_bounds(
-        &self,
-        index: &str,
-        entry: &Exposed,
-        field: &Field<'_>,
-        findings: &mut Findings,
-    ) {
-        let mut add = |key: &str, found: String, allowed: String, hint: &str| {
-            findings.add(
-                &["exposed", index, key],
-                "offering-bound",
-                found,
-                allowed,
-                hint.to_owned(),
-            );
-        };
-        let is_choice = field.schema["enum"].is_array();
-        for key in given_bounds(entry) {
-            if !can_have(field, key, entry) {
-                let what = match field.schema["type"].as_str() {
-                    _ if is_choice => "choice",
-                    Some(kind) => kind,
-                    None => "string or number",
-                };
-                add(
-                    key,
-                    format!("{key} for {}", field.path),
-                    format!("constraints that apply to the field's type ({what})"),
-                    &format!("remove {key}"),
-                );
-                return;
-            }
-        }
-        let least = entry
-            .minimum
-            .map(|number| (number, field.schema["minimum"].as_i64()));
-        let most = [
-            ("maximum", entry.maximum),
-            (
-                "maxLength",
-                entry.max_length.and_then(|length| length.try_into().ok()),
-            ),
-            (
-                "maxItems",
-                entry.max_items.and_then(|length| length.try_into().ok()),
-            ),
-        ];
-        let loosened = "an offering can only tighten the base chart's constraints";
-        if let Some((number, Some(bound))) = least
-            && number < bound
-        {
-            add(
-                "minimum",
-                number.to_string(),
-                format!("at least {bound}, as in the base chart"),
-                loosened,
-            );
-        }
-        for (key, number) in most {
-            if let (Some(number), Some(bound)) = (number, field.schema[key].as_i64())
-                && number > bound
-            {
-                add(
-                    key,
-                    number.to_string(),
-                    format!("at most {bound}, as in the base chart"),
-                    loosened,
-                );
-            }
-        }
-        if let (Some(least), Some(most)) = (entry.minimum, entry.maximum)
-            && least > most
-        {
-            add(
-                "maximum",
-                most.to_string(),
-                format!("at least the minimum, {least}"),
-                "swap minimum and maximum",
-            );
-        }
-        if entry.required && entry.choices.iter().any(String::is_empty) {
-            add(
-                "choices",
-                "an empty choice for a required field".to_owned(),
-                "non-empty choices".to_owned(),
-                "remove the empty choice, or `required`",
-            );
-        }
-        let own = jsonschema::validator_for(field.schema);
-        for (place, choice) in entry.choices.iter().enumerate() {
-            let is_good = own.as_ref().is_ok_and(|own| own.is_valid(&json!(choice)));
-            if !is_good {
-                let steps = ["exposed", index, "choices", &place.to_string()];
-                findings.add(
-                    &steps,
-                    "offering-bound",
-                    json!(choice).to_string(),
-                    schema::allowed(field.schema),
-                    loosened.to_owned(),
-                );
-            }
-        }
-        self.judge_default(index, entry, field, findings);
-    }
-
-    /// The default must be one of the values that the bounds leave.
-    fn judge_default(
-        &self,
-        index: &str,
-        entry: &Exposed,
-        field: &Field<'_>,
-        findings: &mut Findings,
-    ) {
-        let default = &self.defaults[field.path];
-        let mut narrowed = field.schema.clone();
-        bounds(&mut narrowed, entry);
-        let is_good =
-            jsonschema::validator_for(&narrowed).is_ok_and(|validator| validator.is_valid(default));
-        if !is_good {
-            findings.add(
-                &["exposed", index],
-                "offering-default",
-                format!(
-                    "constraints that exclude the default of {} ({default})",
-                    field.path
-                ),
-                "a default that satisfies the constraints".to_owned(),
-                format!("add {} to presets", field.path),
-            );
-        }
-    }
-}
-
-/// Whether a field can have a bound of that key.
-fn can_have(field: &Field<'_>, key: &str, entry: &Exposed) -> bool {
-    let kind = field.schema["type"].as_str().unwrap_or("string");
-    let is_choice = field.schema["enum"].is_array();
-    match key {
-        "minimum" | "maximum" => kind == "integer",
-        "maxLength" => kind == "string" && !is_choice && entry.choices.is_empty(),
-        "maxItems" => kind == "array",
-        "required" => !is_choice && ["string", "array", "object"].contains(&kind),
-        // What may be a number too would lose that.
-        _ => field.schema["type"] == "string",
-    }
-}
-
-/// The bounds that an entry gives, by their keys.
-fn given_bounds(entry: &Exposed) -> Vec<&'static str> {
-    let bounds = [
-        ("minimum", entry.minimum.is_some()),
-        ("maximum", entry.maximum.is_some()),
-        ("choices", !entry.choices.is_empty()),
-        ("maxLength", entry.max_length.is_some()),
-        ("maxItems", entry.max_items.is_some()),
-        ("required", entry.required),
-    ];
-    let given = bounds.iter().filter(|(_, is_given)| *is_given);
-    given.map(|(key, _)| *key).collect()
 }
 
 /// The fields of an excerpt with their values.

@@ -22,17 +22,28 @@ fn length(value: &Value) -> usize {
     text.len() + 5 * text.matches(['<', '>', '&']).count()
 }
 
-/// The path of the field that holds most of the values.
-fn largest(values: &Value) -> String {
-    let fields = values.as_object().into_iter().flatten();
-    match fields.max_by_key(|field| length(field.1)) {
-        Some((name, value)) if value.is_object() => format!("{name}.{}", largest(value)),
-        found => found.map(|field| field.0.clone()).unwrap_or_default(),
-    }
+/// The deepest path that holds more than half of `total` bytes.
+fn holder(values: &Value, total: usize) -> Option<String> {
+    let (name, value) = values
+        .as_object()?
+        .iter()
+        .find(|field| 2 * length(field.1) > total)?;
+    Some(holder(value, total).map_or_else(|| name.clone(), |below| format!("{name}.{below}")))
 }
 
-fn finding(rule: &str, values: &Value, found: String, allowed: &str) -> Finding {
-    let path = largest(values);
+/// The path to report, and how its size relates to the whole.
+fn largest(values: &Value) -> (String, &'static str) {
+    if let Some(path) = holder(values, length(values)) {
+        return (path, "most of them in this field");
+    }
+    let fields = values.as_object().into_iter().flatten();
+    let largest = fields.max_by_key(|field| length(field.1));
+    let path = largest.map(|field| field.0.clone()).unwrap_or_default();
+    (path, "of which this field is the largest")
+}
+
+fn finding(rule: &str, values: &Value, found: &str, allowed: &str) -> Finding {
+    let (path, share) = largest(values);
     let hint = if path.starts_with("topology.") {
         "let the clients declare these objects, copy them from a running cluster with migration.enabled, or load them with `rabbitmqctl import_definitions`"
     } else {
@@ -41,7 +52,7 @@ fn finding(rule: &str, values: &Value, found: String, allowed: &str) -> Finding 
     Finding {
         path,
         rule: rule.to_owned(),
-        found,
+        found: format!("{found}, {share}"),
         allowed: allowed.to_owned(),
         hint: hint.to_owned(),
         ..Finding::default()
@@ -55,11 +66,11 @@ pub(super) fn error(values: &Value) -> Option<Finding> {
     stored.as_object_mut()?.remove("extraManifests");
     let size = length(&stored);
     (size + BESIDE_VALUES > LIMIT).then(|| {
-        let found = format!("values of {} KiB, most of them in this field", size >> 10);
+        let found = format!("values of {} KiB", size >> 10);
         finding(
             "values-fit-config-map",
             &stored,
-            found,
+            &found,
             "values that fit in a ConfigMap of 1 MiB",
         )
     })
@@ -72,7 +83,7 @@ pub(super) fn warning(values: &Value) -> Option<Finding> {
     let record = (CHART + COPIES * encoder.finish().ok()?.len()) * 4 / 3;
     (record > LIMIT).then(|| {
         let found = format!(
-            "values that make a Helm release of about {} KiB, most of them in this field",
+            "values that make a Helm release of about {} KiB",
             record >> 10
         );
         Finding {
@@ -80,9 +91,48 @@ pub(super) fn warning(values: &Value) -> Option<Finding> {
             ..finding(
                 "values-fit-helm",
                 values,
-                found,
+                &found,
                 "a release that fits in Helm's Secret of 1 MiB",
             )
         }
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_a_field_with_most_of_the_bytes_is_blamed_for_them() {
+        let notes = |count: usize| -> Value {
+            let entries = (0..count).map(|number| {
+                (
+                    format!("note-{number}"),
+                    json!("x".repeat(1_200_000 / count)),
+                )
+            });
+            Value::Object(entries.collect())
+        };
+        for (values, path, is_most) in [
+            (
+                json!({"pod": {"annotations": notes(300)}, "a": 1}),
+                "pod.annotations",
+                true,
+            ),
+            (json!({"labels": notes(1)}), "labels.note-0", true),
+            (
+                json!({"a": notes(2), "b": notes(3), "c": notes(300)}),
+                "c",
+                false,
+            ),
+        ] {
+            let finding = error(&values).unwrap();
+            assert_eq!(
+                (finding.path.as_str(), finding.found.contains("most")),
+                (path, is_most)
+            );
+        }
+    }
 }

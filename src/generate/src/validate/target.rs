@@ -130,6 +130,7 @@ impl<'a> Target<'a> {
         let model = &self.entry.model;
         let found = model.check(&completed, release, self.base);
         let mut found = found.context(ValuesSnafu)?;
+        found.extend(self.completion.out_of_range(values));
         for field in self.described().missing(values) {
             if found.iter().all(|finding| finding.path != field.path) {
                 found.push(Finding::missing(&field));

@@ -13,6 +13,13 @@ fn values_of_examples() -> Vec<(Offering, Vec<&'static str>)> {
             "{size: large, brokers: {storage: {className: fast}}, networkPolicy: {clients: [{pods: {a: b}}]}}",
         ],
         "shared-name-servers" => vec!["", "nameServers: {count: 5, storage: {mode: EmptyDir}}"],
+        "team-cache" => vec![
+            "",
+            "server: {resources: {limits: {memory: 4096Mi, cpu: 0.5}}}",
+        ],
+        "team-rabbitmq" => {
+            vec!["{version: '4.2', persistence: {storage: {size: 100Gi, className: fast}}}"]
+        }
         _ => vec![
             "brokers: {clusterName: orders}",
             "{nameServers: {release: {count: 3}}, brokers: {clusterName: a, groups: 3, configuration: {a: 1}}}",
@@ -55,7 +62,7 @@ fn an_offering_is_its_base_chart_with_the_values_that_it_stands_for() {
                 assert_eq!(offering.validate(values, None).unwrap(), []);
                 let own = made(name, &program, root, values, &[]);
                 let completed = offering.complete(&offering.merged(values)).to_string();
-                let base = made("rocketmq", &program, root, &completed, &[]);
+                let base = made(offering.base(), &program, root, &completed, &[]);
                 assert_eq!(
                     without_origin(&own),
                     without_origin(&base),
@@ -200,5 +207,44 @@ fn named_templates_of_two_offerings_in_one_parent_do_not_meet() {
         };
         assert!(of("order-queue").contains("replicas: 3\n"));
         assert!(of("shared-name-servers").contains("replicas: 4\n"));
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn helm_and_check_enforce_the_bounds_of_a_quantity_in_every_spelling() {
+    let (root, offering) = (tempfile::tempdir().unwrap(), examples::named("team-cache"));
+    write_files(root.path(), offering.name(), &offering.outputs().unwrap()).unwrap();
+    let cases = [
+        ("memory", true, "4Gi 4096Mi 4294967296 4G 512Mi 0.5Gi"),
+        ("memory", false, "4097Mi 4294967297 5G 1Ti 5e9"),
+        ("cpu", true, "2 2000m 0.1 100m '1.5'"),
+        ("cpu", false, "2001m 2.5 1k '' null 0"),
+    ];
+    let cases = cases.iter().flat_map(|(name, is_good, amounts)| {
+        amounts
+            .split(' ')
+            .map(move |amount| (name, *is_good, amount))
+    });
+    for ((name, is_good, amount), program) in super::with_helms(3, cases) {
+        let values = format!("server: {{resources: {{limits: {{{name}: {amount}}}}}}}");
+        let findings = offering.validate(&values, None).unwrap();
+        let output = helm_on(
+            offering.name(),
+            &program,
+            root.path(),
+            &["template", "orders"],
+            &values,
+        );
+        let refusal = text(&output.stderr);
+        assert_eq!(
+            (findings.is_empty(), output.status.success()),
+            (is_good, is_good),
+            "{values}: {findings:?} {refusal}"
+        );
+        assert!(
+            is_good || refusal.contains("choose a value in this range"),
+            "{refusal}"
+        );
     }
 }

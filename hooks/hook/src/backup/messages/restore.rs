@@ -97,7 +97,8 @@ pub fn run(arguments: &Restore, settings: &Settings, moment: &Moment) -> Result<
             .as_ref()
             .unwrap_or(settings)
             .file
-            .typed().map_err(mismatch)?;
+            .typed()
+            .map_err(mismatch)?;
         let (runtime, brokers) = (fill::runtime()?, backup::brokers(&file, access)?);
         admission::wait(&brokers.groups.concat());
         let kubernetes = runtime.block_on(Client::connect(Some(&release.namespace)));

@@ -9,6 +9,7 @@ use serde_json::Value;
 use super::tools::{Tools, attempt, items, json, parsed, problem, text, version_numbers};
 use crate::arguments::Install;
 use crate::commands::Error;
+use crate::set_values::{self, Syntax};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Where the values of a chart name the image of the hook or the console.
@@ -160,17 +161,10 @@ pub fn named(options: &Install) -> Vec<String> {
         .filter_map(|path| read_yaml(&fs::read_to_string(path).ok()?).ok())
         .flat_map(|(documents, _)| documents);
     settings
-        .flat_map(|setting| keys(setting))
+        .flat_map(|text| set_values::parse(text, Syntax::Text).unwrap_or_default())
+        .map(|setting| setting.field())
         .chain(files.flat_map(|values| differing(&Value::Null, &values)))
         .collect()
-}
-
-/// The paths in one `--set`. A list counts as one value.
-fn keys(setting: &str) -> impl Iterator<Item = String> {
-    setting.split(',').filter_map(|pair| {
-        let key = pair.split_once('=')?.0.split('[').next()?;
-        Some(key.replace("\\.", "."))
-    })
 }
 
 /// The dotted paths of the values that differ. An absent table equals an empty one.

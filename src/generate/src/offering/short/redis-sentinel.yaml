@@ -35,6 +35,16 @@ exposed:
     help: At least twice the memory. It cannot shrink later.
     helpZh: 至少为内存的两倍。之后不能缩小。
     choices: [2Gi, 4Gi, 8Gi, 16Gi, 32Gi, 64Gi, 128Gi, 256Gi]
+  - path: persistence.storage.className
+    title: StorageClass of servers
+    titleZh: 数据节点的 StorageClass
+    help: Leave empty to use the cluster's default StorageClass.
+    helpZh: 留空则使用集群默认的 StorageClass。
+  - path: sentinels.storage.className
+    title: StorageClass of Sentinels
+    titleZh: Sentinel 的 StorageClass
+    help: Leave empty to use the cluster's default StorageClass.
+    helpZh: 留空则使用集群默认的 StorageClass。
   - path: haproxy.enabled
     title: Proxy to the master
     titleZh: 主节点代理

@@ -1,0 +1,183 @@
+//! Helm's `--set`, `--set-string` and `--set-json`.
+
+use serde_json::{Deserializer, Map, Value, json};
+
+/// Helm's limits on a list index and on the depth of a key.
+const MAX_INDEX: usize = 65_536;
+const MAX_DEPTH: usize = 30;
+
+/// How the text after `=` is read.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Syntax {
+    /// `--set`: booleans, null and integers have their types.
+    Typed,
+    /// `--set-string`.
+    Text,
+    /// `--set-json`.
+    Json,
+}
+
+#[derive(Debug)]
+enum Step {
+    Key(String),
+    Index(usize),
+}
+
+/// One `KEY=VALUE`.
+#[derive(Debug)]
+pub struct Setting {
+    path: Vec<Step>,
+    value: Value,
+}
+
+/// Parses the argument of one flag.
+///
+/// # Errors
+/// The problem and its fix. It does not quote values, which may be secret.
+pub fn parse(mut text: &str, syntax: Syntax) -> Result<Vec<Setting>, String> {
+    let mut settings = Vec::new();
+    if syntax == Syntax::Json && text.trim_start().starts_with('{') {
+        let object: Map<String, Value> =
+            serde_json::from_str(text).map_err(|error| format!("invalid JSON: {error}"))?;
+        let setting = |(key, value)| Setting {
+            path: vec![Step::Key(key)],
+            value,
+        };
+        return Ok(object.into_iter().map(setting).collect());
+    }
+    while !text.is_empty() {
+        let path = path(&mut text)?;
+        let value = value(&mut text, syntax)?;
+        settings.push(Setting { path, value });
+    }
+    Ok(settings)
+}
+
+/// Takes the text up to the first unescaped stop, and that stop.
+fn until(text: &mut &str, stops: &str) -> (String, Option<char>) {
+    let (mut taken, mut rest) = (String::new(), text.chars());
+    let stop = loop {
+        match rest.next() {
+            Some('\\') => taken.extend(rest.next()),
+            Some(letter) if !stops.contains(letter) => taken.push(letter),
+            stop => break stop,
+        }
+    };
+    *text = rest.as_str();
+    (taken, stop)
+}
+
+fn path(text: &mut &str) -> Result<Vec<Step>, String> {
+    let mut path = Vec::new();
+    while path.len() <= MAX_DEPTH {
+        let (key, stop) = until(text, "=[,.");
+        if !key.is_empty() {
+            path.push(Step::Key(key));
+        } else if !matches!(path.last(), Some(Step::Index(_))) {
+            return Err("a key is empty; write KEY=VALUE".to_owned());
+        }
+        match stop {
+            Some('=') => return Ok(path),
+            Some('.') => {}
+            Some('[') => {
+                let index = until(text, "]")
+                    .0
+                    .parse()
+                    .ok()
+                    .filter(|index| *index <= MAX_INDEX);
+                path.push(Step::Index(index.ok_or(format!(
+                    "a list index is not a number from 0 to {MAX_INDEX}"
+                ))?));
+            }
+            _ => {
+                return Err(
+                    r"a key has no value; write KEY=VALUE, and a comma in a value as `\,`"
+                        .to_owned(),
+                );
+            }
+        }
+    }
+    Err(format!("a key has more than {MAX_DEPTH} parts"))
+}
+
+fn value(text: &mut &str, syntax: Syntax) -> Result<Value, String> {
+    let value = if syntax == Syntax::Json && !text.is_empty() && !text.starts_with(',') {
+        let mut values = Deserializer::from_str(text).into_iter();
+        let value = values
+            .next()
+            .transpose()
+            .map_err(|error| format!("invalid JSON: {error}"))?;
+        *text = text[values.byte_offset()..].trim_start();
+        value.unwrap_or_default()
+    } else if let Some(rest) = text.strip_prefix('{') {
+        *text = rest;
+        let mut items = Vec::new();
+        loop {
+            let (item, stop) = until(text, ",}");
+            items.push(scalar(item, syntax));
+            if stop.ok_or("a list has no closing `}`")? == '}' {
+                break Value::Array(items);
+            }
+        }
+    } else {
+        return Ok(scalar(until(text, ",").0, syntax));
+    };
+    *text = text.strip_prefix(',').unwrap_or(text);
+    Ok(value)
+}
+
+fn scalar(text: String, syntax: Syntax) -> Value {
+    match (syntax, text.to_lowercase().as_str()) {
+        (Syntax::Text, _) => Value::String(text),
+        (Syntax::Json, _) | (_, "null") => Value::Null,
+        (_, "true") => json!(true),
+        (_, "false") => json!(false),
+        (_, digits) if digits != "0" && digits.starts_with('0') => Value::String(text),
+        (_, digits) => digits
+            .parse::<i64>()
+            .map_or(Value::String(text), Value::from),
+    }
+}
+
+impl Setting {
+    /// The dotted path up to the first list index.
+    pub fn field(&self) -> String {
+        self.keys().collect::<Vec<_>>().join(".")
+    }
+
+    fn keys(&self) -> impl Iterator<Item = &str> {
+        self.path.iter().map_while(|step| match step {
+            Step::Key(key) => Some(key.as_str()),
+            Step::Index(_) => None,
+        })
+    }
+}
+
+/// A values document that has the effect of the settings when it is merged over `files`. An index changes one item of their list.
+pub fn layer(settings: &[Setting], files: &Value) -> Value {
+    let mut layer = json!({});
+    for setting in settings {
+        let (mut place, mut below) = (&mut layer, files);
+        for step in &setting.path {
+            place = match step {
+                Step::Key(key) => {
+                    below = &below[key];
+                    if !place.is_object() {
+                        *place = json!({});
+                    }
+                    &mut place[key]
+                }
+                Step::Index(index) => {
+                    let items = place.as_array().or(below.as_array());
+                    let mut items = items.cloned().unwrap_or_default();
+                    items.resize(items.len().max(index + 1), Value::Null);
+                    below = &Value::Null;
+                    *place = Value::Array(items);
+                    &mut place[index]
+                }
+            };
+        }
+        *place = setting.value.clone();
+    }
+    layer
+}

@@ -1,0 +1,290 @@
+//! The form half of a portal's `values.schema.json`: one type per field, each choice once, and only keys that the portal reads.
+
+use midships_model::condition::{Condition, Term, at, word};
+use midships_model::description::{Description, is_empty, is_within};
+use serde_json::{Map, Value, json};
+
+use super::fields::LEVELS;
+use super::texts::Language;
+use crate::schema;
+
+/// The most fields of a group whose order `OpenShift` keeps. In a larger group, it only puts the required ones first.
+const MOST_ORDERED: usize = 8;
+/// The keywords that a portal can check while the user types.
+const CONSTRAINTS: [&str; 6] = [
+    "enum",
+    "pattern",
+    "minimum",
+    "maximum",
+    "minLength",
+    "maxLength",
+];
+
+/// A portal that draws its form from `values.schema.json`.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Dialect {
+    OpenShift,
+    KubeSphere,
+    KubeGems,
+}
+
+/// A form to draw.
+pub(crate) struct Form<'a> {
+    pub dialect: Dialect,
+    pub language: Language,
+    pub fields: &'a Description,
+    /// Whether to leave out the help of groups and the notes about later changes.
+    pub is_short: bool,
+    /// The paths that come first, in order.
+    pub essentials: Vec<&'a str>,
+    /// The values that the portal starts with.
+    pub defaults: &'a Value,
+    pub omitted: &'a [String],
+}
+
+impl Form<'_> {
+    /// The root object.
+    pub(crate) fn schema(&self) -> Value {
+        self.group("", self.fields.schema())
+            .unwrap_or_else(|| json!({ "type": "object", "properties": {} }))
+    }
+
+    /// A group without texts, or `None` if the portal can draw none of its fields.
+    fn group(&self, path: &str, schema: &Value) -> Option<Value> {
+        let mut members: Vec<_> = schema["properties"]
+            .as_object()?
+            .iter()
+            .filter_map(|(name, property)| {
+                let place = if path.is_empty() {
+                    name.clone()
+                } else {
+                    format!("{path}.{name}")
+                };
+                let member = self.member(&place, property, self.fields.condition(path))?;
+                Some((self.rank(&place), name.clone(), member))
+            })
+            .collect();
+        members.sort_by_key(|(rank, ..)| *rank);
+        let mut group = json!({ "type": "object" });
+        if self.dialect == Dialect::OpenShift && members.len() > MOST_ORDERED {
+            // OpenShift drops empty values, which a stricter validator would then miss.
+            let first = members.iter().filter(|(rank, _, member)| {
+                rank.0 == 0
+                    && member
+                        .get("default")
+                        .is_none_or(|default| !is_empty(default))
+            });
+            group["required"] = first.map(|(_, name, _)| json!(name)).collect();
+        }
+        let properties: Map<_, _> = members
+            .into_iter()
+            .map(|(_, name, member)| (name, member))
+            .collect();
+        (!properties.is_empty()).then(|| {
+            group["properties"] = Value::Object(properties);
+            group
+        })
+    }
+
+    /// The essentials, and then the levels. A group ranks as its first field.
+    fn rank(&self, path: &str) -> (usize, usize) {
+        if let Some(place) = self
+            .essentials
+            .iter()
+            .position(|essential| is_within(essential, path))
+        {
+            return (0, place);
+        }
+        let level = self.fields.schema_at(path).map_or(0, lowest_level);
+        (1, level)
+    }
+
+    fn member(&self, path: &str, schema: &Value, inherited: &Condition) -> Option<Value> {
+        if schema["x-hidden"] == true || self.omitted.iter().any(|omitted| omitted == path) {
+            return None;
+        }
+        let default = at(self.defaults, path)?;
+        let is_group = schema["properties"].is_object();
+        let mut member = if is_group {
+            self.group(path, schema)?
+        } else {
+            self.input(schema)?
+        };
+        let mut help = match (self.is_short, is_group) {
+            (true, true) => String::new(),
+            (true, false) | (false, true) => self.language.help(schema),
+            (false, false) => self.language.help_and_change(schema),
+        };
+        let terms = self.fields.condition(path).terms.iter();
+        let own = Condition {
+            terms: terms
+                .filter(|term| !inherited.terms.contains(term))
+                .cloned()
+                .collect(),
+        };
+        if !own.is_always() && !self.hide(&mut member, &own) {
+            help = self.sentence(
+                &help,
+                &format!("Applies only when {own}."),
+                &format!("仅当 {own} 时生效。"),
+            );
+        }
+        if !is_group {
+            member["default"] = default.clone();
+            self.adapt_input(&mut member, &mut help);
+        }
+        if self.dialect != Dialect::OpenShift {
+            member["form"] = json!(true);
+        }
+        member["title"] = json!(self.language.title(schema));
+        if !help.is_empty() {
+            member["description"] = json!(help);
+        }
+        Some(member)
+    }
+
+    fn sentence(&self, help: &str, english: &str, chinese: &str) -> String {
+        let space = self.language.choose(" ", "");
+        format!("{help}{space}{}", self.language.choose(english, chinese))
+            .trim_start()
+            .to_owned()
+    }
+
+    /// The input for a value, or `None` if only the portal's YAML editor can set it.
+    fn input(&self, schema: &Value) -> Option<Value> {
+        // A quantity may also be a number, but what is typed is text.
+        let is_text = schema["type"]
+            .as_array()
+            .is_some_and(|kinds| kinds.contains(&json!("string")));
+        let kind = if is_text {
+            "string"
+        } else {
+            schema["type"].as_str()?
+        };
+        let mut input = json!({ "type": kind });
+        match kind {
+            "string" | "integer" | "boolean" => {
+                let is_numeric = |key: &str| key.ends_with("imum");
+                for key in CONSTRAINTS
+                    .into_iter()
+                    .filter(|key| is_numeric(key) == (kind == "integer") || *key == "enum")
+                {
+                    if let Some(constraint) = schema.get(key) {
+                        input[key] = constraint.clone();
+                    }
+                }
+            }
+            "array" if self.dialect == Dialect::OpenShift && schema["x-widget"] != "yaml" => {
+                input["items"] = self.input(&schema["items"])?
+            }
+            "object" if self.dialect == Dialect::OpenShift => {
+                for (name, property) in schema["properties"].as_object()? {
+                    let Some(mut inner) = self.input(property) else {
+                        continue;
+                    };
+                    let title = self.language.title(property);
+                    inner["title"] = json!(if title.is_empty() { name } else { &title });
+                    inner["description"] = json!(self.language.help(property));
+                    input["properties"][name] = inner;
+                }
+                let required = schema["required"].as_array().into_iter().flatten();
+                if !required
+                    .clone()
+                    .all(|name| input["properties"].get(word(name)).is_some())
+                {
+                    return None;
+                }
+                input["required"] = required.cloned().collect();
+                input.get("properties")?;
+            }
+            _ => return None,
+        }
+        Some(input)
+    }
+
+    fn adapt_input(&self, input: &mut Value, help: &mut String) {
+        let choices: Vec<String> = input["enum"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .map(word)
+            .collect();
+        let is_listed = match self.dialect {
+            Dialect::OpenShift => true,
+            // Version 3 draws a select, and version 4 a text input.
+            Dialect::KubeSphere => {
+                if !choices.is_empty() && input["type"] == "string" {
+                    input["render"] = json!("select");
+                    input["options"] = choices
+                        .iter()
+                        .map(|choice| json!({ "label": choice, "value": choice }))
+                        .collect();
+                }
+                false
+            }
+            // A select is mandatory. So is any other input, unless it has a pattern or a minimum length of 0.
+            Dialect::KubeGems => {
+                if choices.iter().any(String::is_empty) {
+                    input
+                        .as_object_mut()
+                        .map(|input| input.shift_remove("enum"));
+                }
+                let may_be_empty =
+                    input["default"] == "" || input["minimum"] == 0 || input["default"] == 0;
+                if may_be_empty && input.get("pattern").is_none() {
+                    input["minLength"] = json!(0);
+                }
+                input["enum"].is_array() && input["type"] == "string"
+            }
+        };
+        if !is_listed && !choices.is_empty() {
+            let choices: Vec<String> = choices
+                .into_iter()
+                .filter(|choice| !choice.is_empty())
+                .collect();
+            let list = choices.join(self.language.choose(", ", "、"));
+            *help = self.sentence(
+                help,
+                &format!("One of: {list}."),
+                &format!("可选值：{list}。"),
+            );
+        }
+    }
+
+    /// Hides a member while a condition fails. Returns whether the portal can express all of the condition.
+    fn hide(&self, member: &mut Value, condition: &Condition) -> bool {
+        match self.dialect {
+            Dialect::OpenShift => false,
+            Dialect::KubeGems => {
+                member["hidden"] = schema::hidden_unless(condition);
+                true
+            }
+            // It compares one field with one value, so prefer the pair that hides the member at first.
+            Dialect::KubeSphere => {
+                let pairs = |term: &Term| {
+                    term.others
+                        .iter()
+                        .map(|value| (term.path.clone(), value.clone()))
+                        .collect::<Vec<_>>()
+                };
+                let pairs: Vec<_> = condition.terms.iter().flat_map(pairs).collect();
+                let at_first = pairs
+                    .iter()
+                    .find(|(path, value)| at(self.defaults, path) == Some(value));
+                if let Some((path, value)) = at_first.or(pairs.first()) {
+                    member["hidden"] = json!({ "value": path, "condition": value });
+                }
+                pairs.len() <= 1
+            }
+        }
+    }
+}
+
+/// The index in [`LEVELS`] of a field, or of the most basic field of a group.
+fn lowest_level(schema: &Value) -> usize {
+    let lowest = match schema["properties"].as_object() {
+        Some(properties) => properties.values().map(lowest_level).min(),
+        None => LEVELS.iter().position(|level| schema["x-level"] == *level),
+    };
+    lowest.unwrap_or(LEVELS.len())
+}

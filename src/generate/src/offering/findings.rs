@@ -1,0 +1,42 @@
+//! Errors in an offering file.
+
+use midships_model::rules::Finding;
+
+use crate::validate::dotted;
+
+/// Findings about the file of an offering; they have no places yet.
+#[derive(Debug, Default)]
+pub(super) struct Findings(pub Vec<Finding>);
+
+impl Findings {
+    /// Adds a finding about what stands at some steps.
+    pub(super) fn add(
+        &mut self,
+        steps: &[&str],
+        rule: &str,
+        found: String,
+        allowed: String,
+        hint: String,
+    ) {
+        self.0.push(finding(steps, rule, found, allowed, hint));
+    }
+}
+
+/// A finding about what stands at some steps; it has no place yet.
+pub(super) fn finding(
+    steps: &[&str],
+    rule: &str,
+    found: String,
+    allowed: String,
+    hint: String,
+) -> Finding {
+    let steps: Vec<String> = steps.iter().map(ToString::to_string).collect();
+    Finding {
+        path: dotted(&steps),
+        rule: rule.to_owned(),
+        found,
+        allowed,
+        hint,
+        ..Finding::default()
+    }
+}

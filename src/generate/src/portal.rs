@@ -1,0 +1,113 @@
+//! Charts that carry the form of a portal.
+
+use std::collections::BTreeMap;
+
+use midships_model::description::Description;
+use serde_json::{Value, json};
+
+use crate::forms::{self, Language};
+
+/// A platform that draws an install form from the files of a chart.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Portal {
+    /// The `OpenShift` console.
+    OpenShift,
+    /// `KubeSphere`.
+    KubeSphere,
+    /// `KubeGems`.
+    KubeGems,
+    /// Rancher.
+    Rancher,
+}
+
+/// The form that a chart carries for a portal.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct PortalForm {
+    /// The portal.
+    pub portal: Portal,
+    /// Whether the texts are in Chinese instead of English.
+    pub is_chinese: bool,
+    /// Whether it is the full form. A chart without a short form always gets the full one.
+    pub is_full: bool,
+}
+
+/// What a portal's files are made from.
+pub(crate) struct Source<'a> {
+    /// The fields of the full form.
+    pub full: &'a Description,
+    /// The fields of the short form, if the chart has one.
+    pub short: Option<&'a Description>,
+    /// The chart's defaults.
+    pub defaults: &'a Value,
+    /// The fields that publishing sets. A portal resubmits every value that it has seen, so it must not see these.
+    pub published: &'a [String],
+}
+
+impl PortalForm {
+    /// The short form in English.
+    #[must_use]
+    pub fn new(portal: Portal) -> Self {
+        Self {
+            portal,
+            is_chinese: false,
+            is_full: false,
+        }
+    }
+
+    /// Puts the form into the chart's `values.schema.json` or `questions.yaml`.
+    pub(crate) fn apply(
+        self,
+        source: &Source<'_>,
+        schema: &mut Value,
+        texts: &mut BTreeMap<&str, String>,
+    ) {
+        let language = if self.is_chinese {
+            Language::Chinese
+        } else {
+            Language::English
+        };
+        let short = source.short.filter(|_| !self.is_full);
+        let dialect = match self.portal {
+            Portal::OpenShift => forms::portal::Dialect::OpenShift,
+            Portal::KubeSphere => forms::portal::Dialect::KubeSphere,
+            Portal::KubeGems => forms::portal::Dialect::KubeGems,
+            Portal::Rancher => {
+                let questions = match short {
+                    Some(short) => forms::short_questions(short, language),
+                    None => forms::questions(source.full, language),
+                };
+                texts.insert("questions.yaml", questions);
+                return;
+            }
+        };
+        let essentials = source.short.map(Description::fields).unwrap_or_default();
+        let form = forms::portal::Form {
+            dialect,
+            language,
+            fields: short.unwrap_or(source.full),
+            is_short: short.is_some(),
+            essentials: essentials.iter().map(|field| field.path).collect(),
+            defaults: source.defaults,
+            omitted: source.published,
+        };
+        *schema = beside(schema.take(), form.schema());
+    }
+}
+
+/// One schema that validates as `values` and draws as `form`.
+///
+/// Draft-07 validators ignore the keys beside `$ref`, and renderers read them. A renderer that resolves the reference finds only
+/// an empty `if`, whose `then` the root overrides.
+fn beside(mut values: Value, mut form: Value) -> Value {
+    let dialect = values
+        .as_object_mut()
+        .and_then(|root| root.shift_remove("$schema"));
+    let mut root = json!({ "$schema": dialect, "$ref": "#/definitions/values", "then": {} });
+    for (key, value) in form.as_object_mut().into_iter().flatten() {
+        root[key] = value.take();
+    }
+    root["definitions"] = json!({ "values": { "if": {}, "then": values } });
+    root
+}
