@@ -78,16 +78,9 @@ limits:
 {{- define "midships-console.configuration" -}}
 {{- $console := .Values.console }}
 {{- $limits := $console.limits }}
-{{- $configuration := dict
-  "pathPrefix" $console.pathPrefix
-  "namespaces" $console.namespaces
-  "tokenHeader" $console.tokenHeader
-  "limits" (dict
-    "connections" (int $limits.connections)
-    "watchers" (int $limits.watchers)
-    "requestsPerSecond" (int $limits.requestsPerSecond)
-    "bodyMebibytes" (int $limits.bodyMebibytes)
-    "requestSeconds" (int $limits.requestSeconds)) }}
+{{- $configuration := dict "pathPrefix" $console.pathPrefix "namespaces" $console.namespaces "tokenHeader" $console.tokenHeader
+    "limits" (dict "connections" (int $limits.connections) "watchers" (int $limits.watchers) "requestsPerSecond"
+      (int $limits.requestsPerSecond) "bodyMebibytes" (int $limits.bodyMebibytes) "requestSeconds" (int $limits.requestSeconds)) }}
 {{- /* Unused features are omitted, so that an older console image accepts the file. */}}
 {{- with .Values.console.terminal }}
 {{- if .enabled }}

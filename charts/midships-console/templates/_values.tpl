@@ -4,7 +4,7 @@
 {{- define "midships-console.prepare" -}}
 {{- if not .midships }}
 {{- $fields := .Files.Get "fields.json" | mustFromJson }}
-{{- $_ := set . "midships" (dict "absent" (list) "warnings" (list)) }}
+{{- $_ := set . "midships" (dict "absent" (list) "warnings" (list) "rules" (.Files.Get "rules.json" | mustFromJson)) }}
 {{- include "midships-console.normalize" (dict "value" .Values "shape" $fields.shape "path" "" "state" .midships) }}
 {{- include "midships-console.detectPlatform" . }}
 {{- range $fields.globals }}
@@ -70,7 +70,9 @@
 {{- else if and (eq $kind "text") (not (kindIs "string" $value)) }}
   {{- $_ := set . "value" (toJson $value) }}
   {{- if contains "." .value }}
-    {{- $_ := set .state "warnings" (append .state.warnings (printf "%s was read as the number %s. YAML drops trailing zeros, so quote the value if it had any." (trimSuffix "." .path) .value)) }}
+    {{- $_ := set .state "warnings" (append .state.warnings (printf
+            "%s was read as the number %s. YAML drops trailing zeros, so quote the value if it had any." (trimSuffix "." .path)
+            .value)) }}
   {{- end }}
 {{- else if eq $kind "version" }}
   {{- with get (default (dict) $shape.ambiguous) (toJson $value) }}
@@ -111,7 +113,8 @@
 {{- $running := dig "data" "desired.json" "{}" $root.midships.installed }}
 {{- if deepEqual $new $current }}
 {{- else if and (hasPrefix "cattle." $target.key) (eq (fromJson $running | dig "values" "imageRegistry" "none") "") }}
-  {{- $_ := set $root.midships "warnings" (append $root.midships.warnings (printf "global.%s is ignored because this release was installed without it. To apply it, set imageRegistry." $target.key)) }}
+  {{- $_ := set $root.midships "warnings" (append $root.midships.warnings
+        (printf "global.%s is ignored because this release was installed without it. To apply it, set imageRegistry." $target.key)) }}
 {{- else if and $isValid (not $root.midships.legacyDefaults) }}
   {{- $_ := set $group $key $new }}
   {{- with $root.midships.legacy }}
@@ -161,7 +164,8 @@ because `--reuse-values` also keeps the older hook image, which would reject the
 {{- end }}
 {{- $size := add (len (toJson $hook)) (len (toJson $changed)) }}
 {{- if gt $size 1048576 }}
-{{- $_ := set $root.midships "refusal" (printf "The values have %d KiB, but must fit in a ConfigMap of 1 MiB. Run `midships check` to find the largest field and its alternatives." (div $size 1024)) }}
+{{- $_ := set $root.midships "refusal" (printf "The values have %d KiB, but must fit in a ConfigMap of 1 MiB. Run `midships check` to find the largest field and its alternatives."
+      (div $size 1024)) }}
 {{- end }}
 {{- $_ := set $root.midships "hookValues" $hook }}
 {{- $_ := set $root.midships "manifestValues" $changed }}

@@ -5,27 +5,13 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "midships-console.labels" $ | nindent 4 }}
-  {{- with include "midships-console.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "midships-console.metadata" (merge (dict "name" $name "userAnnotations" (include "midships-console.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "midships-console.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "midships-console.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 data:
   configuration.json: {{ include "midships-console.configuration" . | quote }}
   {{- if .Values.fleet.clusters }}
@@ -35,15 +21,7 @@ data:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "midships-console.labels" $ | nindent 4 }}
-    midships/component: console
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "midships-console.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
 spec:
   type: {{ .Values.service.type }}
   selector:
@@ -63,15 +41,7 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "midships-console.labels" $ | nindent 4 }}
-    midships/component: console
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "midships-console.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -83,15 +53,7 @@ spec:
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "midships-console.labels" $ | nindent 4 }}
-    midships/component: console
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "midships-console.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
 spec:
   replicas: {{ int .Values.console.replicas }}
   strategy:
@@ -121,108 +83,28 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ include "midships-console.fullName" $ }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- if $.Values.console.pod.hostNetwork }}
-      hostNetwork: true
-      dnsPolicy: ClusterFirstWithHostNet
-      {{- end }}
-      {{- with $.Values.console.pod.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with $.Values.console.pod.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.console.pod.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $zoned := false }}
-      {{- if or $zoned $.Values.console.pod.topologySpread }}
-      topologySpreadConstraints:
-        {{- range $.Values.console.pod.topologySpread }}
-        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
-        - topologyKey: {{ .topologyKey | quote }}
-          maxSkew: {{ int .maxSkew }}
-          whenUnsatisfiable: {{ .whenUnsatisfiable }}
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "midships-console.fullName" $ }}
-              midships/component: console
-        {{- end }}
-        {{- end }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "midships-console.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.console.pod.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "fsGroup" (65532) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "midships-console.override" (list $podSecurity $.Values.podSecurityContext $.Values.console.pod.securityContext) }}
-      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
-      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
+      {{- include "midships-console.podAccountAndNodes" (merge (dict "pod" $.Values.console.pod) $) }}
+      {{- include "midships-console.topologySpread" (merge (dict "constraints" $.Values.console.pod.topologySpread "peers" (list "midships/component: console")) $) }}
+      {{- $security := dict "root" $ "overrides" $.Values.console.pod "user" 65532 "group" 65532 "hasVolumes" true }}
+      {{- include "midships-console.resolveSecurity" $security }}
       securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 65532 }}
-        runAsGroup: {{ 65532 }}
-        fsGroup: {{ 65532 }}
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
-      {{- $strict := .Values.console.pod.antiAffinity }}
-      {{- if .Values.console.pod.affinity }}
-      affinity:
-        {{- toYaml .Values.console.pod.affinity | nindent 8 }}
-      {{- else if ne $strict "None" }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq $strict "Hard" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels:
-                  midships/cluster: {{ include "midships-console.fullName" $ }}
-                  midships/component: console
-
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    midships/cluster: {{ include "midships-console.fullName" $ }}
-                    midships/component: console
-
-          {{- end }}
-      {{- end }}
+        {{- include "midships-console.podSecurityContext" $security | nindent 8 }}
+      {{- include "midships-console.affinity" (merge (dict "peers" "midships/component: console" "pod" $.Values.console.pod) $) }}
       # Requests that run come to their end first.
       terminationGracePeriodSeconds: 30
-      {{- if and $.Values.console.pod.initContainers (not (false)) }}
+      {{- if $.Values.console.pod.initContainers }}
       initContainers:
       {{- end }}
         {{- range $.Values.console.pod.initContainers }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       containers:
         - name: console
           image: {{ include "midships-console.image" (dict "root" . "image" .Values.console.image) | quote }}
           imagePullPolicy: {{ .Values.console.image.pullPolicy }}
-          args: [serve, --configuration, /etc/midships/configuration.json{{ if .Values.fleet.clusters }}, --fleet, /etc/midships/fleet.json{{ end }}{{ if .Values.console.policies }}, --policies, /etc/midships-policies{{ end }}{{ if .Values.console.offerings }}, --offerings, /etc/midships-offerings{{ end }}{{ if .Values.service.tlsSecretName }}, --tls, /etc/midships-tls{{ end }}]
+          args: [serve, --configuration, /etc/midships/configuration.json{{ if .Values.fleet.clusters }}, --fleet, /etc/midships/fleet.json{{ end }}{{ if
+              .Values.console.policies }}, --policies, /etc/midships-policies{{ end }}{{ if .Values.console.offerings }}, --offerings, /etc/midships-offerings{{ end }}{{ if
+              .Values.service.tlsSecretName }}, --tls, /etc/midships-tls{{ end }}]
           ports:
             - name: http
               containerPort: 8080
@@ -249,15 +131,7 @@ spec:
           resources:
             {{- include "midships-console.resources" .Values.console.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "midships-console.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: configuration
               mountPath: /etc/midships
@@ -298,7 +172,7 @@ spec:
               readOnly: true
             {{- end }}
         {{- range $.Values.console.pod.sidecars }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         - name: configuration

@@ -4,14 +4,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "midships-console.fullName" $ }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "midships-console.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "midships-console.metadata" (merge (dict "name" (include "midships-console.fullName" $)) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -22,28 +15,7 @@ spec:
   ingress:
     {{- $isOpen := and (or .Values.ingress.enabled .Values.route.enabled) (not .Values.networkPolicy.clients) }}
     {{- if and (eq .Values.service.type "ClusterIP") (not $isOpen) }}
-    - from:
-        {{- range .Values.networkPolicy.clients }}
-        {{- with .cidr }}
-        - ipBlock:
-            cidr: {{ quote . }}
-        {{- end }}
-        {{- if or .pods .namespaces }}
-        - podSelector:
-            {{- if .pods }}
-            matchLabels:
-              {{- toYaml .pods | nindent 14 }}
-            {{- else }} {}
-            {{- end }}
-          {{- with .namespaces }}
-          namespaceSelector:
-            matchLabels:
-              {{- toYaml . | nindent 14 }}
-          {{- end }}
-        {{- end }}
-        {{- else }}
-        - namespaceSelector: {}
-        {{- end }}
+    {{- include "midships-console.allowedClients" $ | nindent 4 }}
       ports:
         - port: http
     {{- else }}

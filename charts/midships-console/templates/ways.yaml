@@ -8,14 +8,7 @@
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "midships-console.labels" $ | nindent 4 }}
-  {{- with $annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "midships-console.metadata" (merge (dict "name" $name "userAnnotations" $annotations) $) | nindent 2 }}
 spec:
   {{- with .className }}
   ingressClassName: {{ . | quote }}
@@ -43,14 +36,7 @@ spec:
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "midships-console.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "midships-console.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 spec:
   parentRefs:
     - name: {{ .gateway | quote }}

@@ -47,7 +47,10 @@
 {{- $name := include "nfs-storage.fullName" . }}
 {{- $taken := default (dict) .Release.midshipsNames }}
 {{- with get $taken $name }}
-{{- fail (printf "nameOverride: the subcharts %s and %s would both name their objects %s. Set nameOverride or fullnameOverride for one of them, for example %s.nameOverride=%s. In an existing release, the subchart that keeps its name keeps the data." $.Chart.Name . $name . (kebabcase .)) }}
+{{- fail (printf (print
+        "nameOverride: the subcharts %s and %s would both name their objects %s. Set nameOverride or fullnameOverride for one "
+        "of them, for example %s.nameOverride=%s. In an existing release, the subchart that keeps its name keeps the data.")
+      $.Chart.Name . $name . (kebabcase .)) }}
 {{- end }}
 {{- $_ := set .Release "midshipsNames" (set $taken $name .Chart.Name) }}
 {{- end }}
@@ -57,9 +60,13 @@
 {{- range .midships.configMaps }}
 {{- $old := dig "data" "desired.json" "{}" . | fromJson }}
 {{- $name := get $old "fullName" | toString }}
-{{- $isOurs := and (has .metadata.name (list (print $name "-after") (print $name "-desired"))) (eq (toString $old.chart) "nfs-storage") (eq (toString $old.release) $.Release.Name) }}
+{{- $isOurs := and (has .metadata.name (list (print $name "-after") (print $name "-desired")))
+    (eq (toString $old.chart) "nfs-storage") (eq (toString $old.release) $.Release.Name) }}
 {{- if and $.Release.IsUpgrade $isOurs (not (hasKey (default (dict) $.Release.midshipsNames) $name)) }}
-{{- fail (printf "nameOverride, fullnameOverride: cannot rename %s to %s, because Helm would delete the existing objects and start empty ones. Restore the previous value or set fullnameOverride to %s. To start empty, uninstall the release or remove the subchart first." $name (include "nfs-storage.fullName" $) $name) }}
+{{- fail (printf (print
+        "nameOverride, fullnameOverride: cannot rename %s to %s, because Helm would delete the existing objects and start empty "
+        "ones. Restore the previous value or set fullnameOverride to %s. To start empty, uninstall the release or remove the "
+        "subchart first.") $name (include "nfs-storage.fullName" $) $name) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -78,7 +85,8 @@
 {{- define "nfs-storage.jobAnnotations" -}}
 {{- $annotations := dict }}
 {{- if .root.midships.serviceMesh }}
-{{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true" "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
+{{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true"
+    "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
 {{- end }}
 {{- with mergeOverwrite $annotations .annotations }}{{ toYaml . }}{{ end }}
 {{- end }}

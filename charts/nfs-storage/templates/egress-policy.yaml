@@ -5,43 +5,8 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ $name }}-egress
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "nfs-storage.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "nfs-storage.metadata" (merge (dict "name" (print $name "-egress")) $) | nindent 2 }}
 spec:
-  policyTypes:
-    - Egress
-  podSelector:
-    matchLabels:
-      app.kubernetes.io/name: nfs-storage
-      midships/cluster: {{ $name | quote }}
-  egress:
-    # A node-local DNS cache is not a pod, so DNS is allowed to any address.
-    - ports:
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
-        {{- if .midships.openShift }}
-        - {port: 5353, protocol: UDP}
-        - {port: 5353, protocol: TCP}
-        {{- end }}
-    - to:
-        - namespaceSelector: {}
-          podSelector:
-            matchExpressions:
-              - {key: midships/cluster, operator: Exists}
-    {{- with .Values.networkPolicy.egress.extraRules }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-    {{- range .Values.networkPolicy.egress.apiServerCidrs }}
-    - to:
-        - ipBlock:
-            cidr: {{ quote . }}
-    {{- else }}
-    - {}
-    {{- end }}
+  {{- include "nfs-storage.egressRules" (merge (dict "name" $name) $) | nindent 2 }}
+    {{- include "nfs-storage.apiServerRule" $ }}
 {{- end }}

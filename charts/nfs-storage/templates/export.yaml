@@ -5,13 +5,7 @@
 apiVersion: v1
 kind: PersistentVolume
 metadata:
-  name: {{ include "nfs-storage.clusterName" $ }}
-  labels:
-    {{- include "nfs-storage.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "nfs-storage.metadata" (merge (dict "isClusterScoped" true "name" (include "nfs-storage.clusterName" $)) $) | nindent 2 }}
 spec:
   # A claim has to ask for something; nothing measures it.
   capacity:
@@ -38,14 +32,7 @@ spec:
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "nfs-storage.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "nfs-storage.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 spec:
   accessModes:
     - ReadWriteMany

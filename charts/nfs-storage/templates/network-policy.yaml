@@ -4,14 +4,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "nfs-storage.fullName" $ }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "nfs-storage.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "nfs-storage.metadata" (merge (dict "name" (include "nfs-storage.fullName" $)) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:

@@ -5,27 +5,14 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "nfs-storage.labels" $ | nindent 4 }}
-  {{- with include "nfs-storage.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "nfs-storage.metadata" (merge (dict "name" $name "userAnnotations" (include "nfs-storage.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 # Claims, and events about them, are in any namespace; volumes and classes are in none.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ include "nfs-storage.clusterName" $ }}
-  labels:
-    {{- include "nfs-storage.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "nfs-storage.metadata" (merge (dict "isClusterScoped" true "name" (include "nfs-storage.clusterName" $)) $) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -49,13 +36,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ include "nfs-storage.clusterName" $ }}
-  labels:
-    {{- include "nfs-storage.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "nfs-storage.metadata" (merge (dict "isClusterScoped" true "name" (include "nfs-storage.clusterName" $)) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -69,14 +50,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "nfs-storage.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "nfs-storage.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [endpoints]
@@ -90,14 +64,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "nfs-storage.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "nfs-storage.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

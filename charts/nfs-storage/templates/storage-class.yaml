@@ -5,13 +5,7 @@
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:
-  name: {{ include "nfs-storage.className" $ | quote }}
-  labels:
-    {{- include "nfs-storage.labels" $ | nindent 4 }}
-  {{- with $annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "nfs-storage.metadata" (merge (dict "isClusterScoped" true "name" (include "nfs-storage.className" $ | quote) "userAnnotations" $annotations) $) | nindent 2 }}
 provisioner: {{ include "nfs-storage.provisionerName" . }}
 reclaimPolicy: {{ $class.reclaimPolicy }}
 volumeBindingMode: {{ $class.volumeBindingMode }}

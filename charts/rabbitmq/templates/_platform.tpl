@@ -38,26 +38,41 @@
 {{- end }}
 {{- end }}
 
-{{/* Decides which Jobs an install runs. */}}
+{{/*
+Decides which Jobs an install runs, because each costs seconds. The post-install Job always runs. Sets these in .midships:
+  claims           the release's PVCs, if the install or a stop has to check them
+  beforeEvents     the hook events of the pre-upgrade Job, with pre-install only if it has something to do then
+  initsPassword    an ordinary Job creates the generated Secrets while the pods start, instead of a hook before them
+*/}}
 {{- define "rabbitmq.planFirstInstall" -}}
+{{- $name := include "rabbitmq.fullName" . }}
+{{- $claims := list }}
+{{- if and .midships.isLive (or .Values.stopped (not .midships.installed)) }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- if eq (dig "metadata" "labels" "midships/cluster" "" .) $name }}{{ $claims = append $claims . }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $_ := set .midships "claims" $claims }}
 {{- /* Whether the pre-install Job has to create the connection Secret, or delete the PVCs that an undone install never bound. That Job
        cannot start if only the apply creates its pull Secret. */}}
 {{- $prepares := .Values.connectionSecret.enabled }}
 {{- if and .midships.isLive (not .midships.installed) }}
-{{- $name := include "rabbitmq.fullName" . }}
-{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
-{{- $prepares = or $prepares (and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) (not .spec.volumeName)) }}
+{{- range $claims }}
+{{- $prepares = or $prepares (not .spec.volumeName) }}
 {{- end }}
 {{- range .Values.imagePullSecrets }}
 {{- $prepares = and $prepares (or (not $.midships.createsSecrets) (lookup "v1" "Secret" $.Release.Namespace .)) }}
 {{- end }}
 {{- end }}
-{{- $_ := set .midships "preparesInstall" (not (empty $prepares)) }}
 {{- /* Whether the generated Secrets are created while the servers' pods start, instead of before the apply. They are not if anything
        else may need them first: the connection Secret, a user's own hook, or a Deployment that would start with an empty optional volume. */}}
 {{- $isFirst := and .midships.isLive .Release.IsInstall (not .midships.installed) }}
 {{- $needsThemFirst := or .Values.connectionSecret.enabled .Values.extraManifests (contains "/charts/" .Template.BasePath) }}
 {{- $_ := set .midships "initsPassword" (and $isFirst .midships.hasCurrentHook (not $needsThemFirst) (not .Values.stopped)) }}
+{{- /* Whether the pre-install Job has something of the user's to check, such as a Secret. */}}
+{{- $hasOwnSecrets := gt (len (include "rabbitmq.hookSecrets" . | fromJson)) (len (include "rabbitmq.generatedSecrets" . | fromJsonArray)) }}
+{{- $checks := or (not .midships.initsPassword) $hasOwnSecrets .Values.tls.secretName .Values.topology.definitions.configMapName }}
+{{- $_ := set .midships "beforeEvents" (print (ternary "" "pre-install," (not (or $prepares $checks))) "pre-upgrade,pre-rollback") }}
 {{- end }}
 
 {{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. */}}
@@ -66,7 +81,11 @@
 {{- $reference := include "rabbitmq.image" (dict "root" . "image" $image) }}
 {{- if and (regexMatch `^(([a-z0-9-]+\.)?docker\.io/)?midships/hook:[^@]+$` $reference) (ne $image.pullPolicy "Never") }}
   {{- $_ := set $image "pullPolicy" "Never" }}
-  {{- $message := printf "hook.image: %s is a placeholder and is never pulled. Use `midships install`, or run `midships publish` with --with-images or --hook-image and install the published chart (docs/platform/publishing.md), or set hook.image.repository to your own copy. If the image is preloaded on every node, set hook.image.pullPolicy to Never." $reference }}
+  {{- $message := printf (print
+        "hook.image: %s is a placeholder and is never pulled. Use `midships install`, or run `midships publish` with "
+        "--with-images or --hook-image and install the published chart (docs/platform/publishing.md), or set "
+        "hook.image.repository to your own copy. If the image is preloaded on every node, set hook.image.pullPolicy to Never.")
+      $reference }}
   {{- $old := dig "data" "desired.json" "{}" .midships.installed | fromJson | dig "values" (dict) }}
   {{- $isInUse := and (eq (dig "hook" "image" "repository" "" $old) $image.repository) (eq (get $old "imageRegistry") .Values.imageRegistry) }}
   {{- if and .midships.isLive (not $isInUse) }}
@@ -81,7 +100,10 @@
 {{- $name := include "rabbitmq.fullName" . }}
 {{- $taken := default (dict) .Release.midshipsNames }}
 {{- with get $taken $name }}
-{{- fail (printf "nameOverride: the subcharts %s and %s would both name their objects %s. Set nameOverride or fullnameOverride for one of them, for example %s.nameOverride=%s. In an existing release, the subchart that keeps its name keeps the data." $.Chart.Name . $name . (kebabcase .)) }}
+{{- fail (printf (print
+        "nameOverride: the subcharts %s and %s would both name their objects %s. Set nameOverride or fullnameOverride for one "
+        "of them, for example %s.nameOverride=%s. In an existing release, the subchart that keeps its name keeps the data.")
+      $.Chart.Name . $name . (kebabcase .)) }}
 {{- end }}
 {{- $_ := set .Release "midshipsNames" (set $taken $name .Chart.Name) }}
 {{- end }}
@@ -93,7 +115,10 @@
 {{- $name := get $old "fullName" | toString }}
 {{- $isOurs := and (has .metadata.name (list (print $name "-after") (print $name "-desired"))) (eq (toString $old.chart) "rabbitmq") (eq (toString $old.release) $.Release.Name) }}
 {{- if and $.Release.IsUpgrade $isOurs (not (hasKey (default (dict) $.Release.midshipsNames) $name)) }}
-{{- fail (printf "nameOverride, fullnameOverride: cannot rename %s to %s, because Helm would delete the existing objects and start empty ones. Restore the previous value or set fullnameOverride to %s. To start empty, uninstall the release or remove the subchart first." $name (include "rabbitmq.fullName" $) $name) }}
+{{- fail (printf (print
+        "nameOverride, fullnameOverride: cannot rename %s to %s, because Helm would delete the existing objects and start empty "
+        "ones. Restore the previous value or set fullnameOverride to %s. To start empty, uninstall the release or remove the "
+        "subchart first.") $name (include "rabbitmq.fullName" $) $name) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -108,11 +133,22 @@
 {{- end }}
 {{- end }}
 
+{{/* The annotation that makes Helm print a hook's log. It crashes Flux's helm-controller 1.4 to 1.6, so Auto omits it there. */}}
+{{- define "rabbitmq.logPolicy" -}}
+{{- $logs := .Values.hook.outputLogs | default "Auto" }}
+{{- if eq $logs "Always" -}}
+helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+{{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not .midships.hasFlux)) -}}
+helm.sh/hook-output-log-policy: hook-failed
+{{- end }}
+{{- end }}
+
 {{/* The annotations of a hook pod. An injected proxy must be a native sidecar, or the pod never completes. */}}
 {{- define "rabbitmq.jobAnnotations" -}}
 {{- $annotations := dict }}
 {{- if .root.midships.serviceMesh }}
-{{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true" "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
+{{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true"
+    "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
 {{- end }}
 {{- with mergeOverwrite $annotations .annotations }}{{ toYaml . }}{{ end }}
 {{- end }}

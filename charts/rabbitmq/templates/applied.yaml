@@ -5,7 +5,10 @@ The name of this file sorts first, so Helm renders it last, and reports an error
 */}}
 {{- if not .midships.isLive }}
 {{- $objects := list }}
-{{- range list "egress-policy.yaml" "mesh-policy.yaml" "certificate-expiry.yaml" "certificate.yaml" "connection.yaml" "extra-services.yaml" "receivers.yaml" "backup.yaml" "check.yaml" "configuration.yaml" "hooks.yaml" "ingress.yaml" "metrics.yaml" "migration.yaml" "monitoring.yaml" "network-policy.yaml" "operations.yaml" "secrets.yaml" "server.yaml" "services.yaml" }}
+{{- range list "egress-policy.yaml" "mesh-policy.yaml" "certificate-expiry.yaml" "certificate.yaml" "connection.yaml"
+    "extra-services.yaml" "receivers.yaml" "backup.yaml" "check.yaml" "configuration.yaml" "hooks.yaml" "ingress.yaml"
+    "metrics.yaml" "migration.yaml" "monitoring.yaml" "network-policy.yaml" "operations.yaml" "secrets.yaml" "server.yaml"
+    "services.yaml" }}
 {{- range include (print $.Template.BasePath "/" .) $ | splitList "\n---" }}
 {{- if and (contains "\nmetadata:\n" .) (not (contains "\n    helm.sh/hook:" .)) }}
 {{- $words := list (regexFind `(?m)^apiVersion: .+` .) (regexFind `(?m)^kind: .+` .) (regexFind `(?m)^  name: .+` .) }}
@@ -17,14 +20,7 @@ The name of this file sorts first, so Helm renders it last, and reports an error
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "rabbitmq.fullName" $ }}-objects
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "name" (print (include "rabbitmq.fullName" $) "-objects")) $) | nindent 2 }}
 data:
   objects: {{ regexReplaceAll " +" (join "\n" $objects) " " | quote }}
 {{- end }}

@@ -9,15 +9,7 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 spec:
   replicas: {{ ternary 0 1 $.Values.stopped }}
   strategy:
@@ -46,44 +38,11 @@ spec:
         {{- end }}
       {{- end }}
     spec:
-      restartPolicy: Always
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ include "rabbitmq.fullName" . }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      terminationGracePeriodSeconds: 20
-      {{- with $.Values.hook.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.hook.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "rabbitmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "rabbitmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
+      {{- include "rabbitmq.hookPodStart" (merge (dict "account" (include "rabbitmq.fullName" .) "restarts" true) $) | nindent 6 }}
+      {{- $security := dict "root" $ "overrides" $.Values.hook "user" 65532 "group" 65532 }}
+      {{- include "rabbitmq.resolveSecurity" $security }}
       securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 65532 }}
-        runAsGroup: {{ 65532 }}
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
+        {{- include "rabbitmq.podSecurityContext" $security | nindent 8 }}
       containers:
         - name: exporter
           image: {{ include "rabbitmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
@@ -99,15 +58,7 @@ spec:
           resources:
             {{- include "rabbitmq.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "rabbitmq.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: certificates
               mountPath: /etc/midships-tls
@@ -124,82 +75,8 @@ spec:
               - key: tls.crt
                 path: tls.crt
 
-{{- if .Values.networkPolicy.enabled }}
----
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  podSelector:
-    matchLabels:
-      midships/metrics: {{ $name }}
-  policyTypes:
-    - Ingress
-  ingress:
-    - from:
-        - namespaceSelector: {}
-      ports:
-        - port: 15692
-    {{- if .midships.serviceMesh }}
-        - port: 15008
-        - port: 4143
-    # Istio ambient mode rewrites the source of kubelet probes to these addresses.
-    - from:
-        - ipBlock:
-            cidr: 169.254.7.127/32
-        - ipBlock:
-            cidr: fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128
-    {{- end }}
-{{- end }}
+{{- include "rabbitmq.exporterPolicy" (merge (dict "name" $name) $) }}
 ---
 {{- $name := printf "%s-expiry" (include "rabbitmq.fullName" .) }}
-apiVersion: v1
-kind: Service
-metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/metrics: {{ include "rabbitmq.fullName" $ }}-expiry
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  clusterIP: None
-  selector:
-    midships/metrics: {{ include "rabbitmq.fullName" . }}-expiry
-  ports:
-    - name: metrics
-      port: 15692
-      targetPort: 15692
-{{- if .Values.metrics.serviceMonitor.enabled }}
----
-apiVersion: monitoring.coreos.com/v1
-kind: ServiceMonitor
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- merge (dict) .Values.metrics.serviceMonitor.labels (include "rabbitmq.labels" . | fromYaml) | toYaml | nindent 4 }}
-  {{- with .Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  endpoints:
-    - port: metrics
-      interval: {{ int .Values.metrics.serviceMonitor.intervalSeconds }}s
-  selector:
-    matchLabels:
-      midships/metrics: {{ include "rabbitmq.fullName" . }}-expiry
-{{- end }}
+{{ include "rabbitmq.metricsService" (merge (dict "target" (print (include "rabbitmq.fullName" $) "-expiry") "name" $name) $) }}
 {{- end }}

@@ -122,15 +122,7 @@ advanced.config: {{ print . "\n" | toJson }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}-server
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "server" "name" (print $name "-server")) $) | nindent 2 }}
 data:
   {{- include "rabbitmq.configuration" . | nindent 2 }}
   inetrc-ipv6: |
@@ -161,15 +153,7 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}-agent
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "server" "name" (print $name "-agent")) $) | nindent 2 }}
 data:
   replicas: {{ .Values.replicas | quote }}
   username: {{ .Values.authentication.username | quote }}

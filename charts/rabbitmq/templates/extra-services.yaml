@@ -5,7 +5,10 @@
 {{- /* Adopting a Service would merge its selector with this one, and the result matches no pod. */}}
 {{- with lookup "v1" "Service" $.Release.Namespace .name }}
 {{- if ne (dig "metadata" "labels" "midships/cluster" "" .) $fullName }}
-{{- fail (printf "extraServices[%d].name: the Service %s already exists and is not part of this release. Remove the entry until the cutover. To move its clients now, run `kubectl delete service -n %s %s` and retry." $index $service.name $.Release.Namespace $service.name) }}
+{{- fail (printf (print
+        "extraServices[%d].name: the Service %s already exists and is not part of this release. Remove the entry until the "
+        "cutover. To move its clients now, run `kubectl delete service -n %s %s` and retry.") $index $service.name
+      $.Release.Namespace $service.name) }}
 {{- end }}
 {{- end }}
 {{- $component := "server" }}
@@ -13,14 +16,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ quote .name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-  {{- with merge (dict) (default (dict) .annotations) $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "name" (quote .name) "userAnnotations" (merge (dict) (default (dict) .annotations) $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   selector:
     midships/cluster: {{ $fullName }}

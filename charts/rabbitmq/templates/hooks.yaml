@@ -5,59 +5,24 @@
 {{- $templates := dict }}
 {{- $_ := set $pods "server" (include "rabbitmq.serverTemplate" .) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
-{{- $hasOwnSecrets := gt (len (include "rabbitmq.hookSecrets" . | fromJson)) (len (include "rabbitmq.generatedSecrets" . | fromJsonArray)) }}
-{{- $checksInstall := or (not .midships.initsPassword) $hasOwnSecrets .Values.tls.secretName .Values.topology.definitions.configMapName }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: post-delete
-    helm.sh/hook-weight: "1"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rabbitmq.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" true) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: post-delete
-    helm.sh/hook-weight: "2"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rabbitmq.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
 rules: []
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: post-delete
-    helm.sh/hook-weight: "3"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rabbitmq.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -67,274 +32,27 @@ subjects: []
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: post-delete
-    helm.sh/hook-weight: "4"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rabbitmq.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
 {{- end }}
 {{- define "rabbitmq.beforeJob" -}}
 spec:
-  backoffLimit: 3
-  activeDeadlineSeconds: {{ include "rabbitmq.deadlineSeconds" . }}
-  # Helm deletes a successful Job. A failed one is kept for a day.
-  ttlSecondsAfterFinished: 86400
-  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
-  podFailurePolicy:
-    rules:
-      - action: FailJob
-        onExitCodes:
-          containerName: hook
-          operator: In
-          values: [10, 11, 12, 13, 64, 70]
-      - action: Ignore
-        onPodConditions:
-          - type: DisruptionTarget
-            status: "True"
-  template:
-    metadata:
-      labels:
-        {{- include "rabbitmq.podLabels" . | nindent 8 }}
-        midships/component: hook
-        {{- with .Values.hook.labels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      {{- with include "rabbitmq.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
-      annotations:
-        {{- . | nindent 8 }}
-      {{- end }}
-    spec:
-      restartPolicy: Never
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ include "rabbitmq.fullName" . }}-before
-      automountServiceAccountToken: true
-      enableServiceLinks: false
-      terminationGracePeriodSeconds: 20
-      {{- with $.Values.hook.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.hook.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "rabbitmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "rabbitmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
-      securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 65532 }}
-        runAsGroup: {{ 65532 }}
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
-      containers:
-        - name: hook
-          image: {{ include "rabbitmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
-          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
-          args: [run, --phase, before, --desired, /etc/midships/desired.json{{ if true }}, --credentials, /etc/midships-credentials{{ end }}{{ if $.Values.tls.secretName }}, --tls, /etc/midships-tls{{ end }}]
-          env:
-            - name: MIDSHIPS_IDENTITY
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            - name: MIDSHIPS_JOB
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.labels['job-name']
-            - name: MIDSHIPS_LOG
-              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
-            {{- if not $.midships.isLive }}
-            - name: MIDSHIPS_RENDERED_OFFLINE
-              value: "true"
-            {{- end }}
-          terminationMessagePolicy: FallbackToLogsOnError
-          resources:
-            {{- include "rabbitmq.resources" $.Values.hook.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: desired
-              mountPath: /etc/midships
-              readOnly: true
-            {{- if true }}
-            - name: credentials
-              mountPath: /etc/midships-credentials
-              readOnly: true
-            {{- end }}
-            {{- if $.Values.tls.secretName }}
-            - name: certificates
-              mountPath: /etc/midships-tls
-              readOnly: true
-            {{- end }}
-            {{- if include "rabbitmq.connectionLogin" $ }}
-            - name: connection
-              mountPath: /etc/midships-connection
-              readOnly: true
-            {{- end }}
-            {{- $secrets := include "rabbitmq.hookSecrets" $ | fromJson }}
-            {{- range $file, $_ := $secrets }}
-            - name: secret-{{ $file }}
-              mountPath: /etc/midships-secrets/{{ $file }}
-              readOnly: true
-            {{- end }}
-      volumes:
-        {{- range $file, $secret := $secrets }}
-        - name: secret-{{ $file }}
-          secret:
-            secretName: {{ first $secret | quote }}
-            optional: true
-        {{- end }}
-        - name: desired
-          configMap:
-            name: {{ include "rabbitmq.fullName" $ }}-before
-      {{- with include "rabbitmq.connectionLogin" $ | fromYaml }}
-        - name: connection
-          secret:
-            {{- set . "optional" true | toYaml | nindent 12 }}
-      {{- end }}
-      {{- with true }}
-        # Optional, so that the hook starts and reports a missing Secret.
-        - name: credentials
-          {{- include "rabbitmq.hookCredentials" $ | nindent 10 }}
-      {{- end }}
-      {{- with $.Values.tls.secretName }}
-        - name: certificates
-          secret:
-            secretName: {{ . | quote }}
-            optional: true
-            items:
-              - key: ca.crt
-                path: ca.crt
-              - key: tls.crt
-                path: tls.crt
-              - key: tls.key
-                path: tls.key
-
-      {{- end }}
+  {{- include "rabbitmq.hookJob" (merge (dict "account" (print (include "rabbitmq.fullName" .) "-before") "args"
+          "run, --phase, before, --desired, /etc/midships/desired.json" "hasPrivateKey" true "hasToken" true "phase" "before") $)
+      | nindent 2 }}
 {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: {{ if or $.midships.preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
-    helm.sh/hook-weight: "1"
-    helm.sh/hook-delete-policy: before-hook-creation
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rabbitmq.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" true) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: {{ if or $.midships.preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
-    helm.sh/hook-weight: "2"
-    helm.sh/hook-delete-policy: before-hook-creation
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rabbitmq.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
 rules:
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
-    verbs: [get, update]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [get]
-  {{- if and (not $.midships.isLive) $.Values.backup.enabled $.Values.backup.beforeUpgrade (eq $.Values.backup.destination.type "PVC") }}
-  # The pre-upgrade backup mounts its PVC in a second Job.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-pvc-backup"]
-    verbs: [get]
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-pvc-backup"]
-    verbs: [create, patch]
-  - apiGroups: [""]
-    resources: [pods/log]
-    verbs: [get]
-  {{- end }}
-  {{- if $.Values.connectionSecret.enabled }}
-  - apiGroups: [""]
-    resources: [secrets]
-    resourceNames: ["{{ $name }}-connection"]
-    verbs: [get, create, patch{{ if $.midships.openShift }}, delete{{ end }}]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-connection"]
-    verbs: [get]
-  {{- if $.midships.isLive }}
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-connection-owner"]
-    verbs: [create, patch{{ if $.midships.openShift }}, delete{{ end }}]
-  {{- end }}
-  {{- end }}
-  # To yield to the Job of a newer revision.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-before"]
-    verbs: [get]
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [pods, persistentvolumeclaims]
-    verbs: [list]
-  {{- if ($.Values.zones).enabled }}
-  # EndpointSlices name the zone of each pod.
-  - apiGroups: [discovery.k8s.io]
-    resources: [endpointslices]
-    verbs: [list]
-  {{- end }}
-  # Quota, provisioning and mount errors appear only in Events.
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create, list]
+  {{- include "rabbitmq.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
@@ -368,6 +86,7 @@ rules:
     resourceNames: ["{{ $name }}-agent"]
     verbs: [patch]
   {{- $isOffline := not $.midships.isLive }}
+  {{- $disabled := list }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") false | empty | not) }}
   {{- if and $.Values.stopped $.midships.hasOlderHook }}
   {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
@@ -385,7 +104,7 @@ rules:
       {{- end }}
     verbs: [patch]
   {{- end }}
-  {{- if and $.Values.checkReplacements true }}
+  {{- if $.Values.checkReplacements }}
   {{- $_ := set $rendering "pods" (dict) }}
   {{- range $component, $text := $pods }}
   {{- $_ := set $rendering.pods $component (fromYaml $text) }}
@@ -396,11 +115,9 @@ rules:
     resourceNames: ["{{ $name }}-probe"]
     verbs: [get, create, patch, delete]
   {{- end }}
-  {{- if and $.Values.stopped $.midships.isLive }}
-  {{- range (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace "").items }}
-  {{- if and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) .metadata.deletionTimestamp }}
+  {{- range $.midships.claims }}
+  {{- if and $.Values.stopped .metadata.deletionTimestamp }}
   {{- fail (printf "stopped: PVC %s is being deleted, so a stop would lose its data. Run `rebuild` for its pod first." .metadata.name) }}
-  {{- end }}
   {{- end }}
   {{- end }}
   {{- if not $.midships.installed }}
@@ -436,7 +153,10 @@ rules:
   {{- end }}
   {{- end }}
   {{- if and (not (has $name $owners)) (or (has "" $owners) (not (or $owners (omit $selector "app.kubernetes.io/name" "app.kubernetes.io/managed-by")))) }}
-  {{- fail (printf "nameLabel: Service %s belongs to another system, but its selector %s matches this release's pods, so its clients would be split between both. Set nameLabel to midships-rabbitmq, remove any matching pod.labels, or use another namespace. If this is intended, annotate the Service with midships/shared=true." $service.metadata.name (toJson $selector)) }}
+  {{- fail (printf (print
+          "nameLabel: Service %s belongs to another system, but its selector %s matches this release's pods, so its clients would "
+          "be split between both. Set nameLabel to midships-rabbitmq, remove any matching pod.labels, or use another namespace. "
+          "If this is intended, annotate the Service with midships/shared=true.") $service.metadata.name (toJson $selector)) }}
   {{- end }}
   {{- end }}
   {{- end }}
@@ -453,323 +173,50 @@ rules:
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- end }}
   {{- end }}
-  {{- if $.midships.initsPassword }}
-  {{- $_ := set $rendering "disabledJobs" (append (default (list) $rendering.disabledJobs) (print $name "-init-password")) }}
-  # To remove the Job that has created the password, and its permissions.
-  {{- range $group, $resources := dict "" "serviceaccounts" "batch" "jobs" "rbac.authorization.k8s.io" "roles, rolebindings" }}
-  - apiGroups: [{{ quote $group }}]
-    resources: [{{ $resources }}]
-    resourceNames: ["{{ $name }}-init-password"]
-    verbs: [{{ if eq $group "batch" }}get, {{ end }}delete]
-  {{- end }}
+  {{- include "rabbitmq.passwordJobRules" (merge (dict "name" $name) $) }}
+  {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
+  {{- $_ := set $rendering "disabledJobs" . }}
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: {{ if or $.midships.preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
-    helm.sh/hook-weight: "3"
-    helm.sh/hook-delete-policy: before-hook-creation
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}-before
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}-before
-    namespace: {{ $.Release.Namespace | quote }}
+  {{- include "rabbitmq.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
+{{ include "rabbitmq.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: {{ if or $.midships.preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
-    helm.sh/hook-weight: "4"
-    helm.sh/hook-delete-policy: before-hook-creation
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rabbitmq.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
 {{- $_ := set $rendering "connection" (include "rabbitmq.connection" $ | fromYaml) }}
 {{- end }}
-data:
-  # Lets the hook distinguish a rollback from an upgrade.
-  revision: {{ .Release.Revision | quote }}
-  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets) ($rendering) }}
-  rendering.json: {{ toJson $input | quote }}
-  {{- if .midships.mayHaveOlderHook }}
-  # Hook images before 0.3.0 read these fields of rendering.json from keys of their own.
-  gitops: {{ quote $input.gitOps }}
-  creates-secrets: {{ quote $input.createsSecrets }}
-  {{- with $input.connection }}
-  connection.json: {{ toJson . | quote }}
-  {{- end }}
-  {{- end }}
-  desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.5.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
-  # The changed values that only templates read, by path.
-  manifest.json: {{ pick .midships "legacyDefaults" "fastStartup" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
-  # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.5.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+{{ include "rabbitmq.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: {{ if or $.midships.preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback
-    helm.sh/hook-weight: "5"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- if eq $logs "Always" }}
-    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
-    helm.sh/hook-output-log-policy: hook-failed
-    {{- end }}
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rabbitmq.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "isJob" true "isTemporary" true "weight" 5) $) | nindent 2 }}
 {{ include "rabbitmq.beforeJob" . }}
 {{- define "rabbitmq.afterJob" -}}
 spec:
-  backoffLimit: 3
-  activeDeadlineSeconds: {{ include "rabbitmq.deadlineSeconds" . }}
-  # Helm deletes a successful Job. A failed one is kept for a day.
-  ttlSecondsAfterFinished: 86400
-  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
-  podFailurePolicy:
-    rules:
-      - action: FailJob
-        onExitCodes:
-          containerName: hook
-          operator: In
-          values: [10, 11, 12, 13, 64, 70]
-      - action: Ignore
-        onPodConditions:
-          - type: DisruptionTarget
-            status: "True"
-  template:
-    metadata:
-      labels:
-        {{- include "rabbitmq.podLabels" . | nindent 8 }}
-        midships/component: hook
-        {{- with .Values.hook.labels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      {{- with include "rabbitmq.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
-      annotations:
-        {{- . | nindent 8 }}
-      {{- end }}
-    spec:
-      restartPolicy: Never
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ include "rabbitmq.fullName" . }}-after
-      automountServiceAccountToken: true
-      enableServiceLinks: false
-      terminationGracePeriodSeconds: 20
-      {{- with $.Values.hook.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.hook.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "rabbitmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "rabbitmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
-      securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 65532 }}
-        runAsGroup: {{ 65532 }}
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
-      containers:
-        - name: hook
-          image: {{ include "rabbitmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
-          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
-          args: [run, --phase, after, --desired, /etc/midships/desired.json{{ if true }}, --credentials, /etc/midships-credentials{{ end }}{{ if $.Values.tls.secretName }}, --tls, /etc/midships-tls{{ end }}]
-          env:
-            - name: MIDSHIPS_IDENTITY
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            - name: MIDSHIPS_JOB
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.labels['job-name']
-            - name: MIDSHIPS_LOG
-              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
-            {{- if not $.midships.isLive }}
-            - name: MIDSHIPS_RENDERED_OFFLINE
-              value: "true"
-            {{- end }}
-          terminationMessagePolicy: FallbackToLogsOnError
-          resources:
-            {{- include "rabbitmq.resources" $.Values.hook.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: desired
-              mountPath: /etc/midships
-              readOnly: true
-            {{- if true }}
-            - name: credentials
-              mountPath: /etc/midships-credentials
-              readOnly: true
-            {{- end }}
-            {{- if $.Values.tls.secretName }}
-            - name: certificates
-              mountPath: /etc/midships-tls
-              readOnly: true
-            {{- end }}
-            {{- if include "rabbitmq.connectionLogin" $ }}
-            - name: connection
-              mountPath: /etc/midships-connection
-              readOnly: true
-            {{- end }}
-      volumes:
-        - name: desired
-          configMap:
-            name: {{ include "rabbitmq.fullName" $ }}-after
-      {{- with include "rabbitmq.connectionLogin" $ | fromYaml }}
-        - name: connection
-          secret:
-            {{- set . "optional" true | toYaml | nindent 12 }}
-      {{- end }}
-      {{- with true }}
-        # Optional, so that the hook starts and reports a missing Secret.
-        - name: credentials
-          {{- include "rabbitmq.hookCredentials" $ | nindent 10 }}
-      {{- end }}
-      {{- with $.Values.tls.secretName }}
-        - name: certificates
-          secret:
-            secretName: {{ . | quote }}
-            optional: true
-            items:
-              - key: ca.crt
-                path: ca.crt
-              - key: tls.crt
-                path: tls.crt
-              - key: tls.key
-                path: tls.key
-
-      {{- end }}
+  {{- include "rabbitmq.hookJob" (merge (dict "account" (print (include "rabbitmq.fullName" .) "-after") "args"
+          "run, --phase, after, --desired, /etc/midships/desired.json" "hasPrivateKey" true "hasToken" true "phase" "after") $) |
+      nindent 2 }}
 {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}-after
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}-after
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 rules:
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
-    verbs: [get, update]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [get]
-  {{- if $.Values.connectionSecret.enabled }}
-  - apiGroups: [""]
-    resources: [secrets]
-    resourceNames: ["{{ $name }}-connection"]
-    verbs: [get, create, patch{{ if $.midships.openShift }}, delete{{ end }}]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-connection"]
-    verbs: [get]
-  {{- if $.midships.isLive }}
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-connection-owner"]
-    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
-  {{- end }}
-  {{- end }}
-  # To yield to the Job of a newer revision.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-before", "{{ $name }}-after"]
-    verbs: [get]
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [pods, persistentvolumeclaims]
-    verbs: [list]
-  {{- if ($.Values.zones).enabled }}
-  # EndpointSlices name the zone of each pod.
-  - apiGroups: [discovery.k8s.io]
-    resources: [endpointslices]
-    verbs: [list]
-  {{- end }}
-  # Quota, provisioning and mount errors appear only in Events.
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create, list]
+  {{- include "rabbitmq.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
@@ -794,7 +241,7 @@ rules:
       {{- end }}
     verbs: [delete]
   {{- end }}
-  {{- if and true (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
+  {{- if and (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
@@ -817,6 +264,7 @@ rules:
     resourceNames: ["{{ $name }}-agent"]
     verbs: [patch]
   {{- $isOffline := not $.midships.isLive }}
+  {{- $disabled := list }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") true | empty | not) }}
   {{- if and $.Values.stopped $.midships.hasOlderHook }}
   {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
@@ -842,12 +290,10 @@ rules:
     resourceNames: ["{{ $name }}-probe"]
     verbs: [get, create, patch, delete]
   {{- end }}
-  {{- $disabled := list }}
   {{- if not (and $.Values.backup.enabled $.Values.backup.beforeUpgrade) }}{{ $disabled = append $disabled (print $name "-pre-backup") }}{{ end }}
   {{- if not $.Values.restore.enabled }}{{ $disabled = append $disabled (print $name "-restore") }}{{ end }}
   {{- if not $.Values.migration.enabled }}{{ $disabled = append $disabled (print $name "-migrate") }}{{ end }}
   {{- with $disabled }}
-  {{- $_ := set $rendering "disabledJobs" . }}
   # Helm keeps the failed Job of a hook that has been turned off.
   - apiGroups: [batch]
     resources: [jobs]
@@ -869,98 +315,31 @@ rules:
     resourceNames: ["{{ $name }}-synced"]
     verbs: [patch]
   {{- end }}
-  {{- if $.midships.initsPassword }}
-  {{- $_ := set $rendering "disabledJobs" (append (default (list) $rendering.disabledJobs) (print $name "-init-password")) }}
-  # To remove the Job that has created the password, and its permissions.
-  {{- range $group, $resources := dict "" "serviceaccounts" "batch" "jobs" "rbac.authorization.k8s.io" "roles, rolebindings" }}
-  - apiGroups: [{{ quote $group }}]
-    resources: [{{ $resources }}]
-    resourceNames: ["{{ $name }}-init-password"]
-    verbs: [{{ if eq $group "batch" }}get, {{ end }}delete]
-  {{- end }}
+  {{- include "rabbitmq.passwordJobRules" (merge (dict "name" $name) $) }}
+  {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
+  {{- $_ := set $rendering "disabledJobs" . }}
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}-after
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}-after
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}-after
-    namespace: {{ $.Release.Namespace | quote }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+{{ include "rabbitmq.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}-after
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
 {{- $_ := set $rendering "connection" (include "rabbitmq.connection" $ | fromYaml) }}
 {{- end }}
-data:
-  # Lets the hook distinguish a rollback from an upgrade.
-  revision: {{ .Release.Revision | quote }}
-  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets) ($rendering) }}
-  rendering.json: {{ toJson $input | quote }}
-  {{- if .midships.mayHaveOlderHook }}
-  # Hook images before 0.3.0 read these fields of rendering.json from keys of their own.
-  gitops: {{ quote $input.gitOps }}
-  creates-secrets: {{ quote $input.createsSecrets }}
-  {{- with $input.connection }}
-  connection.json: {{ toJson . | quote }}
-  {{- end }}
-  {{- end }}
-  desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.5.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
-  # The changed values that only templates read, by path.
-  manifest.json: {{ pick .midships "legacyDefaults" "fastStartup" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
-  # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.5.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+{{ include "rabbitmq.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-after
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: post-install,post-upgrade,post-rollback
-    helm.sh/hook-weight: "5"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- if eq $logs "Always" }}
-    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
-    helm.sh/hook-output-log-policy: hook-failed
-    {{- end }}
-    {{- range $key, $value := dict "argocd.argoproj.io/hook" "Sync" "argocd.argoproj.io/sync-wave" "0" }}
-    {{- if not (hasKey (default (dict) $.Values.commonAnnotations) $key) }}
-    {{ $key }}: {{ quote $value }}
-    {{- end }}
-    {{- end }}
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rabbitmq.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback" "hookName"
+          (print $name "-after") "isInSyncWave" true "isJob" true "isTemporary" true "weight" 5) $) | nindent 2 }}
 {{ include "rabbitmq.afterJob" (merge (dict "awaitsPassword" .midships.initsPassword) .) }}
 {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
 {{- if regexMatch `^v?0\.[123]\.` (toString $.Values.hook.image.tag) }}
@@ -970,14 +349,7 @@ metadata:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -989,14 +361,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -1010,17 +375,9 @@ subjects:
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ $name }}-after
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    kubernetes.io/description: "Reconciles the release with its values; scheduled runs only repair it"
-    argocd.argoproj.io/ignore-healthcheck: "true"
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "annotations" (list
+            `kubernetes.io/description: "Reconciles the release with its values; scheduled runs only repair it"`
+            `argocd.argoproj.io/ignore-healthcheck: "true"`) "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 spec:
   {{- $healing := $.Values.selfHealing | default (dict) }}
   {{- if $healing.enabled }}

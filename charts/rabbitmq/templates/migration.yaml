@@ -21,59 +21,21 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}-migrate
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-migrate")) $) | nindent 2 }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}-migrate
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with include "rabbitmq.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-migrate") "userAnnotations"
+          (include "rabbitmq.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}-migrate
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-migrate")) $) | nindent 2 }}
 rules:
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
-    verbs: [get, update]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [get]
-  # To yield to Helm's hook Jobs.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-before", "{{ $name }}-after"]
-    verbs: [get]
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create]
+  {{- include "rabbitmq.leaseRules" (merge (dict "target" $name) $) | nindent 2 }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-migrate"]
@@ -82,45 +44,15 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}-migrate
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}-migrate
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}-migrate
-    namespace: {{ $.Release.Namespace | quote }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-migrate")) $) | nindent 2 }}
+{{ include "rabbitmq.bindOwnRole" (merge (dict "role" (print $name "-migrate")) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-migrate
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: post-install,post-upgrade
-    helm.sh/hook-weight: "7"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- if eq $logs "Always" }}
-    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
-    helm.sh/hook-output-log-policy: hook-failed
-    {{- end }}
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rabbitmq.hookMetadata" (merge
+        (dict "events" "post-install,post-upgrade" "hookName" (print $name "-migrate") "isJob" true "isTemporary" true "weight" 7)
+        $) | nindent 2 }}
 spec:
   {{- toYaml $job | nindent 2 }}
 {{- if .Values.networkPolicy.egress.enabled }}
@@ -132,14 +64,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ $name }}-migrate-{{ $component }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "name" (print $name "-migrate-" $component)) $) | nindent 2 }}
 spec:
   policyTypes:
     - Egress

@@ -5,14 +5,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -32,28 +25,7 @@ spec:
       ports:
         - port: 15672
         - port: 15680
-    - from:
-        {{- range .Values.networkPolicy.clients }}
-        {{- with .cidr }}
-        - ipBlock:
-            cidr: {{ quote . }}
-        {{- end }}
-        {{- if or .pods .namespaces }}
-        - podSelector:
-            {{- if .pods }}
-            matchLabels:
-              {{- toYaml .pods | nindent 14 }}
-            {{- else }} {}
-            {{- end }}
-          {{- with .namespaces }}
-          namespaceSelector:
-            matchLabels:
-              {{- toYaml . | nindent 14 }}
-          {{- end }}
-        {{- end }}
-        {{- else }}
-        - namespaceSelector: {}
-        {{- end }}
+    {{- include "rabbitmq.allowedClients" $ | nindent 4 }}
       ports:
         {{- range include "rabbitmq.clientPorts" . | fromYaml }}
         - port: {{ . }}
@@ -63,9 +35,7 @@ spec:
         - podSelector:
             matchLabels:
               app.kubernetes.io/name: midships-console
-          {{- if true }}
           namespaceSelector: {}
-          {{- end }}
       ports:
         - port: 15672
     {{- end }}
@@ -92,14 +62,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ $name }}-hook
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "name" (print $name "-hook")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:

@@ -16,111 +16,20 @@
         {{- $defaults := set (include "rabbitmq.scrapeAnnotations" . | fromYaml) "kubectl.kubernetes.io/default-container" "rabbitmq" }}
         {{- merge $checksum .Values.server.pod.annotations $defaults | toYaml | nindent 8 }}
     spec:
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rabbitmq.fullName" $ }}{{ end }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- if $.Values.server.pod.hostNetwork }}
-      hostNetwork: true
-      dnsPolicy: ClusterFirstWithHostNet
-      {{- end }}
-      {{- with $.Values.server.pod.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with $.Values.server.pod.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.server.pod.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $zoned := ($.Values.zones).enabled }}
-      {{- if or $zoned $.Values.server.pod.topologySpread }}
-      topologySpreadConstraints:
-        {{- if $zoned }}
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          minDomains: {{ $.Values.zones.count | default 3 | int }}
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "rabbitmq.fullName" $ }}
-              midships/component: server
-        {{- end }}
-        {{- range $.Values.server.pod.topologySpread }}
-        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
-        - topologyKey: {{ .topologyKey | quote }}
-          maxSkew: {{ int .maxSkew }}
-          whenUnsatisfiable: {{ .whenUnsatisfiable }}
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "rabbitmq.fullName" $ }}
-              midships/component: server
-        {{- end }}
-        {{- end }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "rabbitmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.server.pod.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (999) "runAsGroup" (999) "fsGroup" (999) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "rabbitmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.server.pod.securityContext) }}
-      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
-      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
+      {{- include "rabbitmq.podAccountAndNodes" (merge (dict "pod" $.Values.server.pod) $) }}
+      {{- include "rabbitmq.topologySpread" (merge (dict "constraints" $.Values.server.pod.topologySpread "peers"
+              (list "midships/component: server") "spreadLabel" "midships/component: server") $) }}
+      {{- $security := dict "root" $ "overrides" $.Values.server.pod "user" 999 "group" 999 "hasVolumes" true }}
+      {{- include "rabbitmq.resolveSecurity" $security }}
       securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 999 }}
-        runAsGroup: {{ 999 }}
-        fsGroup: {{ 999 }}
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
-      {{- $strict := .Values.server.pod.antiAffinity }}
-      {{- if .Values.server.pod.affinity }}
-      affinity:
-        {{- toYaml .Values.server.pod.affinity | nindent 8 }}
-      {{- else if ne $strict "None" }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq $strict "Hard" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels:
-                  midships/cluster: {{ include "rabbitmq.fullName" $ }}
-                  midships/component: server
-
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    midships/cluster: {{ include "rabbitmq.fullName" $ }}
-                    midships/component: server
-
-          {{- end }}
-      {{- end }}
+        {{- include "rabbitmq.podSecurityContext" $security | nindent 8 }}
+      {{- include "rabbitmq.affinity" (merge (dict "peers" "midships/component: server" "pod" $.Values.server.pod) $) }}
       terminationGracePeriodSeconds: {{ include "rabbitmq.stopSeconds" . }}
-      {{- if and $.Values.server.pod.initContainers (not (false)) }}
+      {{- if $.Values.server.pod.initContainers }}
       initContainers:
       {{- end }}
         {{- range $.Values.server.pod.initContainers }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       containers:
         - name: rabbitmq
@@ -194,15 +103,7 @@
           resources:
             {{- include "rabbitmq.resources" .Values.server.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "rabbitmq.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /var/lib/rabbitmq
@@ -252,15 +153,7 @@
           resources:
             {{- include "rabbitmq.resources" .Values.agent.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "rabbitmq.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /var/lib/rabbitmq
@@ -273,7 +166,7 @@
               mountPath: /etc/midships-credentials
               readOnly: true
         {{- range $.Values.server.pod.sidecars }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         {{- if eq .Values.persistence.storage.mode "EmptyDir" }}
@@ -331,44 +224,25 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "rabbitmq.fullName" $ }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-  {{- with include "rabbitmq.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "name" (include "rabbitmq.fullName" $) "userAnnotations"
+          (include "rabbitmq.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 {{- if and $.Values.serviceAccount.create (not (eq $.Values.serviceAccount.name "" (include "rabbitmq.fullName" $))) }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ quote $.Values.serviceAccount.name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-  {{- with include "rabbitmq.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "name" (quote $.Values.serviceAccount.name) "userAnnotations"
+          (include "rabbitmq.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 {{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}-server
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: server
-  annotations:
-    midships/template: {{ include "rabbitmq.serverTemplateDigest" . }}
-    {{- with include "rabbitmq.protectedAnnotations" $ | fromJson }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "annotations"
+          (list (print "midships/template: " (include "rabbitmq.serverTemplateDigest" .))) "component" "server" "name"
+          (print $name "-server") "userAnnotations" (include "rabbitmq.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ ternary 0 (int .Values.replicas) $.Values.stopped }}
@@ -388,44 +262,10 @@ spec:
   template:
 {{- include "rabbitmq.serverTemplate" . }}
   {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
-  volumeClaimTemplates:
-    - apiVersion: v1
-      kind: PersistentVolumeClaim
-      metadata:
-        name: data
-        labels:
-          midships/cluster: {{ include "rabbitmq.fullName" $ }}
-      spec:
-        accessModes:
-          - {{ $.Values.persistence.storage.accessMode }}
-        {{- with $.Values.persistence.storage.className }}
-        storageClassName: {{ trimPrefix "-" . | quote }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ $.Values.persistence.storage.size }}
+  {{- include "rabbitmq.claimTemplates" (merge (dict "accessMode" $.Values.persistence.storage.accessMode "className"
+          $.Values.persistence.storage.className "size" $.Values.persistence.storage.size) $) | nindent 2 }}
   {{- end }}
 {{- if gt (int .Values.replicas) 1 }}
-{{- if $.Values.podDisruptionBudget.enabled }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}-server
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  maxUnavailable: {{ div (sub (min $.Values.replicas (default $.Values.replicas $.Values.queues.replicas)) 1) 2 | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "rabbitmq.fullName" $ }}
-      midships/component: server
-{{- end }}
+{{- include "rabbitmq.disruptionBudget" (merge (dict "component" "server" "name" (print $name "-server") "spare"
+        (div (sub (min $.Values.replicas (default $.Values.replicas $.Values.queues.replicas)) 1) 2)) $) }}
 {{- end }}

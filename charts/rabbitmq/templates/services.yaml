@@ -5,15 +5,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "server" "name" $name) $) | nindent 2 }}
 spec:
   selector:
     {{- include "rabbitmq.serverSelector" . | nindent 4 }}
@@ -28,15 +20,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-nodes
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "server" "name" (print $name "-nodes")) $) | nindent 2 }}
 spec:
   clusterIP: None
   # Nodes must find each other before they are ready.
@@ -56,15 +40,8 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-outside
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rabbitmq.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with merge (dict) $.Values.outside.annotations $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rabbitmq.metadata" (merge (dict "component" "server" "name" (print $name "-outside") "userAnnotations"
+          (merge (dict) $.Values.outside.annotations $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   type: {{ .Values.outside.type }}
   {{- if eq .Values.outside.type "NodePort" }}

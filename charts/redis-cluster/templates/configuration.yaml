@@ -2,7 +2,13 @@
 {{/* A server's configuration but for its password, and the scripts of its pod. */}}
 {{/* The lines of `tuning.configuration` in the file below; takes the same. */}}
 {{- define "redis-cluster.namedSettings" }}
-{{- $left := ternary list ("active-defrag-ignore-bytes active-defrag-max-scan-fields active-defrag-threshold-lower active-defrag-threshold-upper activerehashing aof-rewrite-incremental-fsync client-output-buffer-limit client-query-buffer-limit hll-sparse-max-bytes hz lfu-decay-time lfu-log-factor list-compress-depth list-max-ziplist-size loglevel lua-time-limit maxmemory-samples no-appendfsync-on-rewrite proto-max-bulk-len rdb-save-incremental-fsync rdbcompression set-max-intset-entries stop-writes-on-bgsave-error stream-node-max-bytes stream-node-max-entries" | splitList " ") .online }}
+{{- $left := ternary list ((print
+        "active-defrag-ignore-bytes active-defrag-max-scan-fields active-defrag-threshold-lower active-defrag-threshold-upper "
+        "activerehashing aof-rewrite-incremental-fsync client-output-buffer-limit client-query-buffer-limit "
+        "hll-sparse-max-bytes hz lfu-decay-time lfu-log-factor list-compress-depth list-max-ziplist-size loglevel "
+        "lua-time-limit maxmemory-samples no-appendfsync-on-rewrite proto-max-bulk-len rdb-save-incremental-fsync "
+        "rdbcompression set-max-intset-entries stop-writes-on-bgsave-error stream-node-max-bytes stream-node-max-entries") |
+      splitList " ") .online }}
 {{- range $key, $value := .Values.tuning.configuration }}
 {{- if not (has $key $left) }}
 {{ $key }} {{ if kindIs "bool" $value }}{{ ternary "yes" "no" $value }}{{ else }}{{ ternary $value (toJson $value) (kindIs "string" $value) }}{{ end }}
@@ -106,14 +112,7 @@ zset-max-ziplist-value {{ int .Values.tuning.compactSortedSetBytes }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "redis-cluster.fullName" $ }}-scripts
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-cluster.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-cluster.metadata" (merge (dict "name" (print (include "redis-cluster.fullName" $) "-scripts")) $) | nindent 2 }}
 data:
   namespace: {{ .Release.Namespace | quote }}
   cli.sh: |
@@ -154,14 +153,7 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "redis-cluster.fullName" $ }}-configuration
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-cluster.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-cluster.metadata" (merge (dict "name" (print (include "redis-cluster.fullName" $) "-configuration")) $) | nindent 2 }}
 data:
   redis.conf: |
     {{- include "redis-cluster.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}

@@ -11,45 +11,5 @@ prometheus.io/path: /metrics
 {{- end }}
 {{- if .Values.metrics.enabled }}
 {{- $name := printf "%s-metrics" (include "redis-cluster.fullName" .) }}
-apiVersion: v1
-kind: Service
-metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-cluster.labels" $ | nindent 4 }}
-    midships/metrics: {{ include "redis-cluster.fullName" $ }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  clusterIP: None
-  selector:
-    midships/metrics: {{ include "redis-cluster.fullName" . }}
-  ports:
-    - name: metrics
-      port: 9121
-      targetPort: 9121
-{{- if .Values.metrics.serviceMonitor.enabled }}
----
-apiVersion: monitoring.coreos.com/v1
-kind: ServiceMonitor
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- merge (dict) .Values.metrics.serviceMonitor.labels (include "redis-cluster.labels" . | fromYaml) | toYaml | nindent 4 }}
-  {{- with .Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  endpoints:
-    - port: metrics
-      interval: {{ int .Values.metrics.serviceMonitor.intervalSeconds }}s
-  selector:
-    matchLabels:
-      midships/metrics: {{ include "redis-cluster.fullName" . }}
-{{- end }}
+{{ include "redis-cluster.metricsService" (merge (dict "target" (include "redis-cluster.fullName" $) "name" $name) $) }}
 {{- end }}

@@ -19,16 +19,9 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $pod }}-outside
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-cluster.labels" $ | nindent 4 }}
-    midships/component: server
-    midships/shard: {{ $shard | quote }}
-  {{- with include "redis-cluster.outsideAnnotations" (dict "root" $ "pod" $pod) | fromYaml }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-cluster.metadata" (merge (dict "component" "server" "labels"
+          (list (print "midships/shard: " ($shard | quote))) "name" (print $pod "-outside") "userAnnotations"
+          (include "redis-cluster.outsideAnnotations" (dict "root" $ "pod" $pod) | fromYaml)) $) | nindent 2 }}
 spec:
   type: {{ ternary "LoadBalancer" "NodePort" $.Values.outside.loadBalancers }}
   {{- if $.Values.outside.loadBalancers }}

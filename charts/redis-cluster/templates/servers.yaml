@@ -21,154 +21,34 @@
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis-cluster.fullName" $ }}{{ end }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- if $.Values.server.pod.hostNetwork }}
-      hostNetwork: true
-      dnsPolicy: ClusterFirstWithHostNet
-      {{- end }}
-      {{- with $.Values.server.pod.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with $.Values.server.pod.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.server.pod.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "redis-cluster.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.server.pod.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (999) "runAsGroup" (999) "fsGroup" (999) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "redis-cluster.override" (list $podSecurity $.Values.podSecurityContext $.Values.server.pod.securityContext) }}
-      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
-      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
+      {{- include "redis-cluster.podAccountAndNodes" (merge (dict "pod" $.Values.server.pod) $) }}
+      {{- $security := dict "root" $ "overrides" $.Values.server.pod "user" 999 "group" 999 "hasVolumes" true }}
+      {{- include "redis-cluster.resolveSecurity" $security }}
       securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 999 }}
-        runAsGroup: {{ 999 }}
-        fsGroup: {{ 999 }}
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
+        {{- include "redis-cluster.podSecurityContext" $security | nindent 8 }}
       {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
       {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis-cluster.passwordSecret" .) }}
       {{- if or $isOnHost $exporterSignsIn }}
       initContainers:
       {{- end }}
       {{- if $isOnHost }}
-        # The kubelet makes the directory for root; only root may hand it over to the user of the server.
-        - name: owner
-          image: {{ include "redis-cluster.serverImage" $ | quote }}
-          imagePullPolicy: {{ $.Values.server.image.pullPolicy }}
-          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 999 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 999 | int64 }}", "/data"]
-          env:
-            - name: MIDSHIPS_POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-          resources:
-            {{- include "redis-cluster.resources" $.Values.server.resources | nindent 12 }}
-          securityContext:
-            runAsNonRoot: false
-            runAsUser: 0
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-              add:
-                - CHOWN
-          volumeMounts:
-            - name: data
-              mountPath: /data
-              subPathExpr: "{{ $.Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
+        {{- include "redis-cluster.ownerContainer" (merge (dict "ownerImage" (include "redis-cluster.serverImage" $) "pullPolicy"
+                $.Values.server.image.pullPolicy "resources" $.Values.server.resources "user" 999 "security" $security) $) |
+            nindent 8 }}
       {{- end }}
       {{- if $exporterSignsIn }}
-        # The exporter does not start without its file.
-        - name: metrics-password
-          image: {{ include "redis-cluster.serverImage" . | quote }}
-          imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command: ["sh", "/scripts/exporter.sh"]
-          resources:
-            {{- include "redis-cluster.resources" .Values.metrics.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: run
-              mountPath: /run/redis
-            - name: scripts
-              mountPath: /scripts
-              readOnly: true
-            - name: password
-              mountPath: /config/password
-              readOnly: true
+        {{- include "redis-cluster.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
       {{- end }}
       {{- if and $.Values.server.pod.initContainers (not (or $isOnHost $exporterSignsIn)) }}
       initContainers:
       {{- end }}
         {{- range $.Values.server.pod.initContainers }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
-      {{- $zoned := ($.Values.zones).enabled }}
-      {{- if or $zoned $.Values.shards.topologySpread }}
-      topologySpreadConstraints:
-        {{- if $zoned }}
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          minDomains: {{ $.Values.zones.count | default 3 | int }}
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "redis-cluster.fullName" $ }}
-              midships/component: server
-              midships/shard: {{ $.shard | quote }}
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "redis-cluster.fullName" $ }}
-              midships/component: server
-        {{- end }}
-        {{- range $.Values.shards.topologySpread }}
-        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
-        - topologyKey: {{ .topologyKey | quote }}
-          maxSkew: {{ int .maxSkew }}
-          whenUnsatisfiable: {{ .whenUnsatisfiable }}
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "redis-cluster.fullName" $ }}
-              midships/component: server
-              midships/shard: {{ $.shard | quote }}
-        {{- end }}
-        {{- end }}
-      {{- end }}
+      {{- include "redis-cluster.topologySpread" (merge (dict "constraints" $.Values.shards.topologySpread "copiesLabel"
+              (print "midships/shard: " ($.shard | quote)) "peers"
+              (list "midships/component: server" (print "midships/shard: " ($.shard | quote))) "spreadLabel"
+              "midships/component: server") $) }}
       {{- $strict := $.Values.shards.antiAffinity }}
       {{- if $.Values.server.pod.affinity }}
       affinity:
@@ -299,15 +179,7 @@
           resources:
             {{- include "redis-cluster.resources" .Values.server.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "redis-cluster.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -343,56 +215,10 @@
             {{- toYaml . | nindent 12 }}
             {{- end }}
         {{- if .Values.metrics.enabled }}
-        # By the socket, which needs no TLS and which nobody else reaches.
-        - name: metrics
-          image: {{ include "redis-cluster.image" (dict "root" . "image" .Values.metrics.image) | quote }}
-          imagePullPolicy: {{ .Values.metrics.image.pullPolicy }}
-          env:
-            - name: REDIS_ADDR
-              value: unix:///run/redis/redis.sock
-            - name: REDIS_EXPORTER_WEB_LISTEN_ADDRESS
-              value: ":9121"
-            # Whoever reaches it may name keys that it looks at.
-            - name: REDIS_EXPORTER_DISABLE_EXPORTING_KEY_VALUES
-              value: "true"
-            {{- if $exporterSignsIn }}
-            - name: REDIS_PASSWORD_FILE
-              value: /run/redis/exporter.json
-            {{- end }}
-          ports:
-            - name: metrics
-              containerPort: 9121
-          readinessProbe:
-            tcpSocket:
-              port: 9121
-            periodSeconds: 5
-          livenessProbe:
-            httpGet:
-              # By the former it reads its password anew.
-              path: {{ if $exporterSignsIn }}/-/reload{{ else }}/health{{ end }}
-              port: 9121
-            timeoutSeconds: 10
-            periodSeconds: 10
-            failureThreshold: 6
-          resources:
-            {{- include "redis-cluster.resources" .Values.metrics.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: run
-              mountPath: /run/redis
-              readOnly: true
+        {{- include "redis-cluster.exporterContainer" (merge (dict "exporterSignsIn" $exporterSignsIn "security" $security) $) | nindent 8 }}
         {{- end }}
         {{- range $.Values.server.pod.sidecars }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         # In memory: the password stands there too.
@@ -409,29 +235,12 @@
         - name: configuration
           configMap:
             name: {{ include "redis-cluster.fullName" . }}-configuration
-        {{- with include "redis-cluster.passwordSecret" . }}
-        # The previous password is there while clients may still show it.
-        - name: password
-          projected:
-            defaultMode: {{ $secretMode }}
-            sources:
-              - secret:
-                  name: {{ . | quote }}
-                  items:
-                    - key: {{ include "redis-cluster.passwordKey" $ | quote }}
-                      path: password
-              - secret:
-                  name: {{ . | quote }}
-                  optional: true
-                  items:
-                    - key: {{ printf "previous-%s" (include "redis-cluster.passwordKey" $) | quote }}
-                      path: previous-password
-        {{- end }}
+        {{- include "redis-cluster.passwordVolume" (merge (dict "security" $security) $) }}
         {{- if or $.Values.authentication.users $.Values.authentication.usersSecretName }}
         # Optional, so that one missing Secret does not stop the server for all users.
         - name: midships-users
           projected:
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             sources:
               {{- with $.Values.authentication.usersSecretName }}
               - secret:
@@ -455,7 +264,7 @@
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             items:
               - key: ca.crt
                 path: ca.crt
@@ -465,16 +274,8 @@
                 path: tls.key
 
         {{- end }}
-        {{- if eq .Values.persistence.storage.mode "EmptyDir" }}
-        - name: data
-          emptyDir:
-            sizeLimit: {{ .Values.persistence.storage.size }}
-        {{- else if eq .Values.persistence.storage.mode "HostPath" }}
-        - name: data
-          hostPath:
-            path: {{ .Values.persistence.storage.hostPath | quote }}
-            type: DirectoryOrCreate
-        {{- end }}
+        {{- include "redis-cluster.dataVolume" (merge (dict "hostPath" $.Values.persistence.storage.hostPath "mode"
+                $.Values.persistence.storage.mode "size" $.Values.persistence.storage.size) $) }}
         {{- with .Values.server.pod.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -488,15 +289,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-cluster.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-cluster.metadata" (merge (dict "component" "server" "name" $name) $) | nindent 2 }}
 spec:
   selector:
     midships/cluster: {{ $name }}
@@ -517,15 +310,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-servers
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-cluster.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-cluster.metadata" (merge (dict "component" "server" "name" (print $name "-servers")) $) | nindent 2 }}
 spec:
   clusterIP: None
   # Also before they are ready: that is when they look for each other.
@@ -547,72 +332,22 @@ spec:
 {{- /* A replica that is getting its data is not ready, so that the server from which it gets them stays. One that does not serve may
        always go: the Jobs renew servers that cannot start. */}}
 {{- if not .Values.shards.replicasPerShard }}
-{{- if $.Values.podDisruptionBudget.enabled }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-cluster.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  maxUnavailable: {{ $.Values.shards.replicasPerShard | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "redis-cluster.fullName" $ }}
-      midships/component: server
-{{- end }}
+{{- include "redis-cluster.disruptionBudget" (merge (dict "component" "server" "name" $name "spare" $.Values.shards.replicasPerShard) $) }}
 {{- end }}
 {{- $digest := include "redis-cluster.serverTemplateDigest" . }}
 {{- range $shard := until (int .Values.shards.count) }}
 {{- if $.Values.shards.replicasPerShard }}
-{{- if $.Values.podDisruptionBudget.enabled }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}-shard-{{ $shard }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-cluster.labels" $ | nindent 4 }}
-    midships/component: server
-    midships/shard: {{ $shard | quote }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  maxUnavailable: {{ $.Values.shards.replicasPerShard | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "redis-cluster.fullName" $ }}
-      midships/component: server
-      midships/shard: {{ $shard | quote }}
-{{- end }}
+{{- include "redis-cluster.disruptionBudget" (merge (dict "component" "server" "labels"
+        (list (print "midships/shard: " ($shard | quote))) "name" (print $name "-shard-" $shard) "spare"
+        $.Values.shards.replicasPerShard) $) }}
 {{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}-shard-{{ $shard }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-cluster.labels" $ | nindent 4 }}
-    midships/component: server
-    midships/shard: {{ $shard | quote }}
-  annotations:
-    midships/template: {{ $digest }}
-    {{- with include "redis-cluster.protectedAnnotations" $ | fromJson }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis-cluster.metadata" (merge (dict "annotations" (list (print "midships/template: " $digest)) "component"
+          "server" "labels" (list (print "midships/shard: " ($shard | quote))) "name" (print $name "-shard-" $shard)
+          "userAnnotations" (include "redis-cluster.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}-servers
   replicas: {{ ternary 0 (add (int $.Values.shards.replicasPerShard) 1) $.Values.stopped }}
@@ -635,21 +370,7 @@ spec:
   template:
 {{- include "redis-cluster.serverTemplate" (merge (dict "shard" $shard) $) }}
   {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
-  volumeClaimTemplates:
-    - apiVersion: v1
-      kind: PersistentVolumeClaim
-      metadata:
-        name: data
-        labels:
-          midships/cluster: {{ include "redis-cluster.fullName" $ }}
-      spec:
-        accessModes:
-          - {{ $.Values.persistence.storage.accessMode }}
-        {{- with $.Values.persistence.storage.className }}
-        storageClassName: {{ trimPrefix "-" . | quote }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ $.Values.persistence.storage.size }}
+  {{- include "redis-cluster.claimTemplates" (merge (dict "accessMode" $.Values.persistence.storage.accessMode "className"
+          $.Values.persistence.storage.className "size" $.Values.persistence.storage.size) $) | nindent 2 }}
   {{- end }}
 {{- end }}

@@ -3,27 +3,15 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "redis-cluster.fullName" $ }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-cluster.labels" $ | nindent 4 }}
-  {{- with include "redis-cluster.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-cluster.metadata" (merge (dict "name" (include "redis-cluster.fullName" $) "userAnnotations"
+          (include "redis-cluster.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 {{- if and $.Values.serviceAccount.create (not (eq $.Values.serviceAccount.name "" (include "redis-cluster.fullName" $))) }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ quote $.Values.serviceAccount.name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-cluster.labels" $ | nindent 4 }}
-  {{- with include "redis-cluster.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-cluster.metadata" (merge (dict "name" (quote $.Values.serviceAccount.name) "userAnnotations"
+          (include "redis-cluster.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 {{- end }}

@@ -86,7 +86,7 @@ limits:
 
 {{/* The Secret volumes for the source of a migration, by directory. */}}
 {{- define "redis-restore.sourceSecrets" -}}
-{{- if or .Values.liveSource.enabled false }}
+{{- if .Values.liveSource.enabled }}
 {{- with .Values.liveSource.authentication.secretName }}
 credentials:
   secretName: {{ quote . }}

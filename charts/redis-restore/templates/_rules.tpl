@@ -1,6 +1,9 @@
-{{/* Cross-field rules. Each writes a line `path|found` per violation. */}}
+{{/*
+What the schema cannot check. Each rule prints a line `path|found` per violation, and rules.json has its message. A rule that applies to
+several fields runs once for each, with its path in $.section and its value in $.field.
+*/}}
 
-{{- define "redis-restore.rule.requests-are-within-limits.hook" -}}
+{{- define "redis-restore.rule.requests-are-within-limits" -}}
 {{- $resources := .Values.hook.resources }}
 {{- if gt (include "redis-restore.mebibytes" $resources.requests.memory | int) (include "redis-restore.mebibytes" $resources.limits.memory | int) }}
 hook.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
@@ -18,46 +21,70 @@ hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $re
 {{- end }}
 {{- end }}
 
-{{- define "redis-restore.rule.labels-are-not-owned.commonLabels" -}}
-{{- range $key, $value := $.Values.commonLabels }}
-{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
-commonLabels.{{ $key }}|{{ $key }}
+{{- define "redis-restore.rule.labels-are-not-owned" -}}
+{{- range $key, $value := $.field }}
+{{- if or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by") }}
+{{ $.section }}.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-restore.rule.labels-are-not-owned.hook.labels" -}}
-{{- range $key, $value := $.Values.hook.labels }}
-{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
-hook.labels.{{ $key }}|{{ $key }}
-{{- end }}
-{{- end }}
-{{- end }}
-
-{{- define "redis-restore.rule.annotations-are-not-hooks.commonAnnotations" -}}
-{{- range $key, $value := $.Values.commonAnnotations }}
-{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
-commonAnnotations.{{ $key }}|{{ $key }}
-{{- end }}
-{{- end }}
-{{- end }}
-
-{{- define "redis-restore.rule.annotations-are-not-hooks.hook.annotations" -}}
-{{- range $key, $value := $.Values.hook.annotations }}
-{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
-hook.annotations.{{ $key }}|{{ $key }}
+{{- define "redis-restore.rule.annotations-are-not-hooks" -}}
+{{- range $key, $value := $.field }}
+{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{ $.section }}.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-restore.rule.names-fit" -}}
-{{- if (gt (len (include "redis-restore.fullName" $)) 59) }}
-Release.Name|{{ (printf "%v with %v characters" (include "redis-restore.fullName" $) (len (include "redis-restore.fullName" $))) }}
+{{- if gt (len (include "redis-restore.fullName" $)) 59 }}
+Release.Name|{{ printf "%v with %v characters" (include "redis-restore.fullName" $) (len (include "redis-restore.fullName" $)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-restore.rule.text-is-printable" -}}
 {{- include "redis-restore.unprintable" (list "" (omit .Values "global")) }}
+{{- end }}
+
+{{/* Runs the rules of a list from rules.json, and prints their violations as a JSON list of paths and messages. */}}
+{{- define "redis-restore.violations" -}}
+{{- $context := omit .root "field" }}
+{{- $violations := list }}
+{{- range $rule := .rules }}
+  {{- range $section := $rule.sections }}
+    {{- $field := $context.Values }}
+    {{- range splitList "." $section }}{{ $field = and (kindIs "map" $field) (index $field .) }}{{ end }}
+    {{- $_ := set (set $context "section" $section) "field" $field }}
+    {{- range include (print "redis-restore.rule." $rule.id) $context | splitList "\n" }}
+      {{- with trim . }}
+      {{- $parts := splitn "|" 2 . }}
+      {{- $path := $parts._0 }}
+      {{- $hint := get $rule.hints $path | default $rule.hint }}
+      {{- if and (eq $rule.id "names-fit") (or $context.Values.nameOverride $context.Values.fullnameOverride) }}
+        {{- $path = ternary "nameOverride" "fullnameOverride" (empty $context.Values.fullnameOverride) }}
+        {{- $hint = "choose a shorter name" }}
+      {{- end }}
+      {{- $violations = append $violations (list $path (print $path ": found " $parts._1 "; allowed: " $rule.allowed "; " $hint)) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- toJson $violations }}
+{{- end }}
+
+{{/* The value at a dotted path, as JSON. Takes a list of the root and the path. */}}
+{{- define "redis-restore.valueAt" -}}
+{{- $value := (first .).Values }}
+{{- range last . | splitList "." }}{{ $value = and (kindIs "map" $value) (index $value .) }}{{ end }}
+{{- toJson $value }}
+{{- end }}
+
+{{/* Prints the fields that fail a condition from rules.json. Takes a list of the root and the condition. */}}
+{{- define "redis-restore.unmet" -}}
+{{- range $path, $values := last . }}
+{{- if not (has (include "redis-restore.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
+{{- end }}
 {{- end }}
 
 {{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
@@ -84,139 +111,35 @@ Release.Name|{{ (printf "%v with %v characters" (include "redis-restore.fullName
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
 {{- define "redis-restore.refuse" -}}
 {{- $findings := list }}
-{{- $hidden := list }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "true"))) }}
-{{- $hidden = append $hidden "liveSource.host" }}
+{{- $data := .midships.rules }}
+{{- range $data.required }}
+  {{- if and (not (include "redis-restore.unmet" (list $ .when))) (has (include "redis-restore.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
+    {{- $findings = append $findings .finding }}
+  {{- end }}
 {{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "true"))) }}
-{{- $hidden = append $hidden "liveSource.port" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "true"))) }}
-{{- $hidden = append $hidden "liveSource.authentication" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "true"))) }}
-{{- $hidden = append $hidden "liveSource.tlsSecretName" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "true"))) }}
-{{- $hidden = append $hidden "liveSource.allowWrites" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false"))) }}
-{{- $hidden = append $hidden "source" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3"))) }}
-{{- $hidden = append $hidden "source.s3" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "Secret"))) }}
-{{- $hidden = append $hidden "source.s3.secretName" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "WebIdentity"))) }}
-{{- $hidden = append $hidden "source.s3.roleArn" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "WebIdentity"))) }}
-{{- $hidden = append $hidden "source.s3.stsEndpoint" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "WebIdentity"))) }}
-{{- $hidden = append $hidden "source.s3.audience" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "PVC"))) }}
-{{- $hidden = append $hidden "source.claimName" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false"))) }}
-{{- $hidden = append $hidden "release" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false"))) }}
-{{- $hidden = append $hidden "backup" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false"))) }}
-{{- $hidden = append $hidden "files" }}
-{{- end }}
-{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false"))) }}
-{{- $hidden = append $hidden "identitySecretName" }}
-{{- end }}
-{{- if and (and true ) (empty .Values.target) }}
-{{- $findings = append $findings "target: found no value; allowed: a value; set the field" }}
-{{- end }}
-{{- if and (and true (has (toString (.Values.liveSource).enabled) (list "true"))) (empty .Values.liveSource.host) }}
-{{- $findings = append $findings "liveSource.host: found no value; allowed: a value when liveSource.enabled == true; set the field, or change liveSource.enabled" }}
-{{- end }}
-{{- if and (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3"))) (empty .Values.source.s3.bucket) }}
-{{- $findings = append $findings "source.s3.bucket: found no value; allowed: a value when liveSource.enabled == false && source.type == S3; set the field, or change source.type" }}
-{{- end }}
-{{- if and (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "Secret"))) (empty .Values.source.s3.secretName) }}
-{{- $findings = append $findings "source.s3.secretName: found no value; allowed: a value when liveSource.enabled == false && source.type == S3 && source.s3.authentication == Secret; set the field, or change source.s3.authentication" }}
-{{- end }}
-{{- if and (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "WebIdentity"))) (empty .Values.source.s3.roleArn) }}
-{{- $findings = append $findings "source.s3.roleArn: found no value; allowed: a value when liveSource.enabled == false && source.type == S3 && source.s3.authentication == WebIdentity; set the field, or change source.s3.authentication" }}
-{{- end }}
-{{- if and (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "PVC"))) (empty .Values.source.claimName) }}
-{{- $findings = append $findings "source.claimName: found no value; allowed: a value when liveSource.enabled == false && source.type == PVC; set the field, or change source.type" }}
-{{- end }}
-{{- $violations := list }}
-{{- $taken := list }}
-{{- range $line := splitList "\n" (include "redis-restore.rule.requests-are-within-limits.hook" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "redis-restore.rule.labels-are-not-owned.commonLabels" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "redis-restore.rule.labels-are-not-owned.hook.labels" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "redis-restore.rule.annotations-are-not-hooks.commonAnnotations" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "redis-restore.rule.annotations-are-not-hooks.hook.annotations" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "redis-restore.rule.names-fit" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: a full name of at most 59 characters; choose a shorter release name" }}
-{{- if or $.Values.nameOverride $.Values.fullnameOverride }}
-{{- $parts = dict "_0" (ternary "nameOverride" "fullnameOverride" (empty $.Values.fullnameOverride)) "_1" $parts._1 }}
-{{- $advice = print "; allowed: " "a full name of at most 59 characters" "; choose a shorter name" }}
-{{- end }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "redis-restore.rule.text-is-printable" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: text without control characters or Unicode line separators; remove the character; it is usually invisible, so retype the value" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
+{{- $violations := include "redis-restore.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
+{{- range $pod, $taken := $data.containers.reserved }}
+  {{- range $list, $containers := pick (include "redis-restore.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
+    {{- range $index, $container := $containers }}
+      {{- $path := printf "%s.%s[%d].name" $pod $list $index }}
+      {{- if has .name $taken }}
+        {{- $violations = append $violations (list $path (print $path ": found " .name "; allowed: " $data.containers.allowed "; " $data.containers.hint)) }}
+      {{- end }}
+      {{- $taken = append $taken .name }}
+    {{- end }}
+  {{- end }}
 {{- end }}
 {{- range $violation := $violations }}
-{{- $path := first $violation }}
-{{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
-{{- range $place := $hidden }}
-{{- if or (eq $path $place) (hasPrefix (print $place ".") $path) (hasPrefix (print $place "[") $path) }}
-{{- $matters = false }}
-{{- end }}
-{{- end }}
-{{- if $matters }}
-{{- $findings = append $findings (last $violation) }}
-{{- end }}
+  {{- $path := first $violation }}
+  {{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
+  {{- range $data.conditions }}
+    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "redis-restore.unmet" (list $ .when)) }}
+      {{- $matters = false }}
+    {{- end }}
+  {{- end }}
+  {{- if $matters }}
+    {{- $findings = append $findings (last $violation) }}
+  {{- end }}
 {{- end }}
 {{- if $findings }}
 {{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}

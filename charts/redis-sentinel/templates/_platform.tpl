@@ -19,8 +19,8 @@
 {{- $hasFlux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
 {{- $hasMesh := or ($apis.Has "networking.istio.io/v1") ($apis.Has "networking.istio.io/v1beta1") ($apis.Has "linkerd.io/v1alpha2") }}
 {{- $assignsIds := and ($apis.Has "security.openshift.io/v1") (not $isLegacy) }}
-{{- $assignsIds = and $assignsIds (not (and (eq (toString .Values.sentinels.storage.mode) "HostPath"))) }}
-{{- $assignsIds = and $assignsIds (not (and (eq (toString .Values.persistence.storage.mode) "HostPath"))) }}
+{{- $assignsIds = and $assignsIds (ne (toString .Values.sentinels.storage.mode) "HostPath") }}
+{{- $assignsIds = and $assignsIds (ne (toString .Values.persistence.storage.mode) "HostPath") }}
 {{- $_ := set .midships "installed" $installed }}
 {{- $_ := set .midships "configMaps" (default (list) $all.items) }}
 {{- $_ := set .midships "isLive" $isLive }}
@@ -34,7 +34,8 @@
 {{- end }}
 {{- /* Whether startup probes run every second. A release keeps its period, because a change would restart its pods. Without a cluster,
        the hook keeps the pods of an older release running. */}}
-{{- $isFast := and (not $isLegacy) (or $isLive (not (or (has .midships.hookVersion (list "0.1" "0.2" "0.3")) (and (or (eq .Values.persistence.storage.mode "EmptyDir") (eq .Values.persistence.mode "None")))))) }}
+{{- $isFast := and (not $isLegacy) (or $isLive (not (or (has .midships.hookVersion (list "0.1" "0.2" "0.3"))
+          (or (eq .Values.persistence.storage.mode "EmptyDir") (eq .Values.persistence.mode "None"))))) }}
 {{- if $installed }}
   {{- $isFast = dig "data" "manifest.json" "{}" $installed | fromJson | dig "fastStartup" false }}
 {{- else if and $isLive .Release.IsUpgrade }}
@@ -57,21 +58,33 @@
 {{- end }}
 {{- end }}
 
-{{/* Decides which Jobs an install runs. */}}
+{{/*
+Decides which Jobs an install runs, because each costs seconds. The post-install Job always runs. Sets these in .midships:
+  claims           the release's PVCs, if the install or a stop has to check them
+  beforeEvents     the hook events of the pre-upgrade Job, with pre-install only if it has something to do then
+  mergesPreflight  the preflight check is a container of that Job instead of a Job of its own
+  initsPassword    an ordinary Job creates the generated Secrets while the pods start, instead of a hook before them
+*/}}
 {{- define "redis-sentinel.planFirstInstall" -}}
+{{- $name := include "redis-sentinel.fullName" . }}
+{{- $claims := list }}
+{{- if and .midships.isLive (or .Values.stopped (not .midships.installed)) }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- if eq (dig "metadata" "labels" "midships/cluster" "" .) $name }}{{ $claims = append $claims . }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $_ := set .midships "claims" $claims }}
 {{- /* Whether the pre-install Job has to create the connection Secret, or delete the PVCs that an undone install never bound. That Job
        cannot start if only the apply creates its pull Secret. */}}
 {{- $prepares := .Values.connectionSecret.enabled }}
 {{- if and .midships.isLive (not .midships.installed) }}
-{{- $name := include "redis-sentinel.fullName" . }}
-{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
-{{- $prepares = or $prepares (and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) (not .spec.volumeName)) }}
+{{- range $claims }}
+{{- $prepares = or $prepares (not .spec.volumeName) }}
 {{- end }}
 {{- range .Values.imagePullSecrets }}
 {{- $prepares = and $prepares (or (not $.midships.createsSecrets) (lookup "v1" "Secret" $.Release.Namespace .)) }}
 {{- end }}
 {{- end }}
-{{- $_ := set .midships "preparesInstall" (not (empty $prepares)) }}
 {{- /* Whether the generated Secrets are created while the servers' pods start, instead of before the apply. They are not if anything
        else may need them first: the connection Secret, a user's own hook, or a Deployment that would start with an empty optional volume. */}}
 {{- $isFirst := and .midships.isLive .Release.IsInstall (not .midships.installed) }}
@@ -80,6 +93,9 @@
 {{- /* The preflight check is a container of the pre-install Job, which saves a Job, while that Job only checks the user's Secret. */}}
 {{- $_ := set .midships "mergesPreflight" (and $isFirst (eq .Values.authentication.source "Secret") (not $prepares)) }}
 {{- $_ := set .midships "initsPassword" (and $isFirst .midships.hasCurrentHook (not $needsThemFirst) (not .Values.stopped) (eq .Values.authentication.source "Generated")) }}
+{{- /* Whether the pre-install Job has something of the user's to check, such as a Secret. */}}
+{{- $checks := eq .Values.authentication.source "Secret" }}
+{{- $_ := set .midships "beforeEvents" (print (ternary "" "pre-install," (not (or $prepares $checks))) "pre-upgrade,pre-rollback") }}
 {{- end }}
 
 {{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. */}}
@@ -88,7 +104,11 @@
 {{- $reference := include "redis-sentinel.image" (dict "root" . "image" $image) }}
 {{- if and (regexMatch `^(([a-z0-9-]+\.)?docker\.io/)?midships/hook:[^@]+$` $reference) (ne $image.pullPolicy "Never") }}
   {{- $_ := set $image "pullPolicy" "Never" }}
-  {{- $message := printf "hook.image: %s is a placeholder and is never pulled. Use `midships install`, or run `midships publish` with --with-images or --hook-image and install the published chart (docs/platform/publishing.md), or set hook.image.repository to your own copy. If the image is preloaded on every node, set hook.image.pullPolicy to Never." $reference }}
+  {{- $message := printf (print
+        "hook.image: %s is a placeholder and is never pulled. Use `midships install`, or run `midships publish` with "
+        "--with-images or --hook-image and install the published chart (docs/platform/publishing.md), or set "
+        "hook.image.repository to your own copy. If the image is preloaded on every node, set hook.image.pullPolicy to Never.")
+      $reference }}
   {{- $old := dig "data" "desired.json" "{}" .midships.installed | fromJson | dig "values" (dict) }}
   {{- $isInUse := and (eq (dig "hook" "image" "repository" "" $old) $image.repository) (eq (get $old "imageRegistry") .Values.imageRegistry) }}
   {{- if and .midships.isLive (not $isInUse) }}
@@ -103,7 +123,10 @@
 {{- $name := include "redis-sentinel.fullName" . }}
 {{- $taken := default (dict) .Release.midshipsNames }}
 {{- with get $taken $name }}
-{{- fail (printf "nameOverride: the subcharts %s and %s would both name their objects %s. Set nameOverride or fullnameOverride for one of them, for example %s.nameOverride=%s. In an existing release, the subchart that keeps its name keeps the data." $.Chart.Name . $name . (kebabcase .)) }}
+{{- fail (printf (print
+        "nameOverride: the subcharts %s and %s would both name their objects %s. Set nameOverride or fullnameOverride for one "
+        "of them, for example %s.nameOverride=%s. In an existing release, the subchart that keeps its name keeps the data.")
+      $.Chart.Name . $name . (kebabcase .)) }}
 {{- end }}
 {{- $_ := set .Release "midshipsNames" (set $taken $name .Chart.Name) }}
 {{- end }}
@@ -113,9 +136,13 @@
 {{- range .midships.configMaps }}
 {{- $old := dig "data" "desired.json" "{}" . | fromJson }}
 {{- $name := get $old "fullName" | toString }}
-{{- $isOurs := and (has .metadata.name (list (print $name "-after") (print $name "-desired"))) (eq (toString $old.chart) "redis-sentinel") (eq (toString $old.release) $.Release.Name) }}
+{{- $isOurs := and (has .metadata.name (list (print $name "-after") (print $name "-desired")))
+    (eq (toString $old.chart) "redis-sentinel") (eq (toString $old.release) $.Release.Name) }}
 {{- if and $.Release.IsUpgrade $isOurs (not (hasKey (default (dict) $.Release.midshipsNames) $name)) }}
-{{- fail (printf "nameOverride, fullnameOverride: cannot rename %s to %s, because Helm would delete the existing objects and start empty ones. Restore the previous value or set fullnameOverride to %s. To start empty, uninstall the release or remove the subchart first." $name (include "redis-sentinel.fullName" $) $name) }}
+{{- fail (printf (print
+        "nameOverride, fullnameOverride: cannot rename %s to %s, because Helm would delete the existing objects and start empty "
+        "ones. Restore the previous value or set fullnameOverride to %s. To start empty, uninstall the release or remove the "
+        "subchart first.") $name (include "redis-sentinel.fullName" $) $name) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -130,11 +157,22 @@
 {{- end }}
 {{- end }}
 
+{{/* The annotation that makes Helm print a hook's log. It crashes Flux's helm-controller 1.4 to 1.6, so Auto omits it there. */}}
+{{- define "redis-sentinel.logPolicy" -}}
+{{- $logs := .Values.hook.outputLogs | default "Auto" }}
+{{- if eq $logs "Always" -}}
+helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+{{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not .midships.hasFlux)) -}}
+helm.sh/hook-output-log-policy: hook-failed
+{{- end }}
+{{- end }}
+
 {{/* The annotations of a hook pod. An injected proxy must be a native sidecar, or the pod never completes. */}}
 {{- define "redis-sentinel.jobAnnotations" -}}
 {{- $annotations := dict }}
 {{- if .root.midships.serviceMesh }}
-{{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true" "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
+{{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true"
+    "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
 {{- end }}
 {{- with mergeOverwrite $annotations .annotations }}{{ toYaml . }}{{ end }}
 {{- end }}

@@ -50,150 +50,7 @@
 {{- end }}
 {{- define "redis-sentinel.plainJob" -}}
 spec:
-  backoffLimit: 3
-  activeDeadlineSeconds: {{ include "redis-sentinel.deadlineSeconds" . }}
-  # Helm deletes a successful Job. A failed one is kept for a day.
-  ttlSecondsAfterFinished: 86400
-  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
-  podFailurePolicy:
-    rules:
-      - action: FailJob
-        onExitCodes:
-          containerName: hook
-          operator: In
-          values: [10, 11, 12, 13, 64, 70]
-      - action: Ignore
-        onPodConditions:
-          - type: DisruptionTarget
-            status: "True"
-  template:
-    metadata:
-      labels:
-        {{- include "redis-sentinel.podLabels" . | nindent 8 }}
-        midships/component: hook
-        {{- with .Values.hook.labels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      {{- with include "redis-sentinel.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
-      annotations:
-        {{- . | nindent 8 }}
-      {{- end }}
-    spec:
-      restartPolicy: Never
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: unset
-      automountServiceAccountToken: true
-      enableServiceLinks: false
-      terminationGracePeriodSeconds: 20
-      {{- with $.Values.hook.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.hook.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "redis-sentinel.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "redis-sentinel.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
-      securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 65532 }}
-        runAsGroup: {{ 65532 }}
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
-      containers:
-        - name: hook
-          image: {{ include "redis-sentinel.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
-          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
-          args: [--desired, /etc/midships/desired.json{{ if (include "redis-sentinel.passwordSecret" $) }}, --credentials, /etc/midships-credentials{{ end }}{{ if $.Values.tls.secretName }}, --tls, /etc/midships-tls{{ end }}]
-          env:
-            - name: MIDSHIPS_IDENTITY
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            - name: MIDSHIPS_JOB
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.labels['job-name']
-            - name: MIDSHIPS_LOG
-              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
-            {{- if not $.midships.isLive }}
-            - name: MIDSHIPS_RENDERED_OFFLINE
-              value: "true"
-            {{- end }}
-          terminationMessagePolicy: FallbackToLogsOnError
-          resources:
-            {{- include "redis-sentinel.resources" $.Values.hook.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: desired
-              mountPath: /etc/midships
-              readOnly: true
-            {{- if (include "redis-sentinel.passwordSecret" $) }}
-            - name: credentials
-              mountPath: /etc/midships-credentials
-              readOnly: true
-            {{- end }}
-            {{- if $.Values.tls.secretName }}
-            - name: certificates
-              mountPath: /etc/midships-tls
-              readOnly: true
-            {{- end }}
-      volumes:
-        - name: desired
-          configMap:
-            name: {{ include "redis-sentinel.fullName" $ }}-after
-      {{- with (include "redis-sentinel.passwordSecret" $) }}
-        # Optional, so that the hook starts and reports a missing Secret.
-        - name: credentials
-          secret:
-            secretName: {{ . | quote }}
-            {{- if not $.awaitsPassword }}
-            optional: true
-            items:
-              - key: {{ include "redis-sentinel.passwordKey" $ | quote }}
-                path: password
-              - key: {{ printf "previous-%s" (include "redis-sentinel.passwordKey" $) | quote }}
-                path: previous-password
-            {{- end }}
-      {{- end }}
-      {{- with $.Values.tls.secretName }}
-        - name: certificates
-          secret:
-            secretName: {{ . | quote }}
-            optional: true
-            items:
-              - key: ca.crt
-                path: ca.crt
-              - key: tls.crt
-                path: tls.crt
-
-      {{- end }}
+  {{- include "redis-sentinel.hookJob" (merge (dict "account" "unset" "args" "--desired, /etc/midships/desired.json" "hasToken" true "phase" "after") $) | nindent 2 }}
 {{- end }}
 
 {{/* Secrets are optional, so that the Job starts and reports a missing one. */}}
@@ -274,88 +131,36 @@ age:
 {{- $name := include "redis-sentinel.fullName" . }}
 {{- $backup := $.Values.backup }}
 {{- $restore := $.Values.restore }}
-{{- $create := dict "root" $ "command" "create" "account" (print $name "-backup") "desired" (print $name "-after") "location" $backup.destination "identity" $backup.encryption.identitySecretName "minutes" $backup.timeoutMinutes }}
+{{- $create := dict "root" $ "command" "create" "account" (print $name "-backup") "desired" (print $name "-after") "location"
+    $backup.destination "identity" $backup.encryption.identitySecretName "minutes" $backup.timeoutMinutes }}
 {{- if $backup.enabled }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}-backup
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with include "redis-sentinel.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-backup") "userAnnotations"
+          (include "redis-sentinel.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}-backup
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-backup")) $) | nindent 2 }}
 rules:
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
-    verbs: [get, update]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [get]
-  # To yield to Helm's hook Jobs.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-before", "{{ $name }}-after"]
-    verbs: [get]
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create]
+  {{- include "redis-sentinel.leaseRules" (merge (dict "target" $name) $) | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}-backup
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}-backup
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}-backup
-    namespace: {{ $.Release.Namespace | quote }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-backup")) $) | nindent 2 }}
+{{ include "redis-sentinel.bindOwnRole" (merge (dict "role" (print $name "-backup")) $) }}
 ---
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ $name }}-backup
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    kubernetes.io/description: "Backs up the release"
-    argocd.argoproj.io/ignore-healthcheck: "true"
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "annotations"
+          (list `kubernetes.io/description: "Backs up the release"` `argocd.argoproj.io/ignore-healthcheck: "true"`) "component"
+          "hook" "name" (print $name "-backup")) $) | nindent 2 }}
 spec:
   suspend: {{ or $.Values.stopped (empty $backup.schedule) }}
   schedule: {{ $backup.schedule | default "0 0 1 1 *" | quote }}
@@ -371,7 +176,8 @@ spec:
     spec:
       {{- include "redis-sentinel.storeJob" $create | nindent 6 }}
 {{- if $backup.beforeUpgrade }}
-{{- $before := dict "root" $ "command" "create" "flags" (list "--before-upgrade") "account" (print $name "-before") "desired" (print $name "-before") "location" $backup.destination "minutes" $backup.timeoutMinutes }}
+{{- $before := dict "root" $ "command" "create" "flags" (list "--before-upgrade") "account" (print $name "-before") "desired"
+    (print $name "-before") "location" $backup.destination "minutes" $backup.timeoutMinutes }}
 {{- /* The same sync may create the PVC, so only a second Job mounts it. */}}
 {{- if and (not .midships.isLive) (eq $backup.destination.type "PVC") }}
 {{- $_ := set $before "delegate" (set (omit (include "redis-sentinel.storeJob" $before | fromYaml) "podFailurePolicy") "backoffLimit" 0) }}
@@ -380,130 +186,42 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-pre-backup
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: pre-upgrade
-    helm.sh/hook-weight: "4"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- if eq $logs "Always" }}
-    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
-    helm.sh/hook-output-log-policy: hook-failed
-    {{- end }}
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis-sentinel.hookMetadata" (merge (dict "events" "pre-upgrade" "hookName" (print $name "-pre-backup") "isJob" true "isTemporary" true "weight" 4) $) | nindent 2 }}
 spec:
   {{- include "redis-sentinel.storeJob" $before | nindent 2 }}
 {{- end }}
 {{- end }}
 {{- if and $restore.enabled (not $.Values.stopped) }}
-{{- $load := dict "root" $ "command" "restore" "account" (print $name "-restore") "desired" (print $name "-after") "location" $restore.source "identity" $restore.identitySecretName "minutes" $restore.timeoutMinutes }}
+{{- $load := dict "root" $ "command" "restore" "account" (print $name "-restore") "desired" (print $name "-after") "location"
+    $restore.source "identity" $restore.identitySecretName "minutes" $restore.timeoutMinutes }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}-restore
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with include "redis-sentinel.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-restore") "userAnnotations"
+          (include "redis-sentinel.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}-restore
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-restore")) $) | nindent 2 }}
 rules:
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
-    verbs: [get, update]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [get]
-  # To yield to Helm's hook Jobs.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-before"]
-    verbs: [get]
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create]
-  # The record of a finished restore, which lives as long as the PVCs.
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-restored"]
-    verbs: [get, create, patch]
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    verbs: [list]
-  # To admit clients.
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-configuration"]
-    verbs: [get, patch]
+  {{- include "redis-sentinel.leaseRules" (merge (dict "restores" true "target" $name) $) | nindent 2 }}
+  {{- include "redis-sentinel.restoreRules" (merge (dict "target" $name) $) | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}-restore
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}-restore
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}-restore
-    namespace: {{ $.Release.Namespace | quote }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-restore")) $) | nindent 2 }}
+{{ include "redis-sentinel.bindOwnRole" (merge (dict "role" (print $name "-restore")) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-restore
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: post-install,post-upgrade
-    helm.sh/hook-weight: "6"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- if eq $logs "Always" }}
-    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
-    helm.sh/hook-output-log-policy: hook-failed
-    {{- end }}
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis-sentinel.hookMetadata" (merge
+        (dict "events" "post-install,post-upgrade" "hookName" (print $name "-restore") "isJob" true "isTemporary" true "weight" 6)
+        $) | nindent 2 }}
 spec:
   {{- include "redis-sentinel.storeJob" $load | nindent 2 }}
 {{- end }}
@@ -514,17 +232,9 @@ spec:
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ $name }}-drill
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    kubernetes.io/description: "Restores the newest backup into a temporary server"
-    argocd.argoproj.io/ignore-healthcheck: "true"
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "annotations"
+          (list `kubernetes.io/description: "Restores the newest backup into a temporary server"`
+            `argocd.argoproj.io/ignore-healthcheck: "true"`) "component" "hook" "name" (print $name "-drill")) $) | nindent 2 }}
 spec:
   suspend: {{ or $.Values.stopped (empty $backup.drill.schedule) }}
   schedule: {{ $backup.drill.schedule | default "0 0 1 1 *" | quote }}
@@ -541,64 +251,23 @@ spec:
       {{- toYaml $drill | nindent 6 }}
 {{- end }}
 {{- if and $backup.enabled (not .midships.hasOlderHook) }}
-{{- $replay := dict "root" $ "command" "restore" "flags" (list "--on-request") "account" (print $name "-replay") "desired" $create.desired "location" $create.location "identity" $create.identity "minutes" $restore.timeoutMinutes }}
+{{- $replay := dict "root" $ "command" "restore" "flags" (list "--on-request") "account" (print $name "-replay") "desired"
+    $create.desired "location" $create.location "identity" $create.identity "minutes" $restore.timeoutMinutes }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}-replay
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with include "redis-sentinel.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-replay") "userAnnotations"
+          (include "redis-sentinel.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}-replay
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-replay")) $) | nindent 2 }}
 rules:
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
-    verbs: [get, update]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [get]
-  # To yield to Helm's hook Jobs.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-before"]
-    verbs: [get]
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create]
-  # The record of a finished restore, which lives as long as the PVCs.
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-restored"]
-    verbs: [get, create, patch]
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    verbs: [list]
-  # To admit clients.
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-configuration"]
-    verbs: [get, patch]
+  {{- include "redis-sentinel.leaseRules" (merge (dict "restores" true "target" $name) $) | nindent 2 }}
+  {{- include "redis-sentinel.restoreRules" (merge (dict "target" $name) $) | nindent 2 }}
   # To run the target's backup Job before the overwrite.
   - apiGroups: [batch]
     resources: [cronjobs]
@@ -617,38 +286,15 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}-replay
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}-replay
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}-replay
-    namespace: {{ $.Release.Namespace | quote }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-replay")) $) | nindent 2 }}
+{{ include "redis-sentinel.bindOwnRole" (merge (dict "role" (print $name "-replay")) $) }}
 ---
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ $name }}-replay
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    kubernetes.io/description: "Template for midships-hook backup restore; never scheduled"
-    argocd.argoproj.io/ignore-healthcheck: "true"
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "annotations"
+          (list `kubernetes.io/description: "Template for midships-hook backup restore; never scheduled"`
+            `argocd.argoproj.io/ignore-healthcheck: "true"`) "component" "hook" "name" (print $name "-replay")) $) | nindent 2 }}
 spec:
   suspend: {{ or $.Values.stopped (empty "") }}
   schedule: {{ "" | default "0 0 1 1 *" | quote }}

@@ -54,14 +54,7 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "redis-sentinel.fullName" $ }}-connection
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "name" (print (include "redis-sentinel.fullName" $) "-connection")) $) | nindent 2 }}
 data:
   {{- (include "redis-sentinel.connection" . | fromYaml).data | toYaml | nindent 2 }}
 {{- if .midships.isLive }}
@@ -71,17 +64,6 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}-connection-owner
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: post-delete
-    helm.sh/hook-weight: "5"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis-sentinel.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-connection-owner") "isTemporary" true "weight" 5) $) | nindent 2 }}
 {{- end }}
 {{- end }}

@@ -5,135 +5,24 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ $name }}-egress
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "name" (print $name "-egress")) $) | nindent 2 }}
 spec:
-  policyTypes:
-    - Egress
-  podSelector:
-    # Not the chart's name, because nameLabel can change while pods with the old label still run.
-    matchExpressions:
-      - {key: app.kubernetes.io/name, operator: NotIn, values: [redis-restore]}
-    matchLabels:
-      midships/cluster: {{ $name | quote }}
-  egress:
-    # A node-local DNS cache is not a pod, so DNS is allowed to any address.
-    - ports:
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
-        {{- if .midships.openShift }}
-        - {port: 5353, protocol: UDP}
-        - {port: 5353, protocol: TCP}
-        {{- end }}
-    - to:
-        - namespaceSelector: {}
-          podSelector:
-            matchExpressions:
-              - {key: midships/cluster, operator: Exists}
-    {{- with .Values.networkPolicy.egress.extraRules }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis-sentinel.egressRules" (merge (dict "name" $name) $) | nindent 2 }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ $name }}-egress-jobs
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-egress-jobs")) $) | nindent 2 }}
 spec:
-  policyTypes:
-    - Egress
-  podSelector:
-    # Not the chart's name, because nameLabel can change while pods with the old label still run.
-    matchExpressions:
-      - {key: app.kubernetes.io/name, operator: NotIn, values: [redis-restore]}
-    matchLabels:
-      midships/cluster: {{ $name | quote }}
-      midships/component: hook
-  egress:
-    # A node-local DNS cache is not a pod, so DNS is allowed to any address.
-    - ports:
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
-        {{- if .midships.openShift }}
-        - {port: 5353, protocol: UDP}
-        - {port: 5353, protocol: TCP}
-        {{- end }}
-    - to:
-        - namespaceSelector: {}
-          podSelector:
-            matchExpressions:
-              - {key: midships/cluster, operator: Exists}
-    {{- with .Values.networkPolicy.egress.extraRules }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-    {{- range .Values.networkPolicy.egress.apiServerCidrs }}
-    - to:
-        - ipBlock:
-            cidr: {{ quote . }}
-    {{- else }}
-    - {}
-    {{- end }}
+  {{- include "redis-sentinel.egressRules" (merge (dict "isForJobs" true "name" $name) $) | nindent 2 }}
+    {{- include "redis-sentinel.apiServerRule" $ }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ $name }}-egress-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
-    helm.sh/hook-weight: "-100"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis-sentinel.hookMetadata" (merge (dict "events" "pre-install,pre-upgrade,pre-rollback" "hookName"
+          (print $name "-egress-before") "isTemporary" true "weight" -100) $) | nindent 2 }}
 spec:
-  policyTypes:
-    - Egress
-  podSelector:
-    # Not the chart's name, because nameLabel can change while pods with the old label still run.
-    matchExpressions:
-      - {key: app.kubernetes.io/name, operator: NotIn, values: [redis-restore]}
-    matchLabels:
-      midships/cluster: {{ $name | quote }}
-      midships/component: hook
-  egress:
-    # A node-local DNS cache is not a pod, so DNS is allowed to any address.
-    - ports:
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
-        {{- if .midships.openShift }}
-        - {port: 5353, protocol: UDP}
-        - {port: 5353, protocol: TCP}
-        {{- end }}
-    - to:
-        - namespaceSelector: {}
-          podSelector:
-            matchExpressions:
-              - {key: midships/cluster, operator: Exists}
-    {{- with .Values.networkPolicy.egress.extraRules }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-    {{- range .Values.networkPolicy.egress.apiServerCidrs }}
-    - to:
-        - ipBlock:
-            cidr: {{ quote . }}
-    {{- else }}
-    - {}
-    {{- end }}
+  {{- include "redis-sentinel.egressRules" (merge (dict "isForJobs" true "name" $name) $) | nindent 2 }}
+    {{- include "redis-sentinel.apiServerRule" $ }}
 {{- end }}

@@ -4,14 +4,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "redis-sentinel.fullName" $ }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "name" (include "redis-sentinel.fullName" $)) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -27,28 +20,7 @@ spec:
       ports:
         - port: 6379
         - port: 6380
-    - from:
-        {{- range .Values.networkPolicy.clients }}
-        {{- with .cidr }}
-        - ipBlock:
-            cidr: {{ quote . }}
-        {{- end }}
-        {{- if or .pods .namespaces }}
-        - podSelector:
-            {{- if .pods }}
-            matchLabels:
-              {{- toYaml .pods | nindent 14 }}
-            {{- else }} {}
-            {{- end }}
-          {{- with .namespaces }}
-          namespaceSelector:
-            matchLabels:
-              {{- toYaml . | nindent 14 }}
-          {{- end }}
-        {{- end }}
-        {{- else }}
-        - namespaceSelector: {}
-        {{- end }}
+    {{- include "redis-sentinel.allowedClients" $ | nindent 4 }}
         {{- if .Values.networkPolicy.clients }}
         - podSelector:
             matchLabels:
@@ -64,14 +36,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "redis-sentinel.fullName" $ }}-sentinel
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "name" (print (include "redis-sentinel.fullName" $) "-sentinel")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -87,28 +52,7 @@ spec:
       ports:
         - port: 26379
         - port: 26380
-    - from:
-        {{- range .Values.networkPolicy.clients }}
-        {{- with .cidr }}
-        - ipBlock:
-            cidr: {{ quote . }}
-        {{- end }}
-        {{- if or .pods .namespaces }}
-        - podSelector:
-            {{- if .pods }}
-            matchLabels:
-              {{- toYaml .pods | nindent 14 }}
-            {{- else }} {}
-            {{- end }}
-          {{- with .namespaces }}
-          namespaceSelector:
-            matchLabels:
-              {{- toYaml . | nindent 14 }}
-          {{- end }}
-        {{- end }}
-        {{- else }}
-        - namespaceSelector: {}
-        {{- end }}
+    {{- include "redis-sentinel.allowedClients" $ | nindent 4 }}
         {{- if .Values.networkPolicy.clients }}
         - podSelector:
             matchLabels:
@@ -125,14 +69,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "redis-sentinel.fullName" $ }}-haproxy
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "name" (print (include "redis-sentinel.fullName" $) "-haproxy")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -142,28 +79,7 @@ spec:
     - Ingress
   ingress:
     {{- if eq .Values.haproxy.service.type "ClusterIP" }}
-    - from:
-        {{- range .Values.networkPolicy.clients }}
-        {{- with .cidr }}
-        - ipBlock:
-            cidr: {{ quote . }}
-        {{- end }}
-        {{- if or .pods .namespaces }}
-        - podSelector:
-            {{- if .pods }}
-            matchLabels:
-              {{- toYaml .pods | nindent 14 }}
-            {{- else }} {}
-            {{- end }}
-          {{- with .namespaces }}
-          namespaceSelector:
-            matchLabels:
-              {{- toYaml . | nindent 14 }}
-          {{- end }}
-        {{- end }}
-        {{- else }}
-        - namespaceSelector: {}
-        {{- end }}
+    {{- include "redis-sentinel.allowedClients" $ | nindent 4 }}
       ports:
         - port: 6379
         - port: 6389
@@ -184,14 +100,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "redis-sentinel.fullName" $ }}-outside
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "name" (print (include "redis-sentinel.fullName" $) "-outside")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -215,14 +124,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "redis-sentinel.fullName" $ }}-metrics
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "name" (print (include "redis-sentinel.fullName" $) "-metrics")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -240,14 +142,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "redis-sentinel.fullName" $ }}-hook
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "name" (print (include "redis-sentinel.fullName" $) "-hook")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:

@@ -14,15 +14,8 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $pod }}-outside
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with merge (dict) $.Values.outside.annotations $told $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "server" "name" (print $pod "-outside") "userAnnotations"
+          (merge (dict) $.Values.outside.annotations $told $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   type: {{ $.Values.outside.type }}
   {{- if $isBalanced }}
@@ -58,15 +51,8 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $pod }}-outside
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: sentinel
-  {{- with merge (dict) $.Values.outside.annotations $told $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "sentinel" "name" (print $pod "-outside") "userAnnotations"
+          (merge (dict) $.Values.outside.annotations $told $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   type: {{ $.Values.outside.type }}
   {{- if $isBalanced }}

@@ -17,120 +17,33 @@
         {{- end }}
       annotations:
         # What a Sentinel reads only when it starts: a change of it is a change of the pod.
-        midships/configuration: {{ list (include "redis-sentinel.quorum" .) .Values.sentinels.downAfterMilliseconds .Values.sentinels.failoverTimeoutMilliseconds .Values.sentinels.parallelSyncs .Values.tls.enforced | toJson | sha256sum }}
+        midships/configuration: {{ list (include "redis-sentinel.quorum" .) .Values.sentinels.downAfterMilliseconds
+            .Values.sentinels.failoverTimeoutMilliseconds .Values.sentinels.parallelSyncs .Values.tls.enforced | toJson |
+            sha256sum }}
         {{- with merge (dict) .Values.sentinels.pod.annotations (ternary (dict) (include "redis-sentinel.scraped" . | fromYaml) (not $scraped)) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis-sentinel.fullName" $ }}{{ end }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- if $.Values.sentinels.pod.hostNetwork }}
-      hostNetwork: true
-      dnsPolicy: ClusterFirstWithHostNet
-      {{- end }}
-      {{- with $.Values.sentinels.pod.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with $.Values.sentinels.pod.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.sentinels.pod.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $zoned := ($.Values.zones).enabled }}
-      {{- if or $zoned $.Values.sentinels.pod.topologySpread }}
-      topologySpreadConstraints:
-        {{- if $zoned }}
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          minDomains: {{ $.Values.zones.count | default 3 | int }}
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "redis-sentinel.fullName" $ }}
-              midships/component: sentinel
-        {{- end }}
-        {{- range $.Values.sentinels.pod.topologySpread }}
-        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
-        - topologyKey: {{ .topologyKey | quote }}
-          maxSkew: {{ int .maxSkew }}
-          whenUnsatisfiable: {{ .whenUnsatisfiable }}
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "redis-sentinel.fullName" $ }}
-              midships/component: sentinel
-        {{- end }}
-        {{- end }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "redis-sentinel.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.sentinels.pod.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (999) "runAsGroup" (999) "fsGroup" (999) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "redis-sentinel.override" (list $podSecurity $.Values.podSecurityContext $.Values.sentinels.pod.securityContext) }}
-      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
-      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
+      {{- include "redis-sentinel.podAccountAndNodes" (merge (dict "pod" $.Values.sentinels.pod) $) }}
+      {{- include "redis-sentinel.topologySpread" (merge (dict "constraints" $.Values.sentinels.pod.topologySpread "peers"
+              (list "midships/component: sentinel") "spreadLabel" "midships/component: sentinel") $) }}
+      {{- $security := dict "root" $ "overrides" $.Values.sentinels.pod "user" 999 "group" 999 "hasVolumes" true }}
+      {{- include "redis-sentinel.resolveSecurity" $security }}
       securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 999 }}
-        runAsGroup: {{ 999 }}
-        fsGroup: {{ 999 }}
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
+        {{- include "redis-sentinel.podSecurityContext" $security | nindent 8 }}
       {{- if $hasInit }}
       initContainers:
       {{- end }}
       {{- if $exporterSignsIn }}
-        # The exporter does not start without its file.
-        - name: metrics-password
-          image: {{ include "redis-sentinel.serverImage" . | quote }}
-          imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command: ["sh", "/scripts/exporter.sh"]
-          resources:
-            {{- include "redis-sentinel.resources" .Values.metrics.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: run
-              mountPath: /run/redis
-            - name: scripts
-              mountPath: /scripts
-              readOnly: true
-            - name: password
-              mountPath: /config/password
-              readOnly: true
+        {{- include "redis-sentinel.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
       {{- end }}
       {{- if eq .Values.sentinels.storage.mode "HostPath" }}
         # The kubelet makes the directory for root; only root may hand it over to the user of the Sentinel.
         - name: owner
           image: {{ include "redis-sentinel.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 999 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 999 | int64 }}", "/data"]
+          command: ["chown", "{{ coalesce $security.container.runAsUser $security.pod.runAsUser 999 | int64 }}:{{ coalesce
+              $security.container.runAsGroup $security.pod.runAsGroup 999 | int64 }}", "/data"]
           env:
             - name: MIDSHIPS_POD_NAME
               valueFrom:
@@ -153,39 +66,13 @@
               mountPath: /data
               subPathExpr: "{{ .Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
       {{- end }}
-      {{- if and $.Values.sentinels.pod.initContainers (not ($hasInit)) }}
+      {{- if and $.Values.sentinels.pod.initContainers (not $hasInit) }}
       initContainers:
       {{- end }}
         {{- range $.Values.sentinels.pod.initContainers }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
-      {{- $strict := .Values.sentinels.pod.antiAffinity }}
-      {{- if .Values.sentinels.pod.affinity }}
-      affinity:
-        {{- toYaml .Values.sentinels.pod.affinity | nindent 8 }}
-      {{- else if ne $strict "None" }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq $strict "Hard" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels:
-                  midships/cluster: {{ include "redis-sentinel.fullName" $ }}
-                  midships/component: sentinel
-
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    midships/cluster: {{ include "redis-sentinel.fullName" $ }}
-                    midships/component: sentinel
-
-          {{- end }}
-      {{- end }}
+      {{- include "redis-sentinel.affinity" (merge (dict "peers" "midships/component: sentinel" "pod" $.Values.sentinels.pod) $) }}
       terminationGracePeriodSeconds: 30
       containers:
         - name: sentinel
@@ -197,20 +84,7 @@
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            - name: MIDSHIPS_DOMAIN
-              value: {{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
-            - name: MIDSHIPS_MASTER_NAME
-              value: {{ .Values.masterName | quote }}
-            - name: MIDSHIPS_ANNOUNCES
-              value: {{ ternary "names" "addresses" (include "redis-sentinel.implied" . | fromYaml).hasSentinelNames }}
-            # Until a failover must have come about, if one can.
-            - name: MIDSHIPS_PATIENCE_SECONDS
-              value: {{ add 30 (div (int .Values.sentinels.downAfterMilliseconds) 1000) | quote }}
-            {{- if include "redis-sentinel.siteRole" . }}
-            # Restarts pods whose background scripts are from a chart without standby support.
-            - name: MIDSHIPS_HAS_SITES
-              value: "true"
-            {{- end }}
+            {{- include "redis-sentinel.sentinelEnvironment" $ | nindent 12 }}
             {{- if $scraped }}
             - name: MIDSHIPS_EXPORTER
               value: "true"
@@ -229,7 +103,7 @@
               command: ["sh", "/scripts/sentinel-probe.sh"]
             periodSeconds: {{ ternary 1 2 $.midships.fastStartup }}
             timeoutSeconds: 5
-            failureThreshold: {{ ternary 2 1 $.midships.fastStartup | mul (60) }}
+            failureThreshold: {{ ternary 2 1 $.midships.fastStartup | mul 60 }}
           readinessProbe:
             exec:
               command: ["sh", "/scripts/sentinel-probe.sh"]
@@ -253,15 +127,7 @@
           resources:
             {{- include "redis-sentinel.resources" .Values.sentinels.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "redis-sentinel.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -294,56 +160,10 @@
               readOnly: true
             {{- end }}
         {{- if $scraped }}
-        # By the socket, which needs no TLS and which nobody else reaches.
-        - name: metrics
-          image: {{ include "redis-sentinel.image" (dict "root" . "image" .Values.metrics.image) | quote }}
-          imagePullPolicy: {{ .Values.metrics.image.pullPolicy }}
-          env:
-            - name: REDIS_ADDR
-              value: unix:///run/redis/redis.sock
-            - name: REDIS_EXPORTER_WEB_LISTEN_ADDRESS
-              value: ":9121"
-            # Whoever reaches it may name keys that it looks at.
-            - name: REDIS_EXPORTER_DISABLE_EXPORTING_KEY_VALUES
-              value: "true"
-            {{- if $exporterSignsIn }}
-            - name: REDIS_PASSWORD_FILE
-              value: /run/redis/exporter.json
-            {{- end }}
-          ports:
-            - name: metrics
-              containerPort: 9121
-          readinessProbe:
-            tcpSocket:
-              port: 9121
-            periodSeconds: 5
-          livenessProbe:
-            httpGet:
-              # By the former it reads its password anew.
-              path: {{ if $exporterSignsIn }}/-/reload{{ else }}/health{{ end }}
-              port: 9121
-            timeoutSeconds: 10
-            periodSeconds: 10
-            failureThreshold: 6
-          resources:
-            {{- include "redis-sentinel.resources" .Values.metrics.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: run
-              mountPath: /run/redis
-              readOnly: true
+        {{- include "redis-sentinel.exporterContainer" (merge (dict "exporterSignsIn" $exporterSignsIn "security" $security) $) | nindent 8 }}
         {{- end }}
         {{- range $.Values.sentinels.pod.sidecars }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         # In memory: the password stands there too.
@@ -360,29 +180,12 @@
         - name: configuration
           configMap:
             name: {{ include "redis-sentinel.fullName" . }}-configuration
-        {{- with include "redis-sentinel.passwordSecret" . }}
-        # The previous password is there while clients may still show it.
-        - name: password
-          projected:
-            defaultMode: {{ $secretMode }}
-            sources:
-              - secret:
-                  name: {{ . | quote }}
-                  items:
-                    - key: {{ include "redis-sentinel.passwordKey" $ | quote }}
-                      path: password
-              - secret:
-                  name: {{ . | quote }}
-                  optional: true
-                  items:
-                    - key: {{ printf "previous-%s" (include "redis-sentinel.passwordKey" $) | quote }}
-                      path: previous-password
-        {{- end }}
+        {{- include "redis-sentinel.passwordVolume" (merge (dict "security" $security) $) }}
         {{- if or $.Values.authentication.users $.Values.authentication.usersSecretName }}
         # Optional, so that one missing Secret does not stop the server for all users.
         - name: midships-users
           projected:
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             sources:
               {{- with $.Values.authentication.usersSecretName }}
               - secret:
@@ -406,7 +209,7 @@
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             items:
               - key: ca.crt
                 path: ca.crt
@@ -434,15 +237,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: sentinel
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "sentinel" "name" $name) $) | nindent 2 }}
 spec:
   selector:
     midships/cluster: {{ $full }}
@@ -462,15 +257,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-pods
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: sentinel
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "sentinel" "name" (print $name "-pods")) $) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -494,15 +281,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-{{ $number }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: sentinel
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "sentinel" "name" (print $name "-" $number)) $) | nindent 2 }}
 spec:
   publishNotReadyAddresses: true
   selector:
@@ -520,42 +299,15 @@ spec:
       targetPort: 26380
     {{- end }}
 {{- end }}
-{{- if $.Values.podDisruptionBudget.enabled }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: sentinel
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  maxUnavailable: {{ div (sub $.Values.sentinels.count 1) 2 | min (sub $.Values.sentinels.count $.Values.sentinels.quorum) | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "redis-sentinel.fullName" $ }}
-      midships/component: sentinel
-{{- end }}
+{{- include "redis-sentinel.disruptionBudget" (merge (dict "component" "sentinel" "name" $name "spare"
+        (div (sub $.Values.sentinels.count 1) 2 | min (sub $.Values.sentinels.count $.Values.sentinels.quorum))) $) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: sentinel
-  annotations:
-    midships/template: {{ include "redis-sentinel.sentinelTemplateDigest" . }}
-    {{- with include "redis-sentinel.protectedAnnotations" $ | fromJson }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "annotations"
+          (list (print "midships/template: " (include "redis-sentinel.sentinelTemplateDigest" .))) "component" "sentinel" "name"
+          $name "userAnnotations" (include "redis-sentinel.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}-pods
   replicas: {{ ternary 0 (int .Values.sentinels.count) $.Values.stopped }}
@@ -575,20 +327,6 @@ spec:
   template:
 {{- include "redis-sentinel.sentinelTemplate" . }}
   {{- if eq $.Values.sentinels.storage.mode "StorageClass" }}
-  volumeClaimTemplates:
-    - apiVersion: v1
-      kind: PersistentVolumeClaim
-      metadata:
-        name: data
-        labels:
-          midships/cluster: {{ include "redis-sentinel.fullName" $ }}
-      spec:
-        accessModes:
-          - {{ $.Values.sentinels.storage.accessMode }}
-        {{- with $.Values.sentinels.storage.className }}
-        storageClassName: {{ trimPrefix "-" . | quote }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ $.Values.sentinels.storage.size }}
+  {{- include "redis-sentinel.claimTemplates" (merge (dict "accessMode" $.Values.sentinels.storage.accessMode "className"
+          $.Values.sentinels.storage.className "size" $.Values.sentinels.storage.size) $) | nindent 2 }}
   {{- end }}

@@ -20,145 +20,32 @@
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis-sentinel.fullName" $ }}{{ end }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- if $.Values.server.pod.hostNetwork }}
-      hostNetwork: true
-      dnsPolicy: ClusterFirstWithHostNet
-      {{- end }}
-      {{- with $.Values.server.pod.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with $.Values.server.pod.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.server.pod.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "redis-sentinel.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.server.pod.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (999) "runAsGroup" (999) "fsGroup" (999) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "redis-sentinel.override" (list $podSecurity $.Values.podSecurityContext $.Values.server.pod.securityContext) }}
-      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
-      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
+      {{- include "redis-sentinel.podAccountAndNodes" (merge (dict "pod" $.Values.server.pod) $) }}
+      {{- $security := dict "root" $ "overrides" $.Values.server.pod "user" 999 "group" 999 "hasVolumes" true }}
+      {{- include "redis-sentinel.resolveSecurity" $security }}
       securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 999 }}
-        runAsGroup: {{ 999 }}
-        fsGroup: {{ 999 }}
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
+        {{- include "redis-sentinel.podSecurityContext" $security | nindent 8 }}
       {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
       {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis-sentinel.passwordSecret" .) }}
       {{- if or $isOnHost $exporterSignsIn }}
       initContainers:
       {{- end }}
       {{- if $isOnHost }}
-        # The kubelet makes the directory for root; only root may hand it over to the user of the server.
-        - name: owner
-          image: {{ include "redis-sentinel.serverImage" $ | quote }}
-          imagePullPolicy: {{ $.Values.server.image.pullPolicy }}
-          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 999 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 999 | int64 }}", "/data"]
-          env:
-            - name: MIDSHIPS_POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-          resources:
-            {{- include "redis-sentinel.resources" $.Values.server.resources | nindent 12 }}
-          securityContext:
-            runAsNonRoot: false
-            runAsUser: 0
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-              add:
-                - CHOWN
-          volumeMounts:
-            - name: data
-              mountPath: /data
-              subPathExpr: "{{ $.Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
+        {{- include "redis-sentinel.ownerContainer" (merge (dict "ownerImage" (include "redis-sentinel.serverImage" $)
+                "pullPolicy" $.Values.server.image.pullPolicy "resources" $.Values.server.resources "user" 999 "security"
+                $security) $) | nindent 8 }}
       {{- end }}
       {{- if $exporterSignsIn }}
-        # The exporter does not start without its file.
-        - name: metrics-password
-          image: {{ include "redis-sentinel.serverImage" . | quote }}
-          imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command: ["sh", "/scripts/exporter.sh"]
-          resources:
-            {{- include "redis-sentinel.resources" .Values.metrics.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: run
-              mountPath: /run/redis
-            - name: scripts
-              mountPath: /scripts
-              readOnly: true
-            - name: password
-              mountPath: /config/password
-              readOnly: true
+        {{- include "redis-sentinel.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
       {{- end }}
       {{- if and $.Values.server.pod.initContainers (not (or $isOnHost $exporterSignsIn)) }}
       initContainers:
       {{- end }}
         {{- range $.Values.server.pod.initContainers }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
-      {{- $zoned := ($.Values.zones).enabled }}
-      {{- if or $zoned $.Values.servers.topologySpread }}
-      topologySpreadConstraints:
-        {{- if $zoned }}
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          minDomains: {{ $.Values.zones.count | default 3 | int }}
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "redis-sentinel.fullName" $ }}
-              midships/component: server
-        {{- end }}
-        {{- range $.Values.servers.topologySpread }}
-        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
-        - topologyKey: {{ .topologyKey | quote }}
-          maxSkew: {{ int .maxSkew }}
-          whenUnsatisfiable: {{ .whenUnsatisfiable }}
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "redis-sentinel.fullName" $ }}
-              midships/component: server
-        {{- end }}
-        {{- end }}
-      {{- end }}
+      {{- include "redis-sentinel.topologySpread" (merge (dict "constraints" $.Values.servers.topologySpread "peers"
+              (list "midships/component: server") "spreadLabel" "midships/component: server") $) }}
       {{- $strict := $.Values.servers.antiAffinity }}
       {{- if $.Values.server.pod.affinity }}
       affinity:
@@ -206,20 +93,7 @@
                   fieldPath: metadata.name
             - name: MIDSHIPS_KEEPS
               value: {{ ternary "nothing" (ternary "append-only" "snapshots" (eq (include "redis-sentinel.hasAppendOnlyFile" .) "yes")) (eq .Values.persistence.mode "None") }}
-            - name: MIDSHIPS_DOMAIN
-              value: {{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
-            - name: MIDSHIPS_MASTER_NAME
-              value: {{ .Values.masterName | quote }}
-            - name: MIDSHIPS_ANNOUNCES
-              value: {{ ternary "names" "addresses" (include "redis-sentinel.implied" . | fromYaml).hasSentinelNames }}
-            # Until a failover must have come about, if one can.
-            - name: MIDSHIPS_PATIENCE_SECONDS
-              value: {{ add 30 (div (int .Values.sentinels.downAfterMilliseconds) 1000) | quote }}
-            {{- if include "redis-sentinel.siteRole" . }}
-            # Restarts pods whose background scripts are from a chart without standby support.
-            - name: MIDSHIPS_HAS_SITES
-              value: "true"
-            {{- end }}
+            {{- include "redis-sentinel.sentinelEnvironment" $ | nindent 12 }}
             {{- if .Values.logFiles.enabled }}
             - name: MIDSHIPS_LOG_FILE_BYTES
               value: {{ mul .Values.logFiles.sizeMegabytes 262144 | quote }}
@@ -276,15 +150,7 @@
           resources:
             {{- include "redis-sentinel.resources" .Values.server.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "redis-sentinel.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -320,56 +186,10 @@
             {{- toYaml . | nindent 12 }}
             {{- end }}
         {{- if .Values.metrics.enabled }}
-        # By the socket, which needs no TLS and which nobody else reaches.
-        - name: metrics
-          image: {{ include "redis-sentinel.image" (dict "root" . "image" .Values.metrics.image) | quote }}
-          imagePullPolicy: {{ .Values.metrics.image.pullPolicy }}
-          env:
-            - name: REDIS_ADDR
-              value: unix:///run/redis/redis.sock
-            - name: REDIS_EXPORTER_WEB_LISTEN_ADDRESS
-              value: ":9121"
-            # Whoever reaches it may name keys that it looks at.
-            - name: REDIS_EXPORTER_DISABLE_EXPORTING_KEY_VALUES
-              value: "true"
-            {{- if $exporterSignsIn }}
-            - name: REDIS_PASSWORD_FILE
-              value: /run/redis/exporter.json
-            {{- end }}
-          ports:
-            - name: metrics
-              containerPort: 9121
-          readinessProbe:
-            tcpSocket:
-              port: 9121
-            periodSeconds: 5
-          livenessProbe:
-            httpGet:
-              # By the former it reads its password anew.
-              path: {{ if $exporterSignsIn }}/-/reload{{ else }}/health{{ end }}
-              port: 9121
-            timeoutSeconds: 10
-            periodSeconds: 10
-            failureThreshold: 6
-          resources:
-            {{- include "redis-sentinel.resources" .Values.metrics.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: run
-              mountPath: /run/redis
-              readOnly: true
+        {{- include "redis-sentinel.exporterContainer" (merge (dict "exporterSignsIn" $exporterSignsIn "security" $security) $) | nindent 8 }}
         {{- end }}
         {{- range $.Values.server.pod.sidecars }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         # In memory: the password stands there too.
@@ -386,29 +206,12 @@
         - name: configuration
           configMap:
             name: {{ include "redis-sentinel.fullName" . }}-configuration
-        {{- with include "redis-sentinel.passwordSecret" . }}
-        # The previous password is there while clients may still show it.
-        - name: password
-          projected:
-            defaultMode: {{ $secretMode }}
-            sources:
-              - secret:
-                  name: {{ . | quote }}
-                  items:
-                    - key: {{ include "redis-sentinel.passwordKey" $ | quote }}
-                      path: password
-              - secret:
-                  name: {{ . | quote }}
-                  optional: true
-                  items:
-                    - key: {{ printf "previous-%s" (include "redis-sentinel.passwordKey" $) | quote }}
-                      path: previous-password
-        {{- end }}
+        {{- include "redis-sentinel.passwordVolume" (merge (dict "security" $security) $) }}
         {{- if or $.Values.authentication.users $.Values.authentication.usersSecretName }}
         # Optional, so that one missing Secret does not stop the server for all users.
         - name: midships-users
           projected:
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             sources:
               {{- with $.Values.authentication.usersSecretName }}
               - secret:
@@ -432,7 +235,7 @@
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             items:
               - key: ca.crt
                 path: ca.crt
@@ -442,16 +245,8 @@
                 path: tls.key
 
         {{- end }}
-        {{- if eq .Values.persistence.storage.mode "EmptyDir" }}
-        - name: data
-          emptyDir:
-            sizeLimit: {{ .Values.persistence.storage.size }}
-        {{- else if eq .Values.persistence.storage.mode "HostPath" }}
-        - name: data
-          hostPath:
-            path: {{ .Values.persistence.storage.hostPath | quote }}
-            type: DirectoryOrCreate
-        {{- end }}
+        {{- include "redis-sentinel.dataVolume" (merge (dict "hostPath" $.Values.persistence.storage.hostPath "mode"
+                $.Values.persistence.storage.mode "size" $.Values.persistence.storage.size) $) }}
         {{- with .Values.server.pod.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -467,15 +262,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $full }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "server" "name" $full) $) | nindent 2 }}
 spec:
   selector:
     midships/cluster: {{ $full }}
@@ -495,15 +282,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-pods
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "server" "name" (print $name "-pods")) $) | nindent 2 }}
 spec:
   clusterIP: None
   # Also before they are ready: that is when they look for the master.
@@ -528,15 +307,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-{{ $number }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "component" "server" "name" (print $name "-" $number)) $) | nindent 2 }}
 spec:
   publishNotReadyAddresses: true
   selector:
@@ -554,42 +325,14 @@ spec:
       targetPort: 6380
     {{- end }}
 {{- end }}
-{{- if $.Values.podDisruptionBudget.enabled }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  maxUnavailable: {{ sub $.Values.servers.replicas $.Values.servers.minReplicas | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "redis-sentinel.fullName" $ }}
-      midships/component: server
-{{- end }}
+{{- include "redis-sentinel.disruptionBudget" (merge (dict "component" "server" "name" $name "spare" (sub $.Values.servers.replicas $.Values.servers.minReplicas)) $) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-    midships/component: server
-  annotations:
-    midships/template: {{ include "redis-sentinel.serverTemplateDigest" . }}
-    {{- with include "redis-sentinel.protectedAnnotations" $ | fromJson }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "annotations"
+          (list (print "midships/template: " (include "redis-sentinel.serverTemplateDigest" .))) "component" "server" "name" $name
+          "userAnnotations" (include "redis-sentinel.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}-pods
   replicas: {{ ternary 0 (add (int .Values.servers.replicas) 1) $.Values.stopped }}
@@ -610,20 +353,6 @@ spec:
   template:
 {{- include "redis-sentinel.serverTemplate" . }}
   {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
-  volumeClaimTemplates:
-    - apiVersion: v1
-      kind: PersistentVolumeClaim
-      metadata:
-        name: data
-        labels:
-          midships/cluster: {{ include "redis-sentinel.fullName" $ }}
-      spec:
-        accessModes:
-          - {{ $.Values.persistence.storage.accessMode }}
-        {{- with $.Values.persistence.storage.className }}
-        storageClassName: {{ trimPrefix "-" . | quote }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ $.Values.persistence.storage.size }}
+  {{- include "redis-sentinel.claimTemplates" (merge (dict "accessMode" $.Values.persistence.storage.accessMode "className"
+          $.Values.persistence.storage.className "size" $.Values.persistence.storage.size) $) | nindent 2 }}
   {{- end }}

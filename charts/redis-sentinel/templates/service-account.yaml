@@ -3,27 +3,15 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "redis-sentinel.fullName" $ }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-  {{- with include "redis-sentinel.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "name" (include "redis-sentinel.fullName" $) "userAnnotations"
+          (include "redis-sentinel.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 {{- if and $.Values.serviceAccount.create (not (eq $.Values.serviceAccount.name "" (include "redis-sentinel.fullName" $))) }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ quote $.Values.serviceAccount.name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis-sentinel.labels" $ | nindent 4 }}
-  {{- with include "redis-sentinel.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-sentinel.metadata" (merge (dict "name" (quote $.Values.serviceAccount.name) "userAnnotations"
+          (include "redis-sentinel.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 {{- end }}

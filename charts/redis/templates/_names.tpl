@@ -76,265 +76,7 @@ limits:
 
 {{/* What the version implies. */}}
 {{- define "redis.implied" -}}
-{{- if eq .Values.version "Redis 5.0.6" }}
-repository: library/redis
-tag: "5.0.6"
-hasUsers: False
-hasFunctions: False
-hasBundledModules: False
-loadsBundledModules: False
-warning: "this release runs Redis 5.0.6, which gets no security fixes. To get them, set version to Redis 8.8, for example; back up first, because older versions cannot read upgraded data."
-hasTls: False
-hasThreads: False
-hasLazyDeletes: False
-hasLazyFlushes: False
-hasHostnames: False
-hasSentinelNames: False
-announcesTlsPort: False
-{{- end }}
-{{- if eq .Values.version "Redis 6.0" }}
-repository: library/redis
-tag: "6.0"
-hasUsers: True
-hasFunctions: False
-hasBundledModules: False
-loadsBundledModules: False
-warning: "this release runs Redis 6.0, which gets no security fixes. To get them, set version to Redis 8.8, for example; back up first, because older versions cannot read upgraded data."
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: False
-hasHostnames: False
-hasSentinelNames: False
-announcesTlsPort: False
-{{- end }}
-{{- if eq .Values.version "Redis 6.2" }}
-repository: library/redis
-tag: "6.2"
-hasUsers: True
-hasFunctions: False
-hasBundledModules: False
-loadsBundledModules: False
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: False
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Redis 7.0" }}
-repository: library/redis
-tag: "7.0"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: False
-loadsBundledModules: False
-warning: "this release runs Redis 7.0, which gets no security fixes. To get them, set version to Redis 8.8, for example; back up first, because older versions cannot read upgraded data."
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Redis 7.2" }}
-repository: library/redis
-tag: "7.2"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: False
-loadsBundledModules: False
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Redis 7.4" }}
-repository: library/redis
-tag: "7.4"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: False
-loadsBundledModules: False
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Redis 8.0" }}
-repository: library/redis
-tag: "8.0"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: True
-loadsBundledModules: False
-warning: "this release runs Redis 8.0, which gets no security fixes. To get them, set version to Redis 8.8, for example; back up first, because older versions cannot read upgraded data."
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Redis 8.2" }}
-repository: library/redis
-tag: "8.2"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: True
-loadsBundledModules: True
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Redis 8.4" }}
-repository: library/redis
-tag: "8.4"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: True
-loadsBundledModules: True
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Redis 8.6" }}
-repository: library/redis
-tag: "8.6"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: True
-loadsBundledModules: True
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Redis 8.8" }}
-repository: library/redis
-tag: "8.8"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: True
-loadsBundledModules: True
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Redis 8.10" }}
-repository: library/redis
-tag: "8.10"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: True
-loadsBundledModules: True
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Valkey 7.2" }}
-repository: valkey/valkey
-tag: "7.2"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: False
-loadsBundledModules: False
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Valkey 8.0" }}
-repository: valkey/valkey
-tag: "8.0"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: False
-loadsBundledModules: False
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Valkey 8.1" }}
-repository: valkey/valkey
-tag: "8.1"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: False
-loadsBundledModules: False
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Valkey 9.0" }}
-repository: valkey/valkey
-tag: "9.0"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: False
-loadsBundledModules: False
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
-{{- if eq .Values.version "Valkey 9.1" }}
-repository: valkey/valkey
-tag: "9.1"
-hasUsers: True
-hasFunctions: True
-hasBundledModules: False
-loadsBundledModules: False
-hasTls: True
-hasThreads: True
-hasLazyDeletes: True
-hasLazyFlushes: True
-hasHostnames: True
-hasSentinelNames: True
-announcesTlsPort: True
-{{- end }}
+{{- with get .midships.versions (toString .Values.version) }}{{ toYaml . }}{{ end }}
 {{- end }}
 
 {{/* The module lines of redis.conf. modules.sh expands the comment, because only the image knows its modules. */}}
@@ -351,7 +93,8 @@ loadmodule {{ . }}
 {{- define "redis.accessSettings" }}
 {{- $variants := dict "EVAL" (list "EVAL" "EVALSHA") "FCALL" (list) }}
 {{- if (include "redis.implied" . | fromYaml).hasFunctions }}
-{{- $variants = dict "EVAL" (list "EVAL" "EVAL_RO" "EVALSHA" "EVALSHA_RO") "EVALSHA" (list "EVALSHA" "EVALSHA_RO") "FCALL" (list "FCALL" "FCALL_RO") "SORT" (list "SORT" "SORT_RO") }}
+{{- $variants = dict "EVAL" (list "EVAL" "EVAL_RO" "EVALSHA" "EVALSHA_RO") "EVALSHA" (list "EVALSHA" "EVALSHA_RO") "FCALL"
+    (list "FCALL" "FCALL_RO") "SORT" (list "SORT" "SORT_RO") }}
 {{- end }}
 {{- $disabled := list }}
 {{- range .Values.tuning.disabledCommands }}
@@ -410,7 +153,8 @@ tls:
 {{- $capacity := div $size (ternary 2 3 (eq .Values.persistence.mode "Snapshots")) }}
 {{- $isSmall := and (le $limit 1024) (ge $size 256) (ne .Values.persistence.mode "None") (ne .Values.persistence.storage.mode "HostPath") }}
 {{- if and $isSmall (not (int .Values.memory.percent)) (lt $capacity $data) }}
-{{- $_ := set .midships "warnings" (append .midships.warnings (printf "maxmemory is %d MB instead of %d MB, to fit the volume. Raise persistence.storage.size to use all of it." $capacity $data)) }}
+{{- $_ := set .midships "warnings" (append .midships.warnings (printf
+        "maxmemory is %d MB instead of %d MB, to fit the volume. Raise persistence.storage.size to use all of it." $capacity $data)) }}
 {{- $data = $capacity }}
 {{- end }}
 {{- $data }}
@@ -434,7 +178,8 @@ tls:
 
 {{/* The Secret with the password; nothing where there is none. */}}
 {{- define "redis.passwordSecret" -}}
-{{- if eq .Values.authentication.source "Generated" }}{{ include "redis.fullName" . }}-password{{ else if eq .Values.authentication.source "Secret" }}{{ .Values.authentication.secretName }}{{ end }}
+{{- if eq .Values.authentication.source "Generated" }}{{ include "redis.fullName" . }}-password{{ else if eq
+    .Values.authentication.source "Secret" }}{{ .Values.authentication.secretName }}{{ end }}
 {{- end }}
 
 {{/* The key in it. */}}

@@ -10,7 +10,10 @@
 {{- $live := lookup "cert-manager.io/v1" "Certificate" .Release.Namespace $name }}
 {{- $issuer := dig "spec" "issuerRef" (dict) $live }}
 {{- if and (dig "status" "revision" 0 $live) (ne (print $issuer.kind "/" $issuer.name) (print .Values.tls.issuerRef.kind "/" .Values.tls.issuerRef.name)) }}
-{{- fail (printf "tls.issuerRef: the running servers trust only the CA of %s %s. If the new issuer has the same CA, run `kubectl delete certificate %s -n %s` first; the Secret stays. Otherwise change the issuer together with stopped=true." $issuer.kind $issuer.name $name .Release.Namespace) }}
+{{- fail (printf (print
+        "tls.issuerRef: the running servers trust only the CA of %s %s. If the new issuer has the same CA, run `kubectl delete "
+        "certificate %s -n %s` first; the Secret stays. Otherwise change the issuer together with stopped=true.") $issuer.kind
+      $issuer.name $name .Release.Namespace) }}
 {{- end }}
 {{- end }}
 {{- $services := list (print $name "") (print $name "-server") (print $name "-outside") }}
@@ -33,14 +36,7 @@
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 spec:
   secretName: {{ quote .Values.tls.secretName }}
   issuerRef:

@@ -99,15 +99,7 @@ backend standby-tls
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: haproxy
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "component" "haproxy" "name" $name) $) | nindent 2 }}
 data:
   haproxy.cfg: |
     {{- include "redis.haproxyConfiguration" . | trim | nindent 4 }}
@@ -115,15 +107,8 @@ data:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: haproxy
-  {{- with merge (dict) $.Values.haproxy.service.annotations $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "component" "haproxy" "name" $name "userAnnotations"
+          (merge (dict) $.Values.haproxy.service.annotations $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   type: {{ .Values.haproxy.service.type }}
   {{- if eq .Values.haproxy.service.type "LoadBalancer" }}
@@ -155,41 +140,12 @@ spec:
       nodePort: {{ int $.Values.haproxy.service.tlsNodePort }}
       {{- end }}
     {{- end }}
-{{- if $.Values.podDisruptionBudget.enabled }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: haproxy
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  maxUnavailable: {{ sub $.Values.haproxy.replicas 1 | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "redis.fullName" $ }}
-      midships/component: haproxy
-{{- end }}
+{{- include "redis.disruptionBudget" (merge (dict "component" "haproxy" "name" $name "spare" (sub $.Values.haproxy.replicas 1)) $) }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: haproxy
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "component" "haproxy" "name" $name) $) | nindent 2 }}
 spec:
   replicas: {{ ternary 0 (int .Values.haproxy.replicas) $.Values.stopped }}
   # One goes when another one has come.
@@ -217,101 +173,19 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis.fullName" $ }}{{ end }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- if $.Values.haproxy.pod.hostNetwork }}
-      hostNetwork: true
-      dnsPolicy: ClusterFirstWithHostNet
-      {{- end }}
-      {{- with $.Values.haproxy.pod.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with $.Values.haproxy.pod.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.haproxy.pod.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $zoned := false }}
-      {{- if or $zoned $.Values.haproxy.pod.topologySpread }}
-      topologySpreadConstraints:
-        {{- range $.Values.haproxy.pod.topologySpread }}
-        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
-        - topologyKey: {{ .topologyKey | quote }}
-          maxSkew: {{ int .maxSkew }}
-          whenUnsatisfiable: {{ .whenUnsatisfiable }}
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "redis.fullName" $ }}
-              midships/component: haproxy
-        {{- end }}
-        {{- end }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "redis.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.haproxy.pod.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (99) "runAsGroup" (99) "fsGroup" (99) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "redis.override" (list $podSecurity $.Values.podSecurityContext $.Values.haproxy.pod.securityContext) }}
-      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
-      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
+      {{- include "redis.podAccountAndNodes" (merge (dict "pod" $.Values.haproxy.pod) $) }}
+      {{- include "redis.topologySpread" (merge (dict "constraints" $.Values.haproxy.pod.topologySpread "peers" (list "midships/component: haproxy")) $) }}
+      {{- $security := dict "root" $ "overrides" $.Values.haproxy.pod "user" 99 "group" 99 "hasVolumes" true }}
+      {{- include "redis.resolveSecurity" $security }}
       securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 99 }}
-        runAsGroup: {{ 99 }}
-        fsGroup: {{ 99 }}
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
-      {{- $strict := .Values.haproxy.pod.antiAffinity }}
-      {{- if .Values.haproxy.pod.affinity }}
-      affinity:
-        {{- toYaml .Values.haproxy.pod.affinity | nindent 8 }}
-      {{- else if ne $strict "None" }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq $strict "Hard" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels:
-                  midships/cluster: {{ include "redis.fullName" $ }}
-                  midships/component: haproxy
-
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    midships/cluster: {{ include "redis.fullName" $ }}
-                    midships/component: haproxy
-
-          {{- end }}
-      {{- end }}
+        {{- include "redis.podSecurityContext" $security | nindent 8 }}
+      {{- include "redis.affinity" (merge (dict "peers" "midships/component: haproxy" "pod" $.Values.haproxy.pod) $) }}
       terminationGracePeriodSeconds: 40
-      {{- if and $.Values.haproxy.pod.initContainers (not (false)) }}
+      {{- if $.Values.haproxy.pod.initContainers }}
       initContainers:
       {{- end }}
         {{- range $.Values.haproxy.pod.initContainers }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       containers:
         - name: haproxy
@@ -352,15 +226,7 @@ spec:
           resources:
             {{- include "redis.resources" .Values.haproxy.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "redis.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: scripts
               mountPath: /scripts
@@ -381,7 +247,7 @@ spec:
               readOnly: true
             {{- end }}
         {{- range $.Values.haproxy.pod.sidecars }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         - name: scripts
@@ -390,24 +256,7 @@ spec:
         - name: configuration
           configMap:
             name: {{ $name }}
-        {{- with include "redis.passwordSecret" . }}
-        # The previous password is there while clients may still show it.
-        - name: password
-          projected:
-            defaultMode: {{ $secretMode }}
-            sources:
-              - secret:
-                  name: {{ . | quote }}
-                  items:
-                    - key: {{ include "redis.passwordKey" $ | quote }}
-                      path: password
-              - secret:
-                  name: {{ . | quote }}
-                  optional: true
-                  items:
-                    - key: {{ printf "previous-%s" (include "redis.passwordKey" $) | quote }}
-                      path: previous-password
-        {{- end }}
+        {{- include "redis.passwordVolume" (merge (dict "security" $security) $) }}
         {{- if include "redis.passwordSecret" . }}
         # In memory: the password stands there too.
         - name: run
@@ -419,7 +268,7 @@ spec:
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             items:
               - key: ca.crt
                 path: ca.crt

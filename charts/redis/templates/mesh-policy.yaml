@@ -5,14 +5,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ $name }}-mesh
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "name" (print $name "-mesh")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -24,38 +17,12 @@ spec:
   policyTypes:
     - Ingress
   ingress:
-    - from:
-        {{- range .Values.networkPolicy.clients }}
-        {{- with .cidr }}
-        - ipBlock:
-            cidr: {{ quote . }}
-        {{- end }}
-        {{- if or .pods .namespaces }}
-        - podSelector:
-            {{- if .pods }}
-            matchLabels:
-              {{- toYaml .pods | nindent 14 }}
-            {{- else }} {}
-            {{- end }}
-          {{- with .namespaces }}
-          namespaceSelector:
-            matchLabels:
-              {{- toYaml . | nindent 14 }}
-          {{- end }}
-        {{- end }}
-        {{- else }}
-        - namespaceSelector: {}
-        {{- end }}
+    {{- include "redis.allowedClients" $ | nindent 4 }}
         - podSelector:
             matchLabels:
               midships/cluster: {{ $name }}
       ports:
         - port: 15008
         - port: 4143
-    # Istio ambient mode rewrites the source of kubelet probes to these addresses.
-    - from:
-        - ipBlock:
-            cidr: 169.254.7.127/32
-        - ipBlock:
-            cidr: fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128
+    {{- include "redis.meshProbes" $ | nindent 4 }}
 {{- end }}

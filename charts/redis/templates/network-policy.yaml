@@ -4,14 +4,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "redis.fullName" $ }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "name" (include "redis.fullName" $)) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -27,28 +20,7 @@ spec:
       ports:
         - port: 6379
         - port: 6380
-    - from:
-        {{- range .Values.networkPolicy.clients }}
-        {{- with .cidr }}
-        - ipBlock:
-            cidr: {{ quote . }}
-        {{- end }}
-        {{- if or .pods .namespaces }}
-        - podSelector:
-            {{- if .pods }}
-            matchLabels:
-              {{- toYaml .pods | nindent 14 }}
-            {{- else }} {}
-            {{- end }}
-          {{- with .namespaces }}
-          namespaceSelector:
-            matchLabels:
-              {{- toYaml . | nindent 14 }}
-          {{- end }}
-        {{- end }}
-        {{- else }}
-        - namespaceSelector: {}
-        {{- end }}
+    {{- include "redis.allowedClients" $ | nindent 4 }}
         {{- if .Values.networkPolicy.clients }}
         - podSelector:
             matchLabels:
@@ -65,14 +37,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "redis.fullName" $ }}-haproxy
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "name" (print (include "redis.fullName" $) "-haproxy")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -82,28 +47,7 @@ spec:
     - Ingress
   ingress:
     {{- if eq .Values.haproxy.service.type "ClusterIP" }}
-    - from:
-        {{- range .Values.networkPolicy.clients }}
-        {{- with .cidr }}
-        - ipBlock:
-            cidr: {{ quote . }}
-        {{- end }}
-        {{- if or .pods .namespaces }}
-        - podSelector:
-            {{- if .pods }}
-            matchLabels:
-              {{- toYaml .pods | nindent 14 }}
-            {{- else }} {}
-            {{- end }}
-          {{- with .namespaces }}
-          namespaceSelector:
-            matchLabels:
-              {{- toYaml . | nindent 14 }}
-          {{- end }}
-        {{- end }}
-        {{- else }}
-        - namespaceSelector: {}
-        {{- end }}
+    {{- include "redis.allowedClients" $ | nindent 4 }}
       ports:
         - port: 6379
         - port: 6380
@@ -120,14 +64,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "redis.fullName" $ }}-outside
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "name" (print (include "redis.fullName" $) "-outside")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -146,14 +83,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "redis.fullName" $ }}-metrics
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "name" (print (include "redis.fullName" $) "-metrics")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -171,14 +101,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "redis.fullName" $ }}-hook
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "name" (print (include "redis.fullName" $) "-hook")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:

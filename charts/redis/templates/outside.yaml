@@ -5,15 +5,8 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "redis.fullName" $ }}-outside
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with merge (dict) $.Values.outside.annotations $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "component" "server" "name" (print (include "redis.fullName" $) "-outside")
+          "userAnnotations" (merge (dict) $.Values.outside.annotations $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   type: {{ .Values.outside.type }}
   {{- if not $isNodePort }}

@@ -12,56 +12,13 @@ spec:
   activeDeadlineSeconds: {{ ternary (include "redis.deadlineSeconds" .) 240 .midships.isLive }}
   ttlSecondsAfterFinished: 86400
   template:
-    metadata:
-      labels:
-        {{- include "redis.podLabels" . | nindent 8 }}
-        midships/component: hook
-        {{- with .Values.hook.labels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      {{- with include "redis.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
-      annotations:
-        {{- . | nindent 8 }}
-      {{- end }}
+    {{- include "redis.hookPodMetadata" $ | nindent 4 }}
     spec:
-      restartPolicy: Never
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ $name }}-preflight
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      terminationGracePeriodSeconds: 20
-      {{- with $.Values.hook.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.hook.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "redis.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "redis.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
+      {{- include "redis.hookPodStart" (merge (dict "account" (print $name "-preflight")) $) | nindent 6 }}
+      {{- $security := dict "root" $ "overrides" $.Values.hook "user" 65532 "group" 65532 }}
+      {{- include "redis.resolveSecurity" $security }}
       securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 65532 }}
-        runAsGroup: {{ 65532 }}
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
+        {{- include "redis.podSecurityContext" $security | nindent 8 }}
       containers:
         - name: hook
           image: {{ include "redis.serverImage" . | quote }}
@@ -98,15 +55,7 @@ spec:
           resources:
             {{- include "redis.resources" .Values.hook.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "redis.containerSecurityContext" $security | nindent 12 }}
       {{- $secrets := dict }}
       {{- if $secret }}
       {{- $_ := set $secrets "secret" $secret }}
@@ -141,7 +90,8 @@ spec:
 {{- $own := (include "redis.preflightJob" . | fromYaml).spec.template.spec }}
 {{- $check := set (first $own.containers) "name" "preflight" }}
 {{- $_ := set $check "command" (append (initial $check.command) (print "[ ! -e /config/applied/revision ] || exit 0\n" (last $check.command))) }}
-{{- $mounts := list (dict "name" "applied" "mountPath" "/config/applied" "readOnly" true) (dict "name" "no-token" "mountPath" "/var/run/secrets/kubernetes.io/serviceaccount" "readOnly" true) }}
+{{- $mounts := list (dict "name" "applied" "mountPath" "/config/applied" "readOnly" true)
+    (dict "name" "no-token" "mountPath" "/var/run/secrets/kubernetes.io/serviceaccount" "readOnly" true) }}
 {{- $volumes := list (dict "name" "applied" "configMap" (dict "name" (print (include "redis.fullName" .) "-after") "optional" true)) (dict "name" "no-token" "emptyDir" (dict)) }}
 {{- $_ := set $pod "containers" (append $pod.containers (set $check "volumeMounts" (concat $check.volumeMounts $mounts))) }}
 {{- $_ := set $pod "volumes" (concat $pod.volumes $own.volumes $volumes) }}
@@ -153,40 +103,16 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}-preflight
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: {{ if not $.midships.mergesPreflight }}pre-install,{{ end }}pre-upgrade
-    helm.sh/hook-weight: "-7"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis.hookMetadata" (merge (dict "events"
+          (ternary "pre-install,pre-upgrade" "pre-upgrade" (not $.midships.mergesPreflight)) "hookName" (print $name "-preflight")
+          "isTemporary" true "weight" -7) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-preflight
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: {{ if not $.midships.mergesPreflight }}pre-install,{{ end }}pre-upgrade
-    helm.sh/hook-weight: "-6"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- if eq $logs "Always" }}
-    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
-    helm.sh/hook-output-log-policy: hook-failed
-    {{- end }}
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis.hookMetadata" (merge (dict "events"
+          (ternary "pre-install,pre-upgrade" "pre-upgrade" (not $.midships.mergesPreflight)) "hookName" (print $name "-preflight")
+          "isJob" true "isTemporary" true "weight" -6) $) | nindent 2 }}
 {{- . }}
 {{- end }}

@@ -6,7 +6,8 @@
 {{- end }}
 {{- $fullName := include "redis.fullName" . }}
 {{- $name := print $fullName "-recorder" }}
-{{- $record := dict "root" $ "command" "record" "flags" (list "--port" "9121") "account" $name "desired" (print $fullName "-after") "location" .Values.backup.destination "minutes" 0 }}
+{{- $record := dict "root" $ "command" "record" "flags" (list "--port" "9121") "account" $name "desired"
+    (print $fullName "-after") "location" .Values.backup.destination "minutes" 0 }}
 {{- $pod := set (include "redis.storeJob" $record | fromYaml).template.spec "restartPolicy" "Always" }}
 {{- $hook := set (first $pod.containers) "ports" (list (dict "name" "metrics" "containerPort" 9121)) }}
 {{- $_ := set $hook "readinessProbe" (dict "tcpSocket" (dict "port" "metrics")) }}
@@ -14,42 +15,18 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with include "redis.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "component" "hook" "name" $name "userAnnotations" (include "redis.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -64,36 +41,13 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}
-    namespace: {{ .Release.Namespace | quote }}
+  {{- include "redis.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+{{ include "redis.bindOwnRole" (merge (dict "role" $name) $) }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 spec:
   replicas: {{ ternary 0 1 $.Values.stopped }}
   # A chain has one writer.
@@ -122,82 +76,8 @@ spec:
         {{- merge (dict "midships/configuration" (toJson $settings | sha256sum)) .Values.hook.annotations | toYaml | nindent 8 }}
     spec:
       {{- toYaml $pod | nindent 6 }}
-{{- if .Values.networkPolicy.enabled }}
----
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  podSelector:
-    matchLabels:
-      midships/metrics: {{ $name }}
-  policyTypes:
-    - Ingress
-  ingress:
-    - from:
-        - namespaceSelector: {}
-      ports:
-        - port: 9121
-    {{- if .midships.serviceMesh }}
-        - port: 15008
-        - port: 4143
-    # Istio ambient mode rewrites the source of kubelet probes to these addresses.
-    - from:
-        - ipBlock:
-            cidr: 169.254.7.127/32
-        - ipBlock:
-            cidr: fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128
-    {{- end }}
-{{- end }}
+{{- include "redis.exporterPolicy" (merge (dict "name" $name) $) }}
 ---
 {{- $name := printf "%s-recorder" (include "redis.fullName" .) }}
-apiVersion: v1
-kind: Service
-metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/metrics: {{ include "redis.fullName" $ }}-recorder
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  clusterIP: None
-  selector:
-    midships/metrics: {{ include "redis.fullName" . }}-recorder
-  ports:
-    - name: metrics
-      port: 9121
-      targetPort: 9121
-{{- if .Values.metrics.serviceMonitor.enabled }}
----
-apiVersion: monitoring.coreos.com/v1
-kind: ServiceMonitor
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- merge (dict) .Values.metrics.serviceMonitor.labels (include "redis.labels" . | fromYaml) | toYaml | nindent 4 }}
-  {{- with .Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  endpoints:
-    - port: metrics
-      interval: {{ int .Values.metrics.serviceMonitor.intervalSeconds }}s
-  selector:
-    matchLabels:
-      midships/metrics: {{ include "redis.fullName" . }}-recorder
-{{- end }}
+{{ include "redis.metricsService" (merge (dict "target" (print (include "redis.fullName" $) "-recorder") "name" $name) $) }}
 {{- end }}

@@ -20,119 +20,29 @@
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis.fullName" $ }}{{ end }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- if $.Values.server.pod.hostNetwork }}
-      hostNetwork: true
-      dnsPolicy: ClusterFirstWithHostNet
-      {{- end }}
-      {{- with $.Values.server.pod.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with $.Values.server.pod.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.server.pod.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "redis.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.server.pod.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (999) "runAsGroup" (999) "fsGroup" (999) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "redis.override" (list $podSecurity $.Values.podSecurityContext $.Values.server.pod.securityContext) }}
-      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
-      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
+      {{- include "redis.podAccountAndNodes" (merge (dict "pod" $.Values.server.pod) $) }}
+      {{- $security := dict "root" $ "overrides" $.Values.server.pod "user" 999 "group" 999 "hasVolumes" true }}
+      {{- include "redis.resolveSecurity" $security }}
       securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 999 }}
-        runAsGroup: {{ 999 }}
-        fsGroup: {{ 999 }}
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
+        {{- include "redis.podSecurityContext" $security | nindent 8 }}
       {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
       {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis.passwordSecret" .) }}
       {{- if or $isOnHost $exporterSignsIn }}
       initContainers:
       {{- end }}
       {{- if $isOnHost }}
-        # The kubelet makes the directory for root; only root may hand it over to the user of the server.
-        - name: owner
-          image: {{ include "redis.serverImage" $ | quote }}
-          imagePullPolicy: {{ $.Values.server.image.pullPolicy }}
-          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 999 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 999 | int64 }}", "/data"]
-          env:
-            - name: MIDSHIPS_POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-          resources:
-            {{- include "redis.resources" $.Values.server.resources | nindent 12 }}
-          securityContext:
-            runAsNonRoot: false
-            runAsUser: 0
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-              add:
-                - CHOWN
-          volumeMounts:
-            - name: data
-              mountPath: /data
-              subPathExpr: "{{ $.Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
+        {{- include "redis.ownerContainer" (merge (dict "ownerImage" (include "redis.serverImage" $) "pullPolicy"
+                $.Values.server.image.pullPolicy "resources" $.Values.server.resources "user" 999 "security" $security) $) |
+            nindent 8 }}
       {{- end }}
       {{- if $exporterSignsIn }}
-        # The exporter does not start without its file.
-        - name: metrics-password
-          image: {{ include "redis.serverImage" . | quote }}
-          imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command: ["sh", "/scripts/exporter.sh"]
-          resources:
-            {{- include "redis.resources" .Values.metrics.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: run
-              mountPath: /run/redis
-            - name: scripts
-              mountPath: /scripts
-              readOnly: true
-            - name: password
-              mountPath: /config/password
-              readOnly: true
+        {{- include "redis.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
       {{- end }}
       {{- if and $.Values.server.pod.initContainers (not (or $isOnHost $exporterSignsIn)) }}
       initContainers:
       {{- end }}
         {{- range $.Values.server.pod.initContainers }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       {{- with .Values.server.pod.affinity }}
       affinity:
@@ -201,15 +111,7 @@
           resources:
             {{- include "redis.resources" .Values.server.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "redis.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -245,56 +147,10 @@
             {{- toYaml . | nindent 12 }}
             {{- end }}
         {{- if .Values.metrics.enabled }}
-        # By the socket, which needs no TLS and which nobody else reaches.
-        - name: metrics
-          image: {{ include "redis.image" (dict "root" . "image" .Values.metrics.image) | quote }}
-          imagePullPolicy: {{ .Values.metrics.image.pullPolicy }}
-          env:
-            - name: REDIS_ADDR
-              value: unix:///run/redis/redis.sock
-            - name: REDIS_EXPORTER_WEB_LISTEN_ADDRESS
-              value: ":9121"
-            # Whoever reaches it may name keys that it looks at.
-            - name: REDIS_EXPORTER_DISABLE_EXPORTING_KEY_VALUES
-              value: "true"
-            {{- if $exporterSignsIn }}
-            - name: REDIS_PASSWORD_FILE
-              value: /run/redis/exporter.json
-            {{- end }}
-          ports:
-            - name: metrics
-              containerPort: 9121
-          readinessProbe:
-            tcpSocket:
-              port: 9121
-            periodSeconds: 5
-          livenessProbe:
-            httpGet:
-              # By the former it reads its password anew.
-              path: {{ if $exporterSignsIn }}/-/reload{{ else }}/health{{ end }}
-              port: 9121
-            timeoutSeconds: 10
-            periodSeconds: 10
-            failureThreshold: 6
-          resources:
-            {{- include "redis.resources" .Values.metrics.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: run
-              mountPath: /run/redis
-              readOnly: true
+        {{- include "redis.exporterContainer" (merge (dict "exporterSignsIn" $exporterSignsIn "security" $security) $) | nindent 8 }}
         {{- end }}
         {{- range $.Values.server.pod.sidecars }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         # In memory: the password stands there too.
@@ -311,29 +167,12 @@
         - name: configuration
           configMap:
             name: {{ include "redis.fullName" . }}-configuration
-        {{- with include "redis.passwordSecret" . }}
-        # The previous password is there while clients may still show it.
-        - name: password
-          projected:
-            defaultMode: {{ $secretMode }}
-            sources:
-              - secret:
-                  name: {{ . | quote }}
-                  items:
-                    - key: {{ include "redis.passwordKey" $ | quote }}
-                      path: password
-              - secret:
-                  name: {{ . | quote }}
-                  optional: true
-                  items:
-                    - key: {{ printf "previous-%s" (include "redis.passwordKey" $) | quote }}
-                      path: previous-password
-        {{- end }}
+        {{- include "redis.passwordVolume" (merge (dict "security" $security) $) }}
         {{- if or $.Values.authentication.users $.Values.authentication.usersSecretName }}
         # Optional, so that one missing Secret does not stop the server for all users.
         - name: midships-users
           projected:
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             sources:
               {{- with $.Values.authentication.usersSecretName }}
               - secret:
@@ -357,7 +196,7 @@
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             items:
               - key: ca.crt
                 path: ca.crt
@@ -367,16 +206,8 @@
                 path: tls.key
 
         {{- end }}
-        {{- if eq .Values.persistence.storage.mode "EmptyDir" }}
-        - name: data
-          emptyDir:
-            sizeLimit: {{ .Values.persistence.storage.size }}
-        {{- else if eq .Values.persistence.storage.mode "HostPath" }}
-        - name: data
-          hostPath:
-            path: {{ .Values.persistence.storage.hostPath | quote }}
-            type: DirectoryOrCreate
-        {{- end }}
+        {{- include "redis.dataVolume" (merge (dict "hostPath" $.Values.persistence.storage.hostPath "mode"
+                $.Values.persistence.storage.mode "size" $.Values.persistence.storage.size) $) }}
         {{- with .Values.server.pod.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -390,15 +221,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "redis.fullName" $ }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "component" "server" "name" (include "redis.fullName" $)) $) | nindent 2 }}
 spec:
   selector:
     midships/cluster: {{ include "redis.fullName" . }}
@@ -418,15 +241,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "component" "server" "name" $name) $) | nindent 2 }}
 spec:
   clusterIP: None
   # Operations reach a server that loads its data too.
@@ -449,16 +264,9 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-    midships/component: server
-  annotations:
-    midships/template: {{ include "redis.serverTemplateDigest" . }}
-    {{- with include "redis.protectedAnnotations" $ | fromJson }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "redis.metadata" (merge (dict "annotations"
+          (list (print "midships/template: " (include "redis.serverTemplateDigest" .))) "component" "server" "name" $name
+          "userAnnotations" (include "redis.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ ternary 0 1 $.Values.stopped }}
@@ -477,20 +285,6 @@ spec:
   template:
 {{- include "redis.serverTemplate" . }}
   {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
-  volumeClaimTemplates:
-    - apiVersion: v1
-      kind: PersistentVolumeClaim
-      metadata:
-        name: data
-        labels:
-          midships/cluster: {{ include "redis.fullName" $ }}
-      spec:
-        accessModes:
-          - {{ $.Values.persistence.storage.accessMode }}
-        {{- with $.Values.persistence.storage.className }}
-        storageClassName: {{ trimPrefix "-" . | quote }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ $.Values.persistence.storage.size }}
+  {{- include "redis.claimTemplates" (merge (dict "accessMode" $.Values.persistence.storage.accessMode "className"
+          $.Values.persistence.storage.className "size" $.Values.persistence.storage.size) $) | nindent 2 }}
   {{- end }}

@@ -3,27 +3,14 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "redis.fullName" $ }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-  {{- with include "redis.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "name" (include "redis.fullName" $) "userAnnotations" (include "redis.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 {{- if and $.Values.serviceAccount.create (not (eq $.Values.serviceAccount.name "" (include "redis.fullName" $))) }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ quote $.Values.serviceAccount.name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "redis.labels" $ | nindent 4 }}
-  {{- with include "redis.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis.metadata" (merge (dict "name" (quote $.Values.serviceAccount.name) "userAnnotations"
+          (include "redis.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 {{- end }}

@@ -44,7 +44,11 @@
 {{- $reference := include "rocketmq-topic-transfer.image" (dict "root" . "image" $image) }}
 {{- if and (regexMatch `^(([a-z0-9-]+\.)?docker\.io/)?midships/hook:[^@]+$` $reference) (ne $image.pullPolicy "Never") }}
   {{- $_ := set $image "pullPolicy" "Never" }}
-  {{- $message := printf "hook.image: %s is a placeholder and is never pulled. Use `midships install`, or run `midships publish` with --with-images or --hook-image and install the published chart (docs/platform/publishing.md), or set hook.image.repository to your own copy. If the image is preloaded on every node, set hook.image.pullPolicy to Never." $reference }}
+  {{- $message := printf (print
+        "hook.image: %s is a placeholder and is never pulled. Use `midships install`, or run `midships publish` with "
+        "--with-images or --hook-image and install the published chart (docs/platform/publishing.md), or set "
+        "hook.image.repository to your own copy. If the image is preloaded on every node, set hook.image.pullPolicy to Never.")
+      $reference }}
   {{- $old := dig "data" "desired.json" "{}" .midships.installed | fromJson | dig "values" (dict) }}
   {{- $isInUse := and (eq (dig "hook" "image" "repository" "" $old) $image.repository) (eq (get $old "imageRegistry") .Values.imageRegistry) }}
   {{- if and .midships.isLive (not $isInUse) }}
@@ -59,7 +63,10 @@
 {{- $name := include "rocketmq-topic-transfer.fullName" . }}
 {{- $taken := default (dict) .Release.midshipsNames }}
 {{- with get $taken $name }}
-{{- fail (printf "nameOverride: the subcharts %s and %s would both name their objects %s. Set nameOverride or fullnameOverride for one of them, for example %s.nameOverride=%s. In an existing release, the subchart that keeps its name keeps the data." $.Chart.Name . $name . (kebabcase .)) }}
+{{- fail (printf (print
+        "nameOverride: the subcharts %s and %s would both name their objects %s. Set nameOverride or fullnameOverride for one "
+        "of them, for example %s.nameOverride=%s. In an existing release, the subchart that keeps its name keeps the data.")
+      $.Chart.Name . $name . (kebabcase .)) }}
 {{- end }}
 {{- $_ := set .Release "midshipsNames" (set $taken $name .Chart.Name) }}
 {{- end }}
@@ -69,9 +76,13 @@
 {{- range .midships.configMaps }}
 {{- $old := dig "data" "desired.json" "{}" . | fromJson }}
 {{- $name := get $old "fullName" | toString }}
-{{- $isOurs := and (has .metadata.name (list (print $name "-after") (print $name "-desired"))) (eq (toString $old.chart) "rocketmq-topic-transfer") (eq (toString $old.release) $.Release.Name) }}
+{{- $isOurs := and (has .metadata.name (list (print $name "-after") (print $name "-desired")))
+    (eq (toString $old.chart) "rocketmq-topic-transfer") (eq (toString $old.release) $.Release.Name) }}
 {{- if and $.Release.IsUpgrade $isOurs (not (hasKey (default (dict) $.Release.midshipsNames) $name)) }}
-{{- fail (printf "nameOverride, fullnameOverride: cannot rename %s to %s, because Helm would delete the existing objects and start empty ones. Restore the previous value or set fullnameOverride to %s. To start empty, uninstall the release or remove the subchart first." $name (include "rocketmq-topic-transfer.fullName" $) $name) }}
+{{- fail (printf (print
+        "nameOverride, fullnameOverride: cannot rename %s to %s, because Helm would delete the existing objects and start empty "
+        "ones. Restore the previous value or set fullnameOverride to %s. To start empty, uninstall the release or remove the "
+        "subchart first.") $name (include "rocketmq-topic-transfer.fullName" $) $name) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -86,11 +97,22 @@
 {{- end }}
 {{- end }}
 
+{{/* The annotation that makes Helm print a hook's log. It crashes Flux's helm-controller 1.4 to 1.6, so Auto omits it there. */}}
+{{- define "rocketmq-topic-transfer.logPolicy" -}}
+{{- $logs := .Values.hook.outputLogs | default "Auto" }}
+{{- if eq $logs "Always" -}}
+helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+{{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not .midships.hasFlux)) -}}
+helm.sh/hook-output-log-policy: hook-failed
+{{- end }}
+{{- end }}
+
 {{/* The annotations of a hook pod. An injected proxy must be a native sidecar, or the pod never completes. */}}
 {{- define "rocketmq-topic-transfer.jobAnnotations" -}}
 {{- $annotations := dict }}
 {{- if .root.midships.serviceMesh }}
-{{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true" "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
+{{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true"
+    "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
 {{- end }}
 {{- with mergeOverwrite $annotations .annotations }}{{ toYaml . }}{{ end }}
 {{- end }}

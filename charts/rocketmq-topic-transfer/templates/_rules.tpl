@@ -1,42 +1,39 @@
-{{/* What the schema cannot say: each rule writes a line `path|found` for what it refuses. */}}
+{{/*
+What the schema cannot check. Each rule prints a line `path|found` per violation, and rules.json has its message. A rule that applies to
+several fields runs once for each, with its path in $.section and its value in $.field.
+*/}}
 
 {{- define "rocketmq-topic-transfer.rule.required" -}}
-{{- if (not (or $.Values.topic $.Values.topics)) }}
-topic|{{ "no value" }}
+{{- if not (or $.Values.topic $.Values.topics) }}
+topic|no value
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq-topic-transfer.rule.sides-are-named.source" -}}
-{{- if (not (or $.Values.source.release $.Values.source.cluster)) }}
-source.release|{{ "no value" }}
-{{- end }}
-{{- end }}
-
-{{- define "rocketmq-topic-transfer.rule.sides-are-named.target" -}}
-{{- if (not (or $.Values.target.release $.Values.target.cluster)) }}
-target.release|{{ "no value" }}
+{{- define "rocketmq-topic-transfer.rule.sides-are-named" -}}
+{{- if not (or $.field.release $.field.cluster) }}
+{{ $.section }}.release|no value
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.name-servers-are-found" -}}
-{{- if (not (or $.Values.source.release $.Values.nameServers.addresses)) }}
-nameServers.addresses|{{ "no address" }}
+{{- if not (or $.Values.source.release $.Values.nameServers.addresses) }}
+nameServers.addresses|no address
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.sides-differ" -}}
-{{- if (and (or $.Values.source.release $.Values.source.cluster) (eq (toRawJson $.Values.source) (toRawJson $.Values.target))) }}
+{{- if and (or $.Values.source.release $.Values.source.cluster) (eq (toRawJson $.Values.source) (toRawJson $.Values.target)) }}
 target.release|{{ $.Values.target.release }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.deadline-covers-estimate" -}}
-{{- if (and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "rocketmq-topic-transfer.estimateSeconds" $ | int))) }}
-hook.deadlineSeconds|{{ (printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "rocketmq-topic-transfer.estimateSeconds" $ | int)) }}
+{{- if and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "rocketmq-topic-transfer.estimateSeconds" $ | int)) }}
+hook.deadlineSeconds|{{ printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "rocketmq-topic-transfer.estimateSeconds" $ | int) }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq-topic-transfer.rule.requests-are-within-limits.hook" -}}
+{{- define "rocketmq-topic-transfer.rule.requests-are-within-limits" -}}
 {{- $resources := .Values.hook.resources }}
 {{- if gt (include "rocketmq-topic-transfer.mebibytes" $resources.requests.memory | int) (include "rocketmq-topic-transfer.mebibytes" $resources.limits.memory | int) }}
 hook.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
@@ -54,46 +51,70 @@ hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $re
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq-topic-transfer.rule.labels-are-not-owned.commonLabels" -}}
-{{- range $key, $value := $.Values.commonLabels }}
-{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
-commonLabels.{{ $key }}|{{ $key }}
+{{- define "rocketmq-topic-transfer.rule.labels-are-not-owned" -}}
+{{- range $key, $value := $.field }}
+{{- if or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by") }}
+{{ $.section }}.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq-topic-transfer.rule.labels-are-not-owned.hook.labels" -}}
-{{- range $key, $value := $.Values.hook.labels }}
-{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
-hook.labels.{{ $key }}|{{ $key }}
-{{- end }}
-{{- end }}
-{{- end }}
-
-{{- define "rocketmq-topic-transfer.rule.annotations-are-not-hooks.commonAnnotations" -}}
-{{- range $key, $value := $.Values.commonAnnotations }}
-{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
-commonAnnotations.{{ $key }}|{{ $key }}
-{{- end }}
-{{- end }}
-{{- end }}
-
-{{- define "rocketmq-topic-transfer.rule.annotations-are-not-hooks.hook.annotations" -}}
-{{- range $key, $value := $.Values.hook.annotations }}
-{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
-hook.annotations.{{ $key }}|{{ $key }}
+{{- define "rocketmq-topic-transfer.rule.annotations-are-not-hooks" -}}
+{{- range $key, $value := $.field }}
+{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{ $.section }}.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.names-fit" -}}
-{{- if (gt (len (include "rocketmq-topic-transfer.fullName" $)) 63) }}
-Release.Name|{{ (printf "%v with %v characters" (include "rocketmq-topic-transfer.fullName" $) (len (include "rocketmq-topic-transfer.fullName" $))) }}
+{{- if gt (len (include "rocketmq-topic-transfer.fullName" $)) 63 }}
+Release.Name|{{ printf "%v with %v characters" (include "rocketmq-topic-transfer.fullName" $) (len (include "rocketmq-topic-transfer.fullName" $)) }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.text-is-printable" -}}
 {{- include "rocketmq-topic-transfer.unprintable" (list "" (omit .Values "global")) }}
+{{- end }}
+
+{{/* Runs the rules of a list from rules.json, and prints their violations as a JSON list of paths and messages. */}}
+{{- define "rocketmq-topic-transfer.violations" -}}
+{{- $context := omit .root "field" }}
+{{- $violations := list }}
+{{- range $rule := .rules }}
+  {{- range $section := $rule.sections }}
+    {{- $field := $context.Values }}
+    {{- range splitList "." $section }}{{ $field = and (kindIs "map" $field) (index $field .) }}{{ end }}
+    {{- $_ := set (set $context "section" $section) "field" $field }}
+    {{- range include (print "rocketmq-topic-transfer.rule." $rule.id) $context | splitList "\n" }}
+      {{- with trim . }}
+      {{- $parts := splitn "|" 2 . }}
+      {{- $path := $parts._0 }}
+      {{- $hint := get $rule.hints $path | default $rule.hint }}
+      {{- if and (eq $rule.id "names-fit") (or $context.Values.nameOverride $context.Values.fullnameOverride) }}
+        {{- $path = ternary "nameOverride" "fullnameOverride" (empty $context.Values.fullnameOverride) }}
+        {{- $hint = "choose a shorter name" }}
+      {{- end }}
+      {{- $violations = append $violations (list $path (print $path ": found " $parts._1 "; allowed: " $rule.allowed "; " $hint)) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- toJson $violations }}
+{{- end }}
+
+{{/* The value at a dotted path, as JSON. Takes a list of the root and the path. */}}
+{{- define "rocketmq-topic-transfer.valueAt" -}}
+{{- $value := (first .).Values }}
+{{- range last . | splitList "." }}{{ $value = and (kindIs "map" $value) (index $value .) }}{{ end }}
+{{- toJson $value }}
+{{- end }}
+
+{{/* Prints the fields that fail a condition from rules.json. Takes a list of the root and the condition. */}}
+{{- define "rocketmq-topic-transfer.unmet" -}}
+{{- range $path, $values := last . }}
+{{- if not (has (include "rocketmq-topic-transfer.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
+{{- end }}
 {{- end }}
 
 {{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
@@ -120,115 +141,35 @@ Release.Name|{{ (printf "%v with %v characters" (include "rocketmq-topic-transfe
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
 {{- define "rocketmq-topic-transfer.refuse" -}}
 {{- $findings := list }}
-{{- $hidden := list }}
-{{- $violations := list }}
-{{- $taken := list }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.required" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: a topic name; set topic, or list several in topics" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- $data := .midships.rules }}
+{{- range $data.required }}
+  {{- if and (not (include "rocketmq-topic-transfer.unmet" (list $ .when))) (has (include "rocketmq-topic-transfer.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
+    {{- $findings = append $findings .finding }}
+  {{- end }}
 {{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.sides-are-named.source" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: a release name or a cluster name; set release to a release of the rocketmq chart, or set cluster to a brokerClusterName" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.sides-are-named.target" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: a release name or a cluster name; set release to a release of the rocketmq chart, or set cluster to a brokerClusterName" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.name-servers-are-found" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: at least one address while source.release is empty; add a name server shared by source and target to nameServers.addresses, such as shop-rocketmq-name-server-0.shop-rocketmq-name-server:9876" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.sides-differ" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: a target that differs from the source; change target.release, target.cluster or target.groups" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.deadline-covers-estimate" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: 0, or at least the estimated duration of the longest operation; set hook.deadlineSeconds to 0 to derive it automatically" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.requests-are-within-limits.hook" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.labels-are-not-owned.commonLabels" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.labels-are-not-owned.hook.labels" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.annotations-are-not-hooks.commonAnnotations" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.annotations-are-not-hooks.hook.annotations" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.names-fit" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: a full name of at most 63 characters; choose a shorter release name; the suffix -rocketmq-topic-transfer is omitted if the name already contains rocketmq-topic-transfer" }}
-{{- if or $.Values.nameOverride $.Values.fullnameOverride }}
-{{- $parts = dict "_0" (ternary "nameOverride" "fullnameOverride" (empty $.Values.fullnameOverride)) "_1" $parts._1 }}
-{{- $advice = print "; allowed: " "a full name of at most 63 characters" "; choose a shorter name" }}
-{{- end }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.text-is-printable" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: text without control characters or Unicode line separators; remove the character; it is usually invisible, so retype the value" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
+{{- $violations := include "rocketmq-topic-transfer.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
+{{- range $pod, $taken := $data.containers.reserved }}
+  {{- range $list, $containers := pick (include "rocketmq-topic-transfer.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
+    {{- range $index, $container := $containers }}
+      {{- $path := printf "%s.%s[%d].name" $pod $list $index }}
+      {{- if has .name $taken }}
+        {{- $violations = append $violations (list $path (print $path ": found " .name "; allowed: " $data.containers.allowed "; " $data.containers.hint)) }}
+      {{- end }}
+      {{- $taken = append $taken .name }}
+    {{- end }}
+  {{- end }}
 {{- end }}
 {{- range $violation := $violations }}
-{{- $path := first $violation }}
-{{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
-{{- range $place := $hidden }}
-{{- if or (eq $path $place) (hasPrefix (print $place ".") $path) (hasPrefix (print $place "[") $path) }}
-{{- $matters = false }}
-{{- end }}
-{{- end }}
-{{- if $matters }}
-{{- $findings = append $findings (last $violation) }}
-{{- end }}
+  {{- $path := first $violation }}
+  {{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
+  {{- range $data.conditions }}
+    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "rocketmq-topic-transfer.unmet" (list $ .when)) }}
+      {{- $matters = false }}
+    {{- end }}
+  {{- end }}
+  {{- if $matters }}
+    {{- $findings = append $findings (last $violation) }}
+  {{- end }}
 {{- end }}
 {{- if $findings }}
 {{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}

@@ -4,7 +4,7 @@
 {{- define "rocketmq-topic-transfer.prepare" -}}
 {{- if not .midships }}
 {{- $fields := .Files.Get "fields.json" | mustFromJson }}
-{{- $_ := set . "midships" (dict "absent" (list) "warnings" (list)) }}
+{{- $_ := set . "midships" (dict "absent" (list) "warnings" (list) "rules" (.Files.Get "rules.json" | mustFromJson)) }}
 {{- include "rocketmq-topic-transfer.normalize" (dict "value" .Values "shape" $fields.shape "path" "" "state" .midships) }}
 {{- /* A tag that names no version may be any hook, so it gets the current commands and the input of older versions. */}}
 {{- $hook := regexFind `^v?[0-9]+\.[0-9]+` (toString .Values.hook.image.tag) | trimPrefix "v" }}
@@ -15,7 +15,9 @@
 {{- $_ := set .midships "hasCurrentHook" (not (or .midships.hasFirstHook .midships.mayHaveOlderHook (eq $hook "0.3"))) }}
 {{- $_ := set .midships "hookVersion" $hook }}
 {{- if eq $hook "0.2" }}
-{{- $_ := set .midships "warnings" (append .midships.warnings "hook.image.tag is older than this chart, so its fixes do not apply. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it.") }}
+{{- $_ := set .midships "warnings" (append .midships.warnings (print
+        "hook.image.tag is older than this chart, so its fixes do not apply. Upgrade with --reset-then-reuse-values instead of "
+        "--reuse-values, and remove hook.image.tag if you set it.")) }}
 {{- end }}
 {{- include "rocketmq-topic-transfer.detectPlatform" . }}
 {{- range $fields.globals }}
@@ -81,7 +83,9 @@
 {{- else if and (eq $kind "text") (not (kindIs "string" $value)) }}
   {{- $_ := set . "value" (toJson $value) }}
   {{- if contains "." .value }}
-    {{- $_ := set .state "warnings" (append .state.warnings (printf "%s was read as the number %s. YAML drops trailing zeros, so quote the value if it had any." (trimSuffix "." .path) .value)) }}
+    {{- $_ := set .state "warnings" (append .state.warnings (printf
+            "%s was read as the number %s. YAML drops trailing zeros, so quote the value if it had any." (trimSuffix "." .path)
+            .value)) }}
   {{- end }}
 {{- else if eq $kind "version" }}
   {{- with get (default (dict) $shape.ambiguous) (toJson $value) }}
@@ -122,7 +126,8 @@
 {{- $running := dig "data" "desired.json" "{}" $root.midships.installed }}
 {{- if deepEqual $new $current }}
 {{- else if and (hasPrefix "cattle." $target.key) (eq (fromJson $running | dig "values" "imageRegistry" "none") "") }}
-  {{- $_ := set $root.midships "warnings" (append $root.midships.warnings (printf "global.%s is ignored because this release was installed without it. To apply it, set imageRegistry." $target.key)) }}
+  {{- $_ := set $root.midships "warnings" (append $root.midships.warnings
+        (printf "global.%s is ignored because this release was installed without it. To apply it, set imageRegistry." $target.key)) }}
 {{- else if and $isValid (not $root.midships.legacyDefaults) }}
   {{- $_ := set $group $key $new }}
   {{- with $root.midships.legacy }}
@@ -172,7 +177,8 @@ because `--reuse-values` also keeps the older hook image, which would reject the
 {{- end }}
 {{- $size := add (len (toJson $hook)) (len (toJson $changed)) }}
 {{- if gt $size 1048576 }}
-{{- $_ := set $root.midships "refusal" (printf "The values have %d KiB, but must fit in a ConfigMap of 1 MiB. Run `midships check` to find the largest field and its alternatives." (div $size 1024)) }}
+{{- $_ := set $root.midships "refusal" (printf "The values have %d KiB, but must fit in a ConfigMap of 1 MiB. Run `midships check` to find the largest field and its alternatives."
+      (div $size 1024)) }}
 {{- end }}
 {{- $_ := set $root.midships "hookValues" $hook }}
 {{- $_ := set $root.midships "manifestValues" $changed }}

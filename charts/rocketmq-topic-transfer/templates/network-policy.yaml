@@ -3,14 +3,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "rocketmq-topic-transfer.fullName" $ }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq-topic-transfer.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq-topic-transfer.metadata" (merge (dict "name" (include "rocketmq-topic-transfer.fullName" $)) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:

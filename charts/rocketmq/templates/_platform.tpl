@@ -35,7 +35,8 @@
 {{- end }}
 {{- /* Whether startup probes run every second. A release keeps its period, because a change would restart its pods. Without a cluster,
        the hook keeps the pods of an older release running. */}}
-{{- $isFast := and (not $isLegacy) (or $isLive (not (or (has .midships.hookVersion (list "0.1" "0.2" "0.3")) (and (eq .Values.brokers.storage.mode "EmptyDir") .Values.brokers.enabled)))) }}
+{{- $isFast := and (not $isLegacy) (or $isLive (not (or (has .midships.hookVersion (list "0.1" "0.2" "0.3"))
+          (and (eq .Values.brokers.storage.mode "EmptyDir") .Values.brokers.enabled)))) }}
 {{- if $installed }}
   {{- $isFast = dig "data" "manifest.json" "{}" $installed | fromJson | dig "fastStartup" false }}
 {{- else if and $isLive .Release.IsUpgrade }}
@@ -68,21 +69,36 @@
 {{- end }}
 {{- end }}
 
-{{/* Decides which Jobs an install runs. */}}
+{{/*
+Decides which Jobs an install runs, because each costs seconds. The post-install Job always runs. Sets these in .midships:
+  claims           the release's PVCs, if the install or a stop has to check them
+  beforeEvents     the hook events of the pre-upgrade Job, with pre-install only if it has something to do then
+*/}}
 {{- define "rocketmq.planFirstInstall" -}}
+{{- $name := include "rocketmq.fullName" . }}
+{{- $claims := list }}
+{{- if and .midships.isLive (or .Values.stopped (not .midships.installed)) }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- if eq (dig "metadata" "labels" "midships/cluster" "" .) $name }}{{ $claims = append $claims . }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $_ := set .midships "claims" $claims }}
 {{- /* Whether the pre-install Job has to create the connection Secret, or delete the PVCs that an undone install never bound. That Job
        cannot start if only the apply creates its pull Secret. */}}
 {{- $prepares := .Values.connectionSecret.enabled }}
 {{- if and .midships.isLive (not .midships.installed) }}
-{{- $name := include "rocketmq.fullName" . }}
-{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
-{{- $prepares = or $prepares (and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) (not .spec.volumeName)) }}
+{{- range $claims }}
+{{- $prepares = or $prepares (not .spec.volumeName) }}
 {{- end }}
 {{- range .Values.imagePullSecrets }}
 {{- $prepares = and $prepares (or (not $.midships.createsSecrets) (lookup "v1" "Secret" $.Release.Namespace .)) }}
 {{- end }}
 {{- end }}
-{{- $_ := set .midships "preparesInstall" (not (empty $prepares)) }}
+{{- /* Whether the pre-install Job has something of the user's to check, such as a Secret. */}}
+{{- $checks := or .Values.accessControl.secretName (and .Values.brokers.enabled (or .Values.topics .Values.consumerGroups (ne .Values.nameServers.source "Own"))) }}
+{{- /* A pull Secret from a parent chart does not exist yet. */}}
+{{- $checks = and $checks (or .Chart.IsRoot (not .Values.imagePullSecrets)) }}
+{{- $_ := set .midships "beforeEvents" (print (ternary "" "pre-install," (not (or $prepares $checks))) "pre-upgrade,pre-rollback") }}
 {{- end }}
 
 {{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. */}}
@@ -91,7 +107,11 @@
 {{- $reference := include "rocketmq.image" (dict "root" . "image" $image) }}
 {{- if and (regexMatch `^(([a-z0-9-]+\.)?docker\.io/)?midships/hook:[^@]+$` $reference) (ne $image.pullPolicy "Never") }}
   {{- $_ := set $image "pullPolicy" "Never" }}
-  {{- $message := printf "hook.image: %s is a placeholder and is never pulled. Use `midships install`, or run `midships publish` with --with-images or --hook-image and install the published chart (docs/platform/publishing.md), or set hook.image.repository to your own copy. If the image is preloaded on every node, set hook.image.pullPolicy to Never." $reference }}
+  {{- $message := printf (print
+        "hook.image: %s is a placeholder and is never pulled. Use `midships install`, or run `midships publish` with "
+        "--with-images or --hook-image and install the published chart (docs/platform/publishing.md), or set "
+        "hook.image.repository to your own copy. If the image is preloaded on every node, set hook.image.pullPolicy to Never.")
+      $reference }}
   {{- $old := dig "data" "desired.json" "{}" .midships.installed | fromJson | dig "values" (dict) }}
   {{- $isInUse := and (eq (dig "hook" "image" "repository" "" $old) $image.repository) (eq (get $old "imageRegistry") .Values.imageRegistry) }}
   {{- if and .midships.isLive (not $isInUse) }}
@@ -106,7 +126,10 @@
 {{- $name := include "rocketmq.fullName" . }}
 {{- $taken := default (dict) .Release.midshipsNames }}
 {{- with get $taken $name }}
-{{- fail (printf "nameOverride: the subcharts %s and %s would both name their objects %s. Set nameOverride or fullnameOverride for one of them, for example %s.nameOverride=%s. In an existing release, the subchart that keeps its name keeps the data." $.Chart.Name . $name . (kebabcase .)) }}
+{{- fail (printf (print
+        "nameOverride: the subcharts %s and %s would both name their objects %s. Set nameOverride or fullnameOverride for one "
+        "of them, for example %s.nameOverride=%s. In an existing release, the subchart that keeps its name keeps the data.")
+      $.Chart.Name . $name . (kebabcase .)) }}
 {{- end }}
 {{- $_ := set .Release "midshipsNames" (set $taken $name .Chart.Name) }}
 {{- end }}
@@ -118,7 +141,10 @@
 {{- $name := get $old "fullName" | toString }}
 {{- $isOurs := and (has .metadata.name (list (print $name "-after") (print $name "-desired"))) (eq (toString $old.chart) "rocketmq") (eq (toString $old.release) $.Release.Name) }}
 {{- if and $.Release.IsUpgrade $isOurs (not (hasKey (default (dict) $.Release.midshipsNames) $name)) }}
-{{- fail (printf "nameOverride, fullnameOverride: cannot rename %s to %s, because Helm would delete the existing objects and start empty ones. Restore the previous value or set fullnameOverride to %s. To start empty, uninstall the release or remove the subchart first." $name (include "rocketmq.fullName" $) $name) }}
+{{- fail (printf (print
+        "nameOverride, fullnameOverride: cannot rename %s to %s, because Helm would delete the existing objects and start empty "
+        "ones. Restore the previous value or set fullnameOverride to %s. To start empty, uninstall the release or remove the "
+        "subchart first.") $name (include "rocketmq.fullName" $) $name) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -133,11 +159,22 @@
 {{- end }}
 {{- end }}
 
+{{/* The annotation that makes Helm print a hook's log. It crashes Flux's helm-controller 1.4 to 1.6, so Auto omits it there. */}}
+{{- define "rocketmq.logPolicy" -}}
+{{- $logs := .Values.hook.outputLogs | default "Auto" }}
+{{- if eq $logs "Always" -}}
+helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+{{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not .midships.hasFlux)) -}}
+helm.sh/hook-output-log-policy: hook-failed
+{{- end }}
+{{- end }}
+
 {{/* The annotations of a hook pod. An injected proxy must be a native sidecar, or the pod never completes. */}}
 {{- define "rocketmq.jobAnnotations" -}}
 {{- $annotations := dict }}
 {{- if .root.midships.serviceMesh }}
-{{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true" "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
+{{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true"
+    "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
 {{- end }}
 {{- with mergeOverwrite $annotations .annotations }}{{ toYaml . }}{{ end }}
 {{- end }}

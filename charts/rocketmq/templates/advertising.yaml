@@ -20,15 +20,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}-address
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: broker
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "broker" "name" (print $name "-address")) $) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [services]
@@ -43,15 +35,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}-address
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: broker
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "broker" "name" (print $name "-address")) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

@@ -5,7 +5,10 @@ The name of this file sorts first, so Helm renders it last, and reports an error
 */}}
 {{- if not .midships.isLive }}
 {{- $objects := list }}
-{{- range list "egress-policy.yaml" "mesh-policy.yaml" "certificate-expiry.yaml" "certificate.yaml" "connection.yaml" "extra-services.yaml" "receivers.yaml" "recorder.yaml" "advertising.yaml" "backup.yaml" "brokers.yaml" "check.yaml" "configuration.yaml" "console.yaml" "controllers.yaml" "hooks.yaml" "metrics.yaml" "monitoring.yaml" "name-servers.yaml" "network-policy.yaml" "operations.yaml" "outside.yaml" "proxy.yaml" "service-account.yaml" "transfer.yaml" }}
+{{- range list "egress-policy.yaml" "mesh-policy.yaml" "certificate-expiry.yaml" "certificate.yaml" "connection.yaml"
+    "extra-services.yaml" "receivers.yaml" "recorder.yaml" "advertising.yaml" "backup.yaml" "brokers.yaml" "check.yaml"
+    "configuration.yaml" "console.yaml" "controllers.yaml" "hooks.yaml" "metrics.yaml" "monitoring.yaml" "name-servers.yaml"
+    "network-policy.yaml" "operations.yaml" "outside.yaml" "proxy.yaml" "service-account.yaml" "transfer.yaml" }}
 {{- range include (print $.Template.BasePath "/" .) $ | splitList "\n---" }}
 {{- if and (contains "\nmetadata:\n" .) (not (contains "\n    helm.sh/hook:" .)) }}
 {{- $words := list (regexFind `(?m)^apiVersion: .+` .) (regexFind `(?m)^kind: .+` .) (regexFind `(?m)^  name: .+` .) }}
@@ -17,14 +20,7 @@ The name of this file sorts first, so Helm renders it last, and reports an error
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "rocketmq.fullName" $ }}-objects
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "name" (print (include "rocketmq.fullName" $) "-objects")) $) | nindent 2 }}
 data:
   objects: {{ regexReplaceAll " +" (join "\n" $objects) " " | quote }}
 {{- end }}

@@ -33,90 +33,14 @@
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rocketmq.fullName" $ }}{{ end }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- if $.Values.brokers.pod.hostNetwork }}
-      hostNetwork: true
-      dnsPolicy: ClusterFirstWithHostNet
-      {{- end }}
-      {{- with $.Values.brokers.pod.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with $.Values.brokers.pod.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.brokers.pod.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $zoned := ($.Values.zones).enabled }}
-      {{- if or $zoned $.Values.brokers.pod.topologySpread }}
-      topologySpreadConstraints:
-        {{- if $zoned }}
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          minDomains: {{ $.Values.zones.count | default 3 | int }}
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "rocketmq.fullName" $ }}
-              midships/component: broker
-              midships/group: {{ $.group | quote }}
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "rocketmq.fullName" $ }}
-              midships/component: broker
-        {{- end }}
-        {{- range $.Values.brokers.pod.topologySpread }}
-        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
-        - topologyKey: {{ .topologyKey | quote }}
-          maxSkew: {{ int .maxSkew }}
-          whenUnsatisfiable: {{ .whenUnsatisfiable }}
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "rocketmq.fullName" $ }}
-              midships/component: broker
-        {{- end }}
-        {{- end }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.brokers.pod.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (3000) "runAsGroup" (3000) "fsGroup" (3000) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.brokers.pod.securityContext) }}
-      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
-      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
-      {{- /* The image installs RocketMQ in a home directory that only this group can enter. */}}
-      {{- if not (or (eq 3000 (int $podSecurity.runAsGroup) (int $podSecurity.fsGroup)) (hasKey $podSecurity "supplementalGroups")) }}
-      {{- $_ := set $podSecurity "supplementalGroups" (list 3000) }}
-      {{- end }}
+      {{- include "rocketmq.podAccountAndNodes" (merge (dict "pod" $.Values.brokers.pod) $) }}
+      {{- include "rocketmq.topologySpread" (merge (dict "constraints" $.Values.brokers.pod.topologySpread "copiesLabel"
+              (print "midships/group: " ($.group | quote)) "peers" (list "midships/component: broker") "spreadLabel"
+              "midships/component: broker") $) }}
+      {{- $security := dict "root" $ "overrides" $.Values.brokers.pod "user" 3000 "group" 3000 "hasVolumes" true }}
+      {{- include "rocketmq.resolveSecurity" $security }}
       securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 3000 }}
-        runAsGroup: {{ 3000 }}
-        fsGroup: {{ 3000 }}
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
+        {{- include "rocketmq.podSecurityContext" $security | nindent 8 }}
       {{- $owned := eq $.Values.brokers.storage.mode "HostPath" }}
       {{- $balanced := eq (toString $.Values.outside.advertise) "LoadBalancer" }}
       {{- if or $owned $balanced $.Values.tls.secretName }}
@@ -133,15 +57,7 @@
           resources:
             {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "rocketmq.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: home
               mountPath: /var/rocketmq
@@ -150,61 +66,20 @@
               readOnly: true
         {{- end }}
         {{- if $owned }}
-        # The kubelet makes the directory for root; only root may hand it over to the user of the server.
-        - name: owner
-          image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.brokers.image) | quote }}
-          imagePullPolicy: {{ $.Values.brokers.image.pullPolicy }}
-          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 3000 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 3000 | int64 }}", "/data"]
-          env:
-            - name: MIDSHIPS_POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-          resources:
-            {{- include "rocketmq.resources" $.Values.brokers.resources | nindent 12 }}
-          securityContext:
-            runAsNonRoot: false
-            runAsUser: 0
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-              add:
-                - CHOWN
-          volumeMounts:
-            - name: data
-              mountPath: /data
-              subPathExpr: "{{ $.Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
+        {{- include "rocketmq.ownerContainer" (merge (dict "ownerImage"
+                (include "rocketmq.image" (dict "root" $ "image" $.Values.brokers.image)) "pullPolicy"
+                $.Values.brokers.image.pullPolicy "resources" $.Values.brokers.resources "user" 3000 "security" $security) $) |
+            nindent 8 }}
         {{- end }}
         {{- if $.Values.tls.secretName }}
-        # A shell cannot speak TLS.
-        - name: program
-          image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
-          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
-          args: ["place", "/midships"]
-          resources:
-            {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: program
-              mountPath: /midships
+        {{- include "rocketmq.programContainer" (merge (dict "security" $security) $) | nindent 8 }}
         {{- end }}
       {{- end }}
       {{- if and $.Values.brokers.pod.initContainers (not (or $owned $balanced $.Values.tls.secretName)) }}
       initContainers:
       {{- end }}
         {{- range $.Values.brokers.pod.initContainers }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
 
       {{- $strict := $.Values.brokers.pod.antiAffinity }}
@@ -366,15 +241,7 @@
           resources:
             {{- include "rocketmq.resources" $.Values.brokers.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "rocketmq.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -408,7 +275,7 @@
             {{- toYaml . | nindent 12 }}
             {{- end }}
         {{- range $.Values.brokers.pod.sidecars }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         - name: home
@@ -428,13 +295,13 @@
         - name: credentials
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
         {{- end }}
         {{- with $.Values.tls.secretName }}
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             items:
               - key: ca.crt
                 path: ca.crt
@@ -447,16 +314,7 @@
           emptyDir:
             sizeLimit: 100Mi
         {{- end }}
-        {{- if eq $.Values.brokers.storage.mode "EmptyDir" }}
-        - name: data
-          emptyDir:
-            sizeLimit: {{ $.Values.brokers.storage.size }}
-        {{- else if eq $.Values.brokers.storage.mode "HostPath" }}
-        - name: data
-          hostPath:
-            path: {{ $.Values.brokers.storage.hostPath | quote }}
-            type: DirectoryOrCreate
-        {{- end }}
+        {{- include "rocketmq.dataVolume" (merge (dict "hostPath" $.Values.brokers.storage.hostPath "mode" $.Values.brokers.storage.mode "size" $.Values.brokers.storage.size) $) }}
         {{- with $.Values.brokers.pod.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -466,15 +324,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $service }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: broker
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "broker" "name" $service) $) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -492,28 +342,7 @@ spec:
     - name: fast
       port: 10909
       targetPort: fast
-{{- if $.Values.podDisruptionBudget.enabled }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $service }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: broker
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  maxUnavailable: {{ $.Values.brokers.replicasPerGroup | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "rocketmq.fullName" $ }}
-      midships/component: broker
-{{- end }}
+{{- include "rocketmq.disruptionBudget" (merge (dict "component" "broker" "name" $service "spare" $.Values.brokers.replicasPerGroup) $) }}
 {{- $digest := include "rocketmq.brokerTemplateDigest" . }}
 {{- range $group := until (int .Values.brokers.groups) }}
 {{- range $number := until (add (int $.Values.brokers.replicasPerGroup) 1 | int) }}
@@ -527,17 +356,9 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: broker
-    midships/group: {{ $group | quote }}
-    {{ $label }}
-  {{- with include "rocketmq.protectedAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "broker" "labels"
+          (list (print "midships/group: " ($group | quote)) $label) "name" $name "userAnnotations"
+          (include "rocketmq.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   # A broker registers itself before it is ready.
   publishNotReadyAddresses: true
@@ -560,18 +381,9 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: broker
-    midships/group: {{ $group | quote }}
-    {{ $label }}
-  annotations:
-    midships/template: {{ $digest }}
-    {{- with include "rocketmq.protectedAnnotations" $ | fromJson }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "annotations" (list (print "midships/template: " $digest)) "component" "broker"
+          "labels" (list (print "midships/group: " ($group | quote)) $label) "name" $name "userAnnotations"
+          (include "rocketmq.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   serviceName: {{ $service }}
   replicas: {{ ternary 0 1 $.Values.stopped }}
@@ -592,22 +404,8 @@ spec:
   template:
 {{- include "rocketmq.brokerTemplate" (merge (dict "group" $group "number" $number) $) }}
   {{- if eq $.Values.brokers.storage.mode "StorageClass" }}
-  volumeClaimTemplates:
-    - apiVersion: v1
-      kind: PersistentVolumeClaim
-      metadata:
-        name: data
-        labels:
-          midships/cluster: {{ include "rocketmq.fullName" $ }}
-      spec:
-        accessModes:
-          - {{ $.Values.brokers.storage.accessMode }}
-        {{- with $.Values.brokers.storage.className }}
-        storageClassName: {{ trimPrefix "-" . | quote }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ $.Values.brokers.storage.size }}
+  {{- include "rocketmq.claimTemplates" (merge (dict "accessMode" $.Values.brokers.storage.accessMode "className"
+          $.Values.brokers.storage.className "size" $.Values.brokers.storage.size) $) | nindent 2 }}
   {{- end }}
 {{- end }}
 {{- end }}

@@ -3,7 +3,12 @@
 {{/* What brokers read at start: takes the root with `online` in it, false to leave out what a running broker takes too. */}}
 {{- define "rocketmq.brokerConfiguration" }}
 {{- $megabytes := int .Values.brokers.commitLogFileMegabytes }}
-{{- $left := ternary list ("accessMessageInMemoryMaxRatio autoCreateSubscriptionGroup cleanFileForciblyEnable consumerFallbehindThreshold deleteCommitLogFilesInterval deleteWhen disableConsumeIfConsumerReadSlowly diskMaxUsedSpaceRatio fileReservedTime flushCommitLogLeastPages flushIntervalCommitLog longPollingEnable maxTransferBytesOnMessageInDisk maxTransferBytesOnMessageInMemory maxTransferCountOnMessageInDisk maxTransferCountOnMessageInMemory osPageCacheBusyTimeOutMills slaveReadEnable transactionCheckMax transactionTimeOut" | splitList " ") .online }}
+{{- $left := ternary list ((print
+        "accessMessageInMemoryMaxRatio autoCreateSubscriptionGroup cleanFileForciblyEnable consumerFallbehindThreshold "
+        "deleteCommitLogFilesInterval deleteWhen disableConsumeIfConsumerReadSlowly diskMaxUsedSpaceRatio fileReservedTime "
+        "flushCommitLogLeastPages flushIntervalCommitLog longPollingEnable maxTransferBytesOnMessageInDisk "
+        "maxTransferBytesOnMessageInMemory maxTransferCountOnMessageInDisk maxTransferCountOnMessageInMemory "
+        "osPageCacheBusyTimeOutMills slaveReadEnable transactionCheckMax transactionTimeOut") | splitList " ") .online }}
 {{- $defaults := dict "autoCreateTopicEnable" "false" "cleanFileForciblyEnable" "false" "slaveReadEnable" "true" }}
 {{- if and (eq .Values.brokers.replication "Synchronous") (not .Values.controllers.enabled) }}
 {{- $_ := set $defaults "inSyncReplicas" "2" }}
@@ -54,14 +59,7 @@ shutdownWaitTimeSeconds=2
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "rocketmq.fullName" $ }}-scripts
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "name" (print (include "rocketmq.fullName" $) "-scripts")) $) | nindent 2 }}
 data:
   namespace: {{ .Release.Namespace | quote }}
   asking.sh: |
@@ -105,14 +103,7 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "rocketmq.fullName" $ }}-brokers
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "name" (print (include "rocketmq.fullName" $) "-brokers")) $) | nindent 2 }}
 data:
   name-servers: {{ include "rocketmq.brokerNameServerList" . | quote }}
   # The hosts of all that may be masters, with their ports where those are not the usual one: a master is only drained while that of

@@ -42,15 +42,7 @@ metricsPromExporterPort=5557
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: controller
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "controller" "name" $name) $) | nindent 2 }}
 data:
   controller.conf: |
     {{- include "rocketmq.controllerConfiguration" . | trim | nindent 4 }}
@@ -58,15 +50,7 @@ data:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: controller
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "controller" "name" $name) $) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -86,15 +70,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-{{ $number }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: controller
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "controller" "name" (print $name "-" $number)) $) | nindent 2 }}
 spec:
   # Controllers find each other before any of them is ready.
   publishNotReadyAddresses: true
@@ -110,41 +86,12 @@ spec:
       port: 9880
       targetPort: 9880
 {{- end }}
-{{- if $.Values.podDisruptionBudget.enabled }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: controller
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  maxUnavailable: {{ div (sub $.Values.controllers.count 1) 2 | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "rocketmq.fullName" $ }}
-      midships/component: controller
-{{- end }}
+{{- include "rocketmq.disruptionBudget" (merge (dict "component" "controller" "name" $name "spare" (div (sub $.Values.controllers.count 1) 2)) $) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: controller
-  {{- with include "rocketmq.protectedAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "controller" "name" $name "userAnnotations" (include "rocketmq.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ ternary 0 (int .Values.controllers.count) $.Values.stopped }}
@@ -166,22 +113,8 @@ spec:
   template:
 {{- include "rocketmq.controllerTemplate" . }}
   {{- if eq $.Values.controllers.storage.mode "StorageClass" }}
-  volumeClaimTemplates:
-    - apiVersion: v1
-      kind: PersistentVolumeClaim
-      metadata:
-        name: data
-        labels:
-          midships/cluster: {{ include "rocketmq.fullName" $ }}
-      spec:
-        accessModes:
-          - {{ $.Values.controllers.storage.accessMode }}
-        {{- with $.Values.controllers.storage.className }}
-        storageClassName: {{ trimPrefix "-" . | quote }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ $.Values.controllers.storage.size }}
+  {{- include "rocketmq.claimTemplates" (merge (dict "accessMode" $.Values.controllers.storage.accessMode "className"
+          $.Values.controllers.storage.className "size" $.Values.controllers.storage.size) $) | nindent 2 }}
   {{- end }}
 {{- end }}
 
@@ -203,145 +136,28 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rocketmq.fullName" $ }}{{ end }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- if $.Values.controllers.pod.hostNetwork }}
-      hostNetwork: true
-      dnsPolicy: ClusterFirstWithHostNet
-      {{- end }}
-      {{- with $.Values.controllers.pod.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with $.Values.controllers.pod.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.controllers.pod.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $zoned := ($.Values.zones).enabled }}
-      {{- if or $zoned $.Values.controllers.pod.topologySpread }}
-      topologySpreadConstraints:
-        {{- if $zoned }}
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          minDomains: {{ $.Values.zones.count | default 3 | int }}
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "rocketmq.fullName" $ }}
-              midships/component: controller
-        {{- end }}
-        {{- range $.Values.controllers.pod.topologySpread }}
-        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
-        - topologyKey: {{ .topologyKey | quote }}
-          maxSkew: {{ int .maxSkew }}
-          whenUnsatisfiable: {{ .whenUnsatisfiable }}
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "rocketmq.fullName" $ }}
-              midships/component: controller
-        {{- end }}
-        {{- end }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.controllers.pod.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (3000) "runAsGroup" (3000) "fsGroup" (3000) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.controllers.pod.securityContext) }}
-      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
-      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
-      {{- /* The image installs RocketMQ in a home directory that only this group can enter. */}}
-      {{- if not (or (eq 3000 (int $podSecurity.runAsGroup) (int $podSecurity.fsGroup)) (hasKey $podSecurity "supplementalGroups")) }}
-      {{- $_ := set $podSecurity "supplementalGroups" (list 3000) }}
-      {{- end }}
+      {{- include "rocketmq.podAccountAndNodes" (merge (dict "pod" $.Values.controllers.pod) $) }}
+      {{- include "rocketmq.topologySpread" (merge (dict "constraints" $.Values.controllers.pod.topologySpread "peers"
+              (list "midships/component: controller") "spreadLabel" "midships/component: controller") $) }}
+      {{- $security := dict "root" $ "overrides" $.Values.controllers.pod "user" 3000 "group" 3000 "hasVolumes" true }}
+      {{- include "rocketmq.resolveSecurity" $security }}
       securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 3000 }}
-        runAsGroup: {{ 3000 }}
-        fsGroup: {{ 3000 }}
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
+        {{- include "rocketmq.podSecurityContext" $security | nindent 8 }}
       {{- if eq $.Values.controllers.storage.mode "HostPath" }}
       initContainers:
-        # The kubelet makes the directory for root; only root may hand it over to the user of the server.
-        - name: owner
-          image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.controllers.image) | quote }}
-          imagePullPolicy: {{ $.Values.controllers.image.pullPolicy }}
-          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 3000 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 3000 | int64 }}", "/data"]
-          env:
-            - name: MIDSHIPS_POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-          resources:
-            {{- include "rocketmq.resources" $.Values.controllers.resources | nindent 12 }}
-          securityContext:
-            runAsNonRoot: false
-            runAsUser: 0
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-              add:
-                - CHOWN
-          volumeMounts:
-            - name: data
-              mountPath: /data
-              subPathExpr: "{{ $.Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
+        {{- include "rocketmq.ownerContainer" (merge (dict "ownerImage"
+                (include "rocketmq.image" (dict "root" $ "image" $.Values.controllers.image)) "pullPolicy"
+                $.Values.controllers.image.pullPolicy "resources" $.Values.controllers.resources "user" 3000 "security" $security)
+              $) | nindent 8 }}
       {{- end }}
-      {{- if and $.Values.controllers.pod.initContainers (not (eq $.Values.controllers.storage.mode "HostPath")) }}
+      {{- if and $.Values.controllers.pod.initContainers (ne $.Values.controllers.storage.mode "HostPath") }}
       initContainers:
       {{- end }}
         {{- range $.Values.controllers.pod.initContainers }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
 
-      {{- $strict := .Values.controllers.pod.antiAffinity }}
-      {{- if .Values.controllers.pod.affinity }}
-      affinity:
-        {{- toYaml .Values.controllers.pod.affinity | nindent 8 }}
-      {{- else if ne $strict "None" }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq $strict "Hard" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels:
-                  midships/cluster: {{ include "rocketmq.fullName" $ }}
-                  midships/component: controller
-
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    midships/cluster: {{ include "rocketmq.fullName" $ }}
-                    midships/component: controller
-
-          {{- end }}
-      {{- end }}
+      {{- include "rocketmq.affinity" (merge (dict "peers" "midships/component: controller" "pod" $.Values.controllers.pod) $) }}
       terminationGracePeriodSeconds: {{ default 60 (int .Values.controllers.pod.terminationGracePeriodSeconds) }}
       containers:
         - name: controller
@@ -412,15 +228,7 @@ spec:
           resources:
             {{- include "rocketmq.resources" .Values.controllers.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "rocketmq.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -446,7 +254,7 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
         {{- range $.Values.controllers.pod.sidecars }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         - name: home
@@ -463,7 +271,7 @@ spec:
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             items:
               - key: ca.crt
                 path: ca.crt
@@ -473,16 +281,8 @@ spec:
                 path: tls.key
 
         {{- end }}
-        {{- if eq $.Values.controllers.storage.mode "EmptyDir" }}
-        - name: data
-          emptyDir:
-            sizeLimit: {{ $.Values.controllers.storage.size }}
-        {{- else if eq $.Values.controllers.storage.mode "HostPath" }}
-        - name: data
-          hostPath:
-            path: {{ $.Values.controllers.storage.hostPath | quote }}
-            type: DirectoryOrCreate
-        {{- end }}
+        {{- include "rocketmq.dataVolume" (merge (dict "hostPath" $.Values.controllers.storage.hostPath "mode"
+                $.Values.controllers.storage.mode "size" $.Values.controllers.storage.size) $) }}
         {{- with $.Values.controllers.pod.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

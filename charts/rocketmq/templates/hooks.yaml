@@ -14,221 +14,30 @@
 {{- if and .Values.brokers.enabled .Values.controllers.enabled }}
 {{- $_ := set $pods "controller" (include "rocketmq.controllerTemplate" .) }}
 {{- end }}
-{{- $checksInstall := or .Values.accessControl.secretName (and .Values.brokers.enabled (or .Values.topics .Values.consumerGroups (ne .Values.nameServers.source "Own"))) }}
 {{- define "rocketmq.afterJob" -}}
 spec:
-  backoffLimit: 3
-  activeDeadlineSeconds: {{ include "rocketmq.deadlineSeconds" . }}
-  # Helm deletes a successful Job. A failed one is kept for a day.
-  ttlSecondsAfterFinished: 86400
-  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
-  podFailurePolicy:
-    rules:
-      - action: FailJob
-        onExitCodes:
-          containerName: hook
-          operator: In
-          values: [10, 11, 12, 13, 64, 70]
-      - action: Ignore
-        onPodConditions:
-          - type: DisruptionTarget
-            status: "True"
-  template:
-    metadata:
-      labels:
-        {{- include "rocketmq.podLabels" . | nindent 8 }}
-        midships/component: hook
-        {{- with .Values.hook.labels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      {{- with include "rocketmq.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
-      annotations:
-        {{- . | nindent 8 }}
-      {{- end }}
-    spec:
-      restartPolicy: Never
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ include "rocketmq.fullName" . }}-after
-      automountServiceAccountToken: true
-      enableServiceLinks: false
-      terminationGracePeriodSeconds: 20
-      {{- with $.Values.hook.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.hook.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
-      securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 65532 }}
-        runAsGroup: {{ 65532 }}
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
-      containers:
-        - name: hook
-          image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
-          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
-          args: [run, --phase, after, --desired, /etc/midships/desired.json{{ if $.Values.accessControl.secretName }}, --credentials, /etc/midships-credentials{{ end }}{{ if $.Values.tls.secretName }}, --tls, /etc/midships-tls{{ end }}]
-          env:
-            - name: MIDSHIPS_IDENTITY
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            - name: MIDSHIPS_JOB
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.labels['job-name']
-            - name: MIDSHIPS_LOG
-              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
-            {{- if not $.midships.isLive }}
-            - name: MIDSHIPS_RENDERED_OFFLINE
-              value: "true"
-            {{- end }}
-          terminationMessagePolicy: FallbackToLogsOnError
-          resources:
-            {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: desired
-              mountPath: /etc/midships
-              readOnly: true
-            {{- if $.Values.accessControl.secretName }}
-            - name: credentials
-              mountPath: /etc/midships-credentials
-              readOnly: true
-            {{- end }}
-            {{- if $.Values.tls.secretName }}
-            - name: certificates
-              mountPath: /etc/midships-tls
-              readOnly: true
-            {{- end }}
-            {{- if include "rocketmq.connectionLogin" $ }}
-            - name: connection
-              mountPath: /etc/midships-connection
-              readOnly: true
-            {{- end }}
-      volumes:
-        - name: desired
-          configMap:
-            name: {{ include "rocketmq.fullName" $ }}-after
-      {{- with include "rocketmq.connectionLogin" $ | fromYaml }}
-        - name: connection
-          secret:
-            {{- set . "optional" true | toYaml | nindent 12 }}
-      {{- end }}
-      {{- with $.Values.accessControl.secretName }}
-        # Optional, so that the hook starts and reports a missing Secret.
-        - name: credentials
-          secret:
-            secretName: {{ . | quote }}
-            {{- if not $.awaitsPassword }}
-            optional: true
-            items:
-              - key: accessKey
-                path: accessKey
-              - key: secretKey
-                path: secretKey
-              {{- if hasPrefix "4." $.Values.brokers.image.tag }}
-              - key: plain_acl.yml
-                path: plain_acl.yml
-              {{- end }}
-            {{- end }}
-      {{- end }}
-      {{- with $.Values.tls.secretName }}
-        - name: certificates
-          secret:
-            secretName: {{ . | quote }}
-            optional: true
-            items:
-              - key: ca.crt
-                path: ca.crt
-              - key: tls.crt
-                path: tls.crt
-              - key: tls.key
-                path: tls.key
-
-      {{- end }}
+  {{- include "rocketmq.hookJob" (merge (dict "account" (print (include "rocketmq.fullName" .) "-after") "args"
+          "run, --phase, after, --desired, /etc/midships/desired.json" "hasPrivateKey" true "hasToken" true "phase" "after") $) |
+      nindent 2 }}
 {{- end }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: post-delete
-    helm.sh/hook-weight: "1"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rocketmq.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" true) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: post-delete
-    helm.sh/hook-weight: "2"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rocketmq.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
 rules: []
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: post-delete
-    helm.sh/hook-weight: "3"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rocketmq.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -238,112 +47,21 @@ subjects: []
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: post-delete
-    helm.sh/hook-weight: "4"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rocketmq.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
 {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: {{ if or $.midships.preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
-    helm.sh/hook-weight: "1"
-    helm.sh/hook-delete-policy: before-hook-creation
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rocketmq.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" true) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: {{ if or $.midships.preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
-    helm.sh/hook-weight: "2"
-    helm.sh/hook-delete-policy: before-hook-creation
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rocketmq.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
 rules:
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
-    verbs: [get, update]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [get]
-  {{- if and (not $.midships.isLive) $.Values.backup.enabled $.Values.backup.beforeUpgrade (eq $.Values.backup.destination.type "PVC") }}
-  # The pre-upgrade backup mounts its PVC in a second Job.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-pvc-backup"]
-    verbs: [get]
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-pvc-backup"]
-    verbs: [create, patch]
-  - apiGroups: [""]
-    resources: [pods/log]
-    verbs: [get]
-  {{- end }}
-  {{- if $.Values.connectionSecret.enabled }}
-  - apiGroups: [""]
-    resources: [secrets]
-    resourceNames: ["{{ $name }}-connection"]
-    verbs: [get, create, patch{{ if $.midships.openShift }}, delete{{ end }}]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-connection"]
-    verbs: [get]
-  {{- if $.midships.isLive }}
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-connection-owner"]
-    verbs: [create, patch{{ if $.midships.openShift }}, delete{{ end }}]
-  {{- end }}
-  {{- end }}
-  # To yield to the Job of a newer revision.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-before"]
-    verbs: [get]
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [pods, persistentvolumeclaims]
-    verbs: [list]
-  {{- if ($.Values.zones).enabled }}
-  # EndpointSlices name the zone of each pod.
-  - apiGroups: [discovery.k8s.io]
-    resources: [endpointslices]
-    verbs: [list]
-  {{- end }}
-  # Quota, provisioning and mount errors appear only in Events.
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create, list]
+  {{- include "rocketmq.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-brokers"]
@@ -352,130 +70,44 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master-0
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
-      {{- end }}
-      {{- end }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master-0
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
-      {{- end }}
-      {{- end }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
     verbs: [get]
   {{- end }}
-  {{- if and $.Values.brokers.enabled (not $.Values.controllers.enabled) (or (int $.Values.brokers.replicasPerGroup) (not $.midships.isLive) (lookup "apps/v1" "StatefulSet" $.Release.Namespace (print $name "-broker-0-replica-1"))) }}
+  {{- if and $.Values.brokers.enabled (not $.Values.controllers.enabled)
+      (or (int $.Values.brokers.replicasPerGroup) (not $.midships.isLive)
+        (lookup "apps/v1" "StatefulSet" $.Release.Namespace (print $name "-broker-0-replica-1"))) }}
   # To copy a replica's files to a master that has lost its volume, and to compare them before either is deleted. WebSocket requests
   # need both verbs.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master-0
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
-      {{- end }}
-      {{- end }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
     verbs: [get, create]
   {{- end }}
-  {{- if $.Values.controllers.enabled }}
-  - apiGroups: [""]
-    resources: [pods/eviction]
-    resourceNames:
-      {{- range $number := until 7 }}
-      - {{ $name }}-controller-{{ $number }}
-      {{- end }}
-    verbs: [create]
-  - apiGroups: [""]
-    resources: [pods/log]
-    resourceNames:
-      {{- range $number := until 7 }}
-      - {{ $name }}-controller-{{ $number }}
-      {{- end }}
-    verbs: [get]
-  {{- end }}
-  {{- if eq .Values.nameServers.source "Own" }}
-  - apiGroups: [""]
-    resources: [pods/eviction]
-    resourceNames:
-      {{- range $number := until 9 }}
-      - {{ $name }}-name-server-{{ $number }}
-      {{- end }}
-    verbs: [create]
-  - apiGroups: [""]
-    resources: [pods/log]
-    resourceNames:
-      {{- range $number := until 9 }}
-      - {{ $name }}-name-server-{{ $number }}
-      {{- end }}
-    verbs: [get]
-  {{- end }}
+  {{- include "rocketmq.evictionRules" (merge (dict "name" $name) $) }}
   # Volume expansion patches PVCs and recreates StatefulSets. Only PVCs that were never bound are deleted.
   {{- if $.Values.brokers.enabled }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - data-{{ $name }}-broker-{{ $group }}-{{ $number }}-0
-      {{- end }}
-      {{- else }}
-      - data-{{ $name }}-broker-{{ $group }}-master-0
-      {{- range $number := untilStep 1 5 1 }}
-      - data-{{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
-      {{- end }}
-      {{- end }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "prefix" "data-" "suffix" "-0" "name" $name) $) }}
     verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
-      {{- end }}
-      {{- end }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "name" $name) $) }}
     verbs: [delete]
   {{- end }}
   {{- if $.Values.controllers.enabled }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- range $number := until 7 }}
-      - data-{{ $name }}-controller-{{ $number }}
-      {{- end }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
     verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -486,80 +118,14 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- range $number := until 9 }}
-      - data-{{ $name }}-name-server-{{ $number }}
-      {{- end }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
     verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: ["{{ $name }}-name-server"]
     verbs: [delete]
   {{- end }}
-  {{- if and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "HostPath") }}
-  # To pin pods to the nodes that hold their HostPath data.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
-      {{- end }}
-      {{- end }}
-      {{- end }}
-    verbs: [patch]
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master-0
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
-      {{- end }}
-      {{- end }}
-      {{- end }}
-    verbs: [patch]
-  {{- end }}
-  {{- if and $.Values.controllers.enabled (eq $.Values.controllers.storage.mode "HostPath") }}
-  # To pin pods to the nodes that hold their HostPath data.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames:
-      - {{ $name }}-controller
-    verbs: [patch]
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames:
-      {{- range $number := until 7 }}
-      - {{ $name }}-controller-{{ $number }}
-      {{- end }}
-    verbs: [patch]
-  {{- end }}
-  {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "HostPath") }}
-  # To pin pods to the nodes that hold their HostPath data.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames:
-      - {{ $name }}-name-server
-    verbs: [patch]
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames:
-      {{- range $number := until 9 }}
-      - {{ $name }}-name-server-{{ $number }}
-      {{- end }}
-    verbs: [patch]
-  {{- end }}
+  {{- include "rocketmq.pinningRules" (merge (dict "name" $name) $) }}
   # A broker can be drained only through its Service.
   - apiGroups: [""]
     resources: [services]
@@ -567,32 +133,11 @@ rules:
   - apiGroups: [""]
     resources: [services]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if true }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
-      {{- end }}
-      {{- end }}
-      {{- end }}
-      {{- range $group := until 32 }}
-      {{- if false }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
-      {{- end }}
-      {{- end }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" true "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" false "name" $name) $) }}
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- $isOffline := not $.midships.isLive }}
+  {{- $disabled := list }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.brokers.storage.mode "EmptyDir") false | empty | not) }}
   {{- if and $.Values.stopped $.midships.hasOlderHook }}
   {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
@@ -605,24 +150,11 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master-0
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
-      {{- end }}
-      {{- end }}
-      {{- end }}
-      {{- range $number := until 9 }}
-      - {{ $name }}-name-server-{{ $number }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
     verbs: [patch]
   {{- end }}
-  {{- if and $.Values.checkReplacements true }}
+  {{- if $.Values.checkReplacements }}
   {{- $_ := set $rendering "pods" (dict) }}
   {{- range $component, $text := $pods }}
   {{- $_ := set $rendering.pods $component (fromYaml $text) }}
@@ -633,11 +165,9 @@ rules:
     resourceNames: ["{{ $name }}-probe"]
     verbs: [get, create, patch, delete]
   {{- end }}
-  {{- if and $.Values.stopped $.midships.isLive }}
-  {{- range (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace "").items }}
-  {{- if and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) .metadata.deletionTimestamp }}
+  {{- range $.midships.claims }}
+  {{- if and $.Values.stopped .metadata.deletionTimestamp }}
   {{- fail (printf "stopped: PVC %s is being deleted, so a stop would lose its data. Run `rebuild` for its pod first." .metadata.name) }}
-  {{- end }}
   {{- end }}
   {{- end }}
   {{- if not $.midships.installed }}
@@ -673,7 +203,10 @@ rules:
   {{- end }}
   {{- end }}
   {{- if and (not (has $name $owners)) (or (has "" $owners) (not (or $owners (omit $selector "app.kubernetes.io/name" "app.kubernetes.io/managed-by")))) }}
-  {{- fail (printf "nameLabel: Service %s belongs to another system, but its selector %s matches this release's pods, so its clients would be split between both. Set nameLabel to midships-rocketmq, remove any matching pod.labels, or use another namespace. If this is intended, annotate the Service with midships/shared=true." $service.metadata.name (toJson $selector)) }}
+  {{- fail (printf (print
+          "nameLabel: Service %s belongs to another system, but its selector %s matches this release's pods, so its clients would "
+          "be split between both. Set nameLabel to midships-rocketmq, remove any matching pod.labels, or use another namespace. "
+          "If this is intended, annotate the Service with midships/shared=true.") $service.metadata.name (toJson $selector)) }}
   {{- end }}
   {{- end }}
   {{- end }}
@@ -690,34 +223,15 @@ rules:
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- end }}
   {{- end }}
+  {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
+  {{- $_ := set $rendering "disabledJobs" . }}
+  {{- end }}
   # To keep an apply without hooks from deleting a StatefulSet that has not been drained.
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if true }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
-      {{- end }}
-      {{- end }}
-      {{- end }}
-      {{- range $group := until 32 }}
-      {{- if false }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
-      {{- end }}
-      {{- end }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" true "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" false "name" $name) $) }}
       {{- if ne $.Values.nameServers.source "Own" }}
       - {{ $name }}-name-server
       {{- end }}
@@ -738,319 +252,39 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: {{ if or $.midships.preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
-    helm.sh/hook-weight: "3"
-    helm.sh/hook-delete-policy: before-hook-creation
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}-before
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}-before
-    namespace: {{ $.Release.Namespace | quote }}
+  {{- include "rocketmq.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
+{{ include "rocketmq.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: {{ if or $.midships.preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
-    helm.sh/hook-weight: "4"
-    helm.sh/hook-delete-policy: before-hook-creation
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rocketmq.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
 {{- $_ := set $rendering "connection" (include "rocketmq.connection" $ | fromYaml) }}
 {{- end }}
-data:
-  # Lets the hook distinguish a rollback from an upgrade.
-  revision: {{ .Release.Revision | quote }}
-  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets) ($rendering) }}
-  rendering.json: {{ toJson $input | quote }}
-  {{- if .midships.mayHaveOlderHook }}
-  # Hook images before 0.3.0 read these fields of rendering.json from keys of their own.
-  gitops: {{ quote $input.gitOps }}
-  creates-secrets: {{ quote $input.createsSecrets }}
-  {{- with $input.connection }}
-  connection.json: {{ toJson . | quote }}
-  {{- end }}
-  {{- end }}
-  desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.5.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
-  # The changed values that only templates read, by path.
-  manifest.json: {{ pick .midships "legacyDefaults" "fastStartup" "probesRegistration" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
-  # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.5.0\",\"pullPolicy\":\"IfNotPresent\"}},\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+{{ include "rocketmq.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-before
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: {{ if or $.midships.preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback
-    helm.sh/hook-weight: "5"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- if eq $logs "Always" }}
-    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
-    helm.sh/hook-output-log-policy: hook-failed
-    {{- end }}
-    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rocketmq.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "isJob" true "isTemporary" true "weight" 5) $) | nindent 2 }}
 spec:
-  backoffLimit: 3
-  activeDeadlineSeconds: {{ include "rocketmq.deadlineSeconds" . }}
-  # Helm deletes a successful Job. A failed one is kept for a day.
-  ttlSecondsAfterFinished: 86400
-  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
-  podFailurePolicy:
-    rules:
-      - action: FailJob
-        onExitCodes:
-          containerName: hook
-          operator: In
-          values: [10, 11, 12, 13, 64, 70]
-      - action: Ignore
-        onPodConditions:
-          - type: DisruptionTarget
-            status: "True"
-  template:
-    metadata:
-      labels:
-        {{- include "rocketmq.podLabels" . | nindent 8 }}
-        midships/component: hook
-        {{- with .Values.hook.labels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      {{- with include "rocketmq.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
-      annotations:
-        {{- . | nindent 8 }}
-      {{- end }}
-    spec:
-      restartPolicy: Never
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ include "rocketmq.fullName" . }}-before
-      automountServiceAccountToken: true
-      enableServiceLinks: false
-      terminationGracePeriodSeconds: 20
-      {{- with $.Values.hook.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.hook.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
-      securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 65532 }}
-        runAsGroup: {{ 65532 }}
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
-      containers:
-        - name: hook
-          image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
-          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
-          args: [run, --phase, before, --desired, /etc/midships/desired.json{{ if $.Values.accessControl.secretName }}, --credentials, /etc/midships-credentials{{ end }}{{ if $.Values.tls.secretName }}, --tls, /etc/midships-tls{{ end }}]
-          env:
-            - name: MIDSHIPS_IDENTITY
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            - name: MIDSHIPS_JOB
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.labels['job-name']
-            - name: MIDSHIPS_LOG
-              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
-            {{- if not $.midships.isLive }}
-            - name: MIDSHIPS_RENDERED_OFFLINE
-              value: "true"
-            {{- end }}
-          terminationMessagePolicy: FallbackToLogsOnError
-          resources:
-            {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: desired
-              mountPath: /etc/midships
-              readOnly: true
-            {{- if $.Values.accessControl.secretName }}
-            - name: credentials
-              mountPath: /etc/midships-credentials
-              readOnly: true
-            {{- end }}
-            {{- if $.Values.tls.secretName }}
-            - name: certificates
-              mountPath: /etc/midships-tls
-              readOnly: true
-            {{- end }}
-            {{- if include "rocketmq.connectionLogin" $ }}
-            - name: connection
-              mountPath: /etc/midships-connection
-              readOnly: true
-            {{- end }}
-      volumes:
-        - name: desired
-          configMap:
-            name: {{ include "rocketmq.fullName" $ }}-before
-      {{- with include "rocketmq.connectionLogin" $ | fromYaml }}
-        - name: connection
-          secret:
-            {{- set . "optional" true | toYaml | nindent 12 }}
-      {{- end }}
-      {{- with $.Values.accessControl.secretName }}
-        # Optional, so that the hook starts and reports a missing Secret.
-        - name: credentials
-          secret:
-            secretName: {{ . | quote }}
-            {{- if not $.awaitsPassword }}
-            optional: true
-            items:
-              - key: accessKey
-                path: accessKey
-              - key: secretKey
-                path: secretKey
-              {{- if hasPrefix "4." $.Values.brokers.image.tag }}
-              - key: plain_acl.yml
-                path: plain_acl.yml
-              {{- end }}
-            {{- end }}
-      {{- end }}
-      {{- with $.Values.tls.secretName }}
-        - name: certificates
-          secret:
-            secretName: {{ . | quote }}
-            optional: true
-            items:
-              - key: ca.crt
-                path: ca.crt
-              - key: tls.crt
-                path: tls.crt
-              - key: tls.key
-                path: tls.key
-
-      {{- end }}
+  {{- include "rocketmq.hookJob" (merge (dict "account" (print (include "rocketmq.fullName" .) "-before") "args"
+          "run, --phase, before, --desired, /etc/midships/desired.json" "hasPrivateKey" true "hasToken" true "phase" "before") $)
+      | nindent 2 }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}-after
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}-after
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 rules:
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
-    verbs: [get, update]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [get]
-  {{- if $.Values.connectionSecret.enabled }}
-  - apiGroups: [""]
-    resources: [secrets]
-    resourceNames: ["{{ $name }}-connection"]
-    verbs: [get, create, patch{{ if $.midships.openShift }}, delete{{ end }}]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-connection"]
-    verbs: [get]
-  {{- if $.midships.isLive }}
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-connection-owner"]
-    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
-  {{- end }}
-  {{- end }}
-  # To yield to the Job of a newer revision.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-before", "{{ $name }}-after"]
-    verbs: [get]
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [pods, persistentvolumeclaims]
-    verbs: [list]
-  {{- if ($.Values.zones).enabled }}
-  # EndpointSlices name the zone of each pod.
-  - apiGroups: [discovery.k8s.io]
-    resources: [endpointslices]
-    verbs: [list]
-  {{- end }}
-  # Quota, provisioning and mount errors appear only in Events.
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create, list]
+  {{- include "rocketmq.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-brokers"]
@@ -1059,37 +293,15 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master-0
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
-      {{- end }}
-      {{- end }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master-0
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
-      {{- end }}
-      {{- end }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
     verbs: [get]
   {{- end }}
-  {{- if and $.Values.brokers.enabled (not $.Values.controllers.enabled) (or (int $.Values.brokers.replicasPerGroup) false) }}
+  {{- if and $.Values.brokers.enabled (not $.Values.controllers.enabled) (int $.Values.brokers.replicasPerGroup) }}
   # To copy a replica's files to a master that has lost its volume, and to compare them before either is deleted. WebSocket requests
   # need both verbs.
   - apiGroups: [""]
@@ -1102,55 +314,13 @@ rules:
       {{- end }}
     verbs: [get, create]
   {{- end }}
-  {{- if $.Values.controllers.enabled }}
-  - apiGroups: [""]
-    resources: [pods/eviction]
-    resourceNames:
-      {{- range $number := until 7 }}
-      - {{ $name }}-controller-{{ $number }}
-      {{- end }}
-    verbs: [create]
-  - apiGroups: [""]
-    resources: [pods/log]
-    resourceNames:
-      {{- range $number := until 7 }}
-      - {{ $name }}-controller-{{ $number }}
-      {{- end }}
-    verbs: [get]
-  {{- end }}
-  {{- if eq .Values.nameServers.source "Own" }}
-  - apiGroups: [""]
-    resources: [pods/eviction]
-    resourceNames:
-      {{- range $number := until 9 }}
-      - {{ $name }}-name-server-{{ $number }}
-      {{- end }}
-    verbs: [create]
-  - apiGroups: [""]
-    resources: [pods/log]
-    resourceNames:
-      {{- range $number := until 9 }}
-      - {{ $name }}-name-server-{{ $number }}
-      {{- end }}
-    verbs: [get]
-  {{- end }}
+  {{- include "rocketmq.evictionRules" (merge (dict "name" $name) $) }}
   {{- if $.Values.brokers.enabled }}
   # Helm does not delete a StatefulSet that only a failed revision created.
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
-      {{- end }}
-      {{- end }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "name" $name) $) }}
     verbs: [delete]
   {{- end }}
   {{- if and $.Values.tls.secretName ($.Values.selfHealing).enabled ($.Values.selfHealing).restarts }}
@@ -1173,109 +343,26 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - data-{{ $name }}-broker-{{ $group }}-{{ $number }}-0
-      {{- end }}
-      {{- else }}
-      - data-{{ $name }}-broker-{{ $group }}-master-0
-      {{- range $number := untilStep 1 5 1 }}
-      - data-{{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
-      {{- end }}
-      {{- end }}
-      {{- end }}
-      {{- range $number := until 9 }}
-      - data-{{ $name }}-name-server-{{ $number }}
-      {{- end }}
-      {{- range $number := until 7 }}
-      - data-{{ $name }}-controller-{{ $number }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "prefix" "data-" "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
     verbs: [delete]
   {{- end }}
   {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "StorageClass") (eq $.Values.nameServers.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- range $number := until 9 }}
-      - data-{{ $name }}-name-server-{{ $number }}
-      {{- end }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
     verbs: [delete]
   {{- end }}
   {{- if and $.Values.controllers.enabled (eq $.Values.controllers.storage.mode "StorageClass") (eq $.Values.controllers.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- range $number := until 7 }}
-      - data-{{ $name }}-controller-{{ $number }}
-      {{- end }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
     verbs: [delete]
   {{- end }}
-  {{- if and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "HostPath") }}
-  # To pin pods to the nodes that hold their HostPath data.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
-      {{- end }}
-      {{- end }}
-      {{- end }}
-    verbs: [patch]
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master-0
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
-      {{- end }}
-      {{- end }}
-      {{- end }}
-    verbs: [patch]
-  {{- end }}
-  {{- if and $.Values.controllers.enabled (eq $.Values.controllers.storage.mode "HostPath") }}
-  # To pin pods to the nodes that hold their HostPath data.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames:
-      - {{ $name }}-controller
-    verbs: [patch]
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames:
-      {{- range $number := until 7 }}
-      - {{ $name }}-controller-{{ $number }}
-      {{- end }}
-    verbs: [patch]
-  {{- end }}
-  {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "HostPath") }}
-  # To pin pods to the nodes that hold their HostPath data.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames:
-      - {{ $name }}-name-server
-    verbs: [patch]
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames:
-      {{- range $number := until 9 }}
-      - {{ $name }}-name-server-{{ $number }}
-      {{- end }}
-    verbs: [patch]
-  {{- end }}
+  {{- include "rocketmq.pinningRules" (merge (dict "name" $name) $) }}
   # A broker can be drained only through its Service.
   - apiGroups: [""]
     resources: [services]
@@ -1283,33 +370,13 @@ rules:
   - apiGroups: [""]
     resources: [services]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if true }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
-      {{- end }}
-      {{- end }}
-      {{- end }}
-      {{- range $group := until 32 }}
-      {{- if false }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
-      {{- end }}
-      {{- end }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" true "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" false "name" $name) $) }}
     verbs: [patch, delete]
   {{- $isOffline := not $.midships.isLive }}
-  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.brokers.storage.mode "EmptyDir") $.Values.tls.secretName (eq (toString $.Values.outside.advertise) "LoadBalancer") | empty | not) }}
+  {{- $disabled := list }}
+  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.brokers.storage.mode "EmptyDir")
+        $.Values.tls.secretName (eq (toString $.Values.outside.advertise) "LoadBalancer") | empty | not) }}
   {{- if and $.Values.stopped $.midships.hasOlderHook }}
   {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
   {{- end }}
@@ -1321,21 +388,8 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master-0
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
-      {{- end }}
-      {{- end }}
-      {{- end }}
-      {{- range $number := until 9 }}
-      - {{ $name }}-name-server-{{ $number }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
     verbs: [patch]
   {{- end }}
   {{- if and $.Values.checkReplacements (or $isOffline $.Values.serviceAccount.name (contains " envFrom:" (toJson $pods))) }}
@@ -1346,11 +400,9 @@ rules:
     resourceNames: ["{{ $name }}-probe"]
     verbs: [get, create, patch, delete]
   {{- end }}
-  {{- $disabled := list }}
   {{- if not (and $.Values.backup.enabled $.Values.backup.beforeUpgrade) }}{{ $disabled = append $disabled (print $name "-pre-backup") }}{{ end }}
   {{- if not $.Values.restore.enabled }}{{ $disabled = append $disabled (print $name "-restore") }}{{ end }}
   {{- with $disabled }}
-  {{- $_ := set $rendering "disabledJobs" . }}
   # Helm keeps the failed Job of a hook that has been turned off.
   - apiGroups: [batch]
     resources: [jobs]
@@ -1372,22 +424,14 @@ rules:
     resourceNames: ["{{ $name }}-synced"]
     verbs: [patch]
   {{- end }}
+  {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
+  {{- $_ := set $rendering "disabledJobs" . }}
+  {{- end }}
   # To keep an apply without hooks from deleting a StatefulSet that has not been drained.
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
-      {{- end }}
-      {{- end }}
-      {{- end }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "name" $name) $) }}
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- if $.midships.isLive }}
   {{- $_ := set $rendering "owners" (list (print $name "-broker") (print $name "-brokers")) }}
@@ -1417,84 +461,23 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}-after
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}-after
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}-after
-    namespace: {{ $.Release.Namespace | quote }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+{{ include "rocketmq.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}-after
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
 {{- $_ := set $rendering "connection" (include "rocketmq.connection" $ | fromYaml) }}
 {{- end }}
-data:
-  # Lets the hook distinguish a rollback from an upgrade.
-  revision: {{ .Release.Revision | quote }}
-  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets) ($rendering) }}
-  rendering.json: {{ toJson $input | quote }}
-  {{- if .midships.mayHaveOlderHook }}
-  # Hook images before 0.3.0 read these fields of rendering.json from keys of their own.
-  gitops: {{ quote $input.gitOps }}
-  creates-secrets: {{ quote $input.createsSecrets }}
-  {{- with $input.connection }}
-  connection.json: {{ toJson . | quote }}
-  {{- end }}
-  {{- end }}
-  desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.5.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
-  # The changed values that only templates read, by path.
-  manifest.json: {{ pick .midships "legacyDefaults" "fastStartup" "probesRegistration" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
-  # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.5.0\",\"pullPolicy\":\"IfNotPresent\"}},\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+{{ include "rocketmq.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-after
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    helm.sh/hook: post-install,post-upgrade,post-rollback
-    helm.sh/hook-weight: "5"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- if eq $logs "Always" }}
-    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
-    helm.sh/hook-output-log-policy: hook-failed
-    {{- end }}
-    {{- range $key, $value := dict "argocd.argoproj.io/hook" "Sync" "argocd.argoproj.io/sync-wave" "0" }}
-    {{- if not (hasKey (default (dict) $.Values.commonAnnotations) $key) }}
-    {{ $key }}: {{ quote $value }}
-    {{- end }}
-    {{- end }}
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rocketmq.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback" "hookName"
+          (print $name "-after") "isInSyncWave" true "isJob" true "isTemporary" true "weight" 5) $) | nindent 2 }}
 {{ include "rocketmq.afterJob" . }}
 {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
 {{- if regexMatch `^v?0\.[123]\.` (toString $.Values.hook.image.tag) }}
@@ -1504,14 +487,7 @@ metadata:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -1523,14 +499,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -1544,17 +513,9 @@ subjects:
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ $name }}-after
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: hook
-  annotations:
-    kubernetes.io/description: "Reconciles the release with its values; scheduled runs only repair it"
-    argocd.argoproj.io/ignore-healthcheck: "true"
-    {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "annotations" (list
+            `kubernetes.io/description: "Reconciles the release with its values; scheduled runs only repair it"`
+            `argocd.argoproj.io/ignore-healthcheck: "true"`) "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 spec:
   {{- $healing := $.Values.selfHealing | default (dict) }}
   {{- if $healing.enabled }}

@@ -14,145 +14,28 @@
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rocketmq.fullName" $ }}{{ end }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- if $.Values.nameServers.pod.hostNetwork }}
-      hostNetwork: true
-      dnsPolicy: ClusterFirstWithHostNet
-      {{- end }}
-      {{- with $.Values.nameServers.pod.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with $.Values.nameServers.pod.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.nameServers.pod.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $zoned := ($.Values.zones).enabled }}
-      {{- if or $zoned $.Values.nameServers.pod.topologySpread }}
-      topologySpreadConstraints:
-        {{- if $zoned }}
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          minDomains: {{ $.Values.zones.count | default 3 | int }}
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "rocketmq.fullName" $ }}
-              midships/component: name-server
-        {{- end }}
-        {{- range $.Values.nameServers.pod.topologySpread }}
-        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
-        - topologyKey: {{ .topologyKey | quote }}
-          maxSkew: {{ int .maxSkew }}
-          whenUnsatisfiable: {{ .whenUnsatisfiable }}
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "rocketmq.fullName" $ }}
-              midships/component: name-server
-        {{- end }}
-        {{- end }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.nameServers.pod.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (3000) "runAsGroup" (3000) "fsGroup" (3000) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.nameServers.pod.securityContext) }}
-      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
-      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
-      {{- /* The image installs RocketMQ in a home directory that only this group can enter. */}}
-      {{- if not (or (eq 3000 (int $podSecurity.runAsGroup) (int $podSecurity.fsGroup)) (hasKey $podSecurity "supplementalGroups")) }}
-      {{- $_ := set $podSecurity "supplementalGroups" (list 3000) }}
-      {{- end }}
+      {{- include "rocketmq.podAccountAndNodes" (merge (dict "pod" $.Values.nameServers.pod) $) }}
+      {{- include "rocketmq.topologySpread" (merge (dict "constraints" $.Values.nameServers.pod.topologySpread "peers"
+              (list "midships/component: name-server") "spreadLabel" "midships/component: name-server") $) }}
+      {{- $security := dict "root" $ "overrides" $.Values.nameServers.pod "user" 3000 "group" 3000 "hasVolumes" true }}
+      {{- include "rocketmq.resolveSecurity" $security }}
       securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 3000 }}
-        runAsGroup: {{ 3000 }}
-        fsGroup: {{ 3000 }}
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
+        {{- include "rocketmq.podSecurityContext" $security | nindent 8 }}
       {{- if eq $.Values.nameServers.storage.mode "HostPath" }}
       initContainers:
-        # The kubelet makes the directory for root; only root may hand it over to the user of the server.
-        - name: owner
-          image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.nameServers.image) | quote }}
-          imagePullPolicy: {{ $.Values.nameServers.image.pullPolicy }}
-          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 3000 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 3000 | int64 }}", "/data"]
-          env:
-            - name: MIDSHIPS_POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-          resources:
-            {{- include "rocketmq.resources" $.Values.nameServers.resources | nindent 12 }}
-          securityContext:
-            runAsNonRoot: false
-            runAsUser: 0
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-              add:
-                - CHOWN
-          volumeMounts:
-            - name: data
-              mountPath: /data
-              subPathExpr: "{{ $.Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
+        {{- include "rocketmq.ownerContainer" (merge (dict "ownerImage"
+                (include "rocketmq.image" (dict "root" $ "image" $.Values.nameServers.image)) "pullPolicy"
+                $.Values.nameServers.image.pullPolicy "resources" $.Values.nameServers.resources "user" 3000 "security" $security)
+              $) | nindent 8 }}
       {{- end }}
-      {{- if and $.Values.nameServers.pod.initContainers (not (eq $.Values.nameServers.storage.mode "HostPath")) }}
+      {{- if and $.Values.nameServers.pod.initContainers (ne $.Values.nameServers.storage.mode "HostPath") }}
       initContainers:
       {{- end }}
         {{- range $.Values.nameServers.pod.initContainers }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
 
-      {{- $strict := .Values.nameServers.pod.antiAffinity }}
-      {{- if .Values.nameServers.pod.affinity }}
-      affinity:
-        {{- toYaml .Values.nameServers.pod.affinity | nindent 8 }}
-      {{- else if ne $strict "None" }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq $strict "Hard" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels:
-                  midships/cluster: {{ include "rocketmq.fullName" $ }}
-                  midships/component: name-server
-
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    midships/cluster: {{ include "rocketmq.fullName" $ }}
-                    midships/component: name-server
-
-          {{- end }}
-      {{- end }}
+      {{- include "rocketmq.affinity" (merge (dict "peers" "midships/component: name-server" "pod" $.Values.nameServers.pod) $) }}
       terminationGracePeriodSeconds: {{ default 60 (int .Values.nameServers.pod.terminationGracePeriodSeconds) }}
       containers:
         - name: name-server
@@ -221,15 +104,7 @@
           resources:
             {{- include "rocketmq.resources" .Values.nameServers.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "rocketmq.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -252,7 +127,7 @@
             {{- toYaml . | nindent 12 }}
             {{- end }}
         {{- range $.Values.nameServers.pod.sidecars }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         - name: home
@@ -266,7 +141,7 @@
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             items:
               - key: ca.crt
                 path: ca.crt
@@ -276,16 +151,8 @@
                 path: tls.key
 
         {{- end }}
-        {{- if eq $.Values.nameServers.storage.mode "EmptyDir" }}
-        - name: data
-          emptyDir:
-            sizeLimit: {{ $.Values.nameServers.storage.size }}
-        {{- else if eq $.Values.nameServers.storage.mode "HostPath" }}
-        - name: data
-          hostPath:
-            path: {{ $.Values.nameServers.storage.hostPath | quote }}
-            type: DirectoryOrCreate
-        {{- end }}
+        {{- include "rocketmq.dataVolume" (merge (dict "hostPath" $.Values.nameServers.storage.hostPath "mode"
+                $.Values.nameServers.storage.mode "size" $.Values.nameServers.storage.size) $) }}
         {{- with $.Values.nameServers.pod.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -295,15 +162,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: name-server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "name-server" "name" $name) $) | nindent 2 }}
 spec:
   clusterIP: None
   # Brokers and clients keep a server's name over its restarts.
@@ -315,42 +174,14 @@ spec:
     - name: name-server
       port: 9876
       targetPort: 9876
-{{- if $.Values.podDisruptionBudget.enabled }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: name-server
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  maxUnavailable: {{ sub $.Values.nameServers.count 1 | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "rocketmq.fullName" $ }}
-      midships/component: name-server
-{{- end }}
+{{- include "rocketmq.disruptionBudget" (merge (dict "component" "name-server" "name" $name "spare" (sub $.Values.nameServers.count 1)) $) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: name-server
-  annotations:
-    midships/template: {{ include "rocketmq.nameServerTemplate" . | sha256sum }}
-    {{- with include "rocketmq.protectedAnnotations" $ | fromJson }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "annotations"
+          (list (print "midships/template: " (include "rocketmq.nameServerTemplate" . | sha256sum))) "component" "name-server"
+          "name" $name "userAnnotations" (include "rocketmq.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ ternary 0 (int .Values.nameServers.count) $.Values.stopped }}
@@ -370,21 +201,7 @@ spec:
   template:
 {{- include "rocketmq.nameServerTemplate" . }}
   {{- if eq $.Values.nameServers.storage.mode "StorageClass" }}
-  volumeClaimTemplates:
-    - apiVersion: v1
-      kind: PersistentVolumeClaim
-      metadata:
-        name: data
-        labels:
-          midships/cluster: {{ include "rocketmq.fullName" $ }}
-      spec:
-        accessModes:
-          - {{ $.Values.nameServers.storage.accessMode }}
-        {{- with $.Values.nameServers.storage.className }}
-        storageClassName: {{ trimPrefix "-" . | quote }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ $.Values.nameServers.storage.size }}
+  {{- include "rocketmq.claimTemplates" (merge (dict "accessMode" $.Values.nameServers.storage.accessMode "className"
+          $.Values.nameServers.storage.className "size" $.Values.nameServers.storage.size) $) | nindent 2 }}
   {{- end }}
 {{- end }}

@@ -5,14 +5,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "rocketmq.fullName" $ }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "name" (include "rocketmq.fullName" $)) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -79,28 +72,7 @@ spec:
                   - proxy
       ports:
         - port: {{ ternary "broker" 10911 $.Values.outside.nodePorts }}
-    - from:
-        {{- range .Values.networkPolicy.clients }}
-        {{- with .cidr }}
-        - ipBlock:
-            cidr: {{ quote . }}
-        {{- end }}
-        {{- if or .pods .namespaces }}
-        - podSelector:
-            {{- if .pods }}
-            matchLabels:
-              {{- toYaml .pods | nindent 14 }}
-            {{- else }} {}
-            {{- end }}
-          {{- with .namespaces }}
-          namespaceSelector:
-            matchLabels:
-              {{- toYaml . | nindent 14 }}
-          {{- end }}
-        {{- end }}
-        {{- else }}
-        - namespaceSelector: {}
-        {{- end }}
+    {{- include "rocketmq.allowedClients" $ | nindent 4 }}
       ports:
         - port: 9876
         - port: {{ ternary "broker" 10911 $.Values.outside.nodePorts }}
@@ -113,14 +85,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "rocketmq.fullName" $ }}-proxy
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "name" (print (include "rocketmq.fullName" $) "-proxy")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -139,14 +104,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "rocketmq.fullName" $ }}-outside
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "name" (print (include "rocketmq.fullName" $) "-outside")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -171,14 +129,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "rocketmq.fullName" $ }}-metrics
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "name" (print (include "rocketmq.fullName" $) "-metrics")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -197,14 +148,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "rocketmq.fullName" $ }}-hook
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "name" (print (include "rocketmq.fullName" $) "-hook")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -219,11 +163,6 @@ spec:
     - Ingress
   {{- if .midships.serviceMesh }}
   ingress:
-    # Istio ambient mode rewrites the source of kubelet probes to these addresses.
-    - from:
-        - ipBlock:
-            cidr: 169.254.7.127/32
-        - ipBlock:
-            cidr: fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128
+    {{- include "rocketmq.meshProbes" $ | nindent 4 }}
   {{- end }}
 {{- end }}

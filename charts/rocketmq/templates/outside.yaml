@@ -16,15 +16,8 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $set }}-outside
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: name-server
-  {{- with include "rocketmq.outsideAnnotations" (dict "root" $ "host" $host) | fromYaml }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "name-server" "name" (print $set "-outside") "userAnnotations"
+          (include "rocketmq.outsideAnnotations" (dict "root" $ "host" $host) | fromYaml)) $) | nindent 2 }}
 spec:
   type: {{ ternary "LoadBalancer" "NodePort" $.Values.outside.loadBalancers }}
   {{- if $.Values.outside.loadBalancers }}
@@ -58,17 +51,10 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "rocketmq.fullName" $ }}-broker-{{ $group }}-{{ $role }}-outside
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: broker
-    midships/group: {{ $group | quote }}
-    {{ $label }}
-  {{- with include "rocketmq.outsideAnnotations" (dict "root" $ "host" $host) | fromYaml }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "broker" "labels"
+          (list (print "midships/group: " ($group | quote)) $label) "name"
+          (print (include "rocketmq.fullName" $) "-broker-" $group "-" $role "-outside") "userAnnotations"
+          (include "rocketmq.outsideAnnotations" (dict "root" $ "host" $host) | fromYaml)) $) | nindent 2 }}
 spec:
   type: {{ ternary "LoadBalancer" "NodePort" $.Values.outside.loadBalancers }}
   {{- if $.Values.outside.loadBalancers }}

@@ -3,18 +3,10 @@
 {{/* What a proxy reads at start. */}}
 {{- define "rocketmq.proxyConfiguration" }}
 {{- $cluster := include "rocketmq.clusterName" . }}
-{{- $own := dict
-  "rocketMQClusterName" $cluster
-  "heartbeatSyncerTopicClusterName" $cluster
-  "proxyClusterName" (printf "%s-proxy" (include "rocketmq.fullName" .))
-  "proxyMode" "CLUSTER"
-  "namesrvAddr" (include "rocketmq.nameServerList" .)
-  "grpcServerPort" 8081
-  "grpcShutdownTimeSeconds" 30
-  "useEndpointPortFromRequest" true
-  "remotingListenPort" 8080
-  "remotingAccessAddr" (default (include "rocketmq.proxyHost" .) .Values.proxy.remotingHost)
-}}
+{{- $own := dict "rocketMQClusterName" $cluster "heartbeatSyncerTopicClusterName" $cluster "proxyClusterName"
+    (printf "%s-proxy" (include "rocketmq.fullName" .)) "proxyMode" "CLUSTER" "namesrvAddr" (include "rocketmq.nameServerList" .)
+    "grpcServerPort" 8081 "grpcShutdownTimeSeconds" 30 "useEndpointPortFromRequest" true "remotingListenPort" 8080
+    "remotingAccessAddr" (default (include "rocketmq.proxyHost" .) .Values.proxy.remotingHost) }}
 {{- if .Values.metrics.enabled }}
 {{- $own = merge $own (dict "metricsExporterType" "PROM" "metricsPromExporterHost" "0.0.0.0" "metricsPromExporterPort" 5557) }}
 {{- end }}
@@ -23,15 +15,12 @@
 {{- $_ := set $defaults "tlsCertWatchIntervalMs" 5000 }}
 {{- end }}
 {{- if .Values.accessControl.secretName }}
-{{- $own = merge $own (dict
-  "enableAclRpcHookForClusterMode" true
-  "authenticationEnabled" .Values.accessControl.enforced
-  "authenticationProvider" "org.apache.rocketmq.auth.authentication.provider.DefaultAuthenticationProvider"
-  "authenticationMetadataProvider" "org.apache.rocketmq.proxy.auth.ProxyAuthenticationMetadataProvider"
-  "authorizationEnabled" .Values.accessControl.enforced
-  "authorizationProvider" "org.apache.rocketmq.auth.authorization.provider.DefaultAuthorizationProvider"
-  "authorizationMetadataProvider" "org.apache.rocketmq.proxy.auth.ProxyAuthorizationMetadataProvider"
-) }}
+{{- $own = merge $own (dict "enableAclRpcHookForClusterMode" true "authenticationEnabled" .Values.accessControl.enforced
+      "authenticationProvider" "org.apache.rocketmq.auth.authentication.provider.DefaultAuthenticationProvider"
+      "authenticationMetadataProvider" "org.apache.rocketmq.proxy.auth.ProxyAuthenticationMetadataProvider" "authorizationEnabled"
+      .Values.accessControl.enforced "authorizationProvider"
+      "org.apache.rocketmq.auth.authorization.provider.DefaultAuthorizationProvider" "authorizationMetadataProvider"
+      "org.apache.rocketmq.proxy.auth.ProxyAuthorizationMetadataProvider") }}
 {{- end }}
 {{- merge $own .Values.proxy.configuration $defaults | toPrettyJson }}
 {{- end }}
@@ -40,15 +29,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: proxy
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "proxy" "name" $name) $) | nindent 2 }}
 data:
   name-servers: {{ include "rocketmq.nameServerList" . | quote }}
   rmq-proxy.json: |
@@ -57,15 +38,8 @@ data:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: proxy
-  {{- with merge (dict) $.Values.proxy.service.annotations $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "proxy" "name" $name "userAnnotations"
+          (merge (dict) $.Values.proxy.service.annotations $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   type: {{ .Values.proxy.service.type }}
   {{- if eq .Values.proxy.service.type "LoadBalancer" }}
@@ -86,41 +60,12 @@ spec:
     - name: remoting
       port: 8080
       targetPort: 8080
-{{- if $.Values.podDisruptionBudget.enabled }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: proxy
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  maxUnavailable: {{ sub $.Values.proxy.replicas 1 | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "rocketmq.fullName" $ }}
-      midships/component: proxy
-{{- end }}
+{{- include "rocketmq.disruptionBudget" (merge (dict "component" "proxy" "name" $name "spare" (sub $.Values.proxy.replicas 1)) $) }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-    midships/component: proxy
-  {{- with $.Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "component" "proxy" "name" $name) $) | nindent 2 }}
 spec:
   replicas: {{ ternary 0 (int .Values.proxy.replicas) $.Values.stopped }}
   # A proxy goes when another one has come.
@@ -151,138 +96,25 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rocketmq.fullName" $ }}{{ end }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- if $.Values.proxy.pod.hostNetwork }}
-      hostNetwork: true
-      dnsPolicy: ClusterFirstWithHostNet
-      {{- end }}
-      {{- with $.Values.proxy.pod.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with $.Values.proxy.pod.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.proxy.pod.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- $zoned := ($.Values.zones).enabled }}
-      {{- if or $zoned $.Values.proxy.pod.topologySpread }}
-      topologySpreadConstraints:
-        {{- if $zoned }}
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "rocketmq.fullName" $ }}
-              midships/component: proxy
-        {{- end }}
-        {{- range $.Values.proxy.pod.topologySpread }}
-        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
-        - topologyKey: {{ .topologyKey | quote }}
-          maxSkew: {{ int .maxSkew }}
-          whenUnsatisfiable: {{ .whenUnsatisfiable }}
-          labelSelector:
-            matchLabels:
-              midships/cluster: {{ include "rocketmq.fullName" $ }}
-              midships/component: proxy
-        {{- end }}
-        {{- end }}
-      {{- end }}
-      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-      {{- $containerSecurity := deepCopy $containerDefaults }}
-      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.proxy.pod.containerSecurityContext) }}
-      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (3000) "runAsGroup" (3000) "fsGroup" (3000) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-      {{- $podSecurity := deepCopy $podDefaults }}
-      {{- if and $.midships.openShift (not false) }}
-      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
-      {{- end }}
-      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.proxy.pod.securityContext) }}
-      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
-      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
-      {{- /* The image installs RocketMQ in a home directory that only this group can enter. */}}
-      {{- if not (or (eq 3000 (int $podSecurity.runAsGroup) (int $podSecurity.fsGroup)) (hasKey $podSecurity "supplementalGroups")) }}
-      {{- $_ := set $podSecurity "supplementalGroups" (list 3000) }}
-      {{- end }}
+      {{- include "rocketmq.podAccountAndNodes" (merge (dict "pod" $.Values.proxy.pod) $) }}
+      {{- include "rocketmq.topologySpread" (merge (dict "constraints" $.Values.proxy.pod.topologySpread "isStateless" true
+              "peers" (list "midships/component: proxy") "spreadLabel" "midships/component: proxy") $) }}
+      {{- $security := dict "root" $ "overrides" $.Values.proxy.pod "user" 3000 "group" 3000 "hasVolumes" true }}
+      {{- include "rocketmq.resolveSecurity" $security }}
       securityContext:
-        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
-        {{- toYaml $podSecurity | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: {{ 3000 }}
-        runAsGroup: {{ 3000 }}
-        fsGroup: {{ 3000 }}
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-        {{- end }}
+        {{- include "rocketmq.podSecurityContext" $security | nindent 8 }}
       {{- if $.Values.tls.secretName }}
       initContainers:
-        # A shell cannot speak TLS.
-        - name: program
-          image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
-          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
-          args: ["place", "/midships"]
-          resources:
-            {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
-          securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
-          volumeMounts:
-            - name: program
-              mountPath: /midships
+        {{- include "rocketmq.programContainer" (merge (dict "security" $security) $) | nindent 8 }}
       {{- end }}
-      {{- if and $.Values.proxy.pod.initContainers (not ($.Values.tls.secretName)) }}
+      {{- if and $.Values.proxy.pod.initContainers (not $.Values.tls.secretName) }}
       initContainers:
       {{- end }}
         {{- range $.Values.proxy.pod.initContainers }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
 
-      {{- $strict := .Values.proxy.pod.antiAffinity }}
-      {{- if .Values.proxy.pod.affinity }}
-      affinity:
-        {{- toYaml .Values.proxy.pod.affinity | nindent 8 }}
-      {{- else if ne $strict "None" }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq $strict "Hard" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels:
-                  midships/cluster: {{ include "rocketmq.fullName" $ }}
-                  midships/component: proxy
-
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    midships/cluster: {{ include "rocketmq.fullName" $ }}
-                    midships/component: proxy
-
-          {{- end }}
-      {{- end }}
+      {{- include "rocketmq.affinity" (merge (dict "peers" "midships/component: proxy" "pod" $.Values.proxy.pod) $) }}
       terminationGracePeriodSeconds: {{ default 60 (int .Values.proxy.pod.terminationGracePeriodSeconds) }}
       containers:
         - name: proxy
@@ -358,15 +190,7 @@ spec:
           resources:
             {{- include "rocketmq.resources" .Values.proxy.resources | nindent 12 }}
           securityContext:
-            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
-            {{- toYaml $containerSecurity | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-            {{- end }}
+            {{- include "rocketmq.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: home
               mountPath: /var/rocketmq
@@ -395,7 +219,7 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
         {{- range $.Values.proxy.pod.sidecars }}
-        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         - name: home
@@ -412,7 +236,7 @@ spec:
         - name: credentials
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             items:
               - key: accessKey
                 path: accessKey
@@ -427,7 +251,7 @@ spec:
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             items:
               - key: ca.crt
                 path: ca.crt

@@ -3,27 +3,15 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "rocketmq.fullName" $ }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-  {{- with include "rocketmq.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "name" (include "rocketmq.fullName" $) "userAnnotations"
+          (include "rocketmq.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 {{- if and $.Values.serviceAccount.create (not (eq $.Values.serviceAccount.name "" (include "rocketmq.fullName" $))) }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ quote $.Values.serviceAccount.name }}
-  namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "rocketmq.labels" $ | nindent 4 }}
-  {{- with include "rocketmq.serviceAccountAnnotations" $ | fromJson }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rocketmq.metadata" (merge (dict "name" (quote $.Values.serviceAccount.name) "userAnnotations"
+          (include "rocketmq.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 {{- end }}

@@ -6,11 +6,10 @@ use std::panic::resume_unwind;
 use std::thread;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use midships_model::condition::{Condition, word};
-use midships_model::description::{Description, DescriptionError, Field};
+use midships_model::condition::word;
+use midships_model::description::{Description, DescriptionError};
 use midships_model::desired::ANNOTATION;
 use midships_model::rules::text::breaks_yaml;
-use midships_model::rules::{Finding, RuleText, containers};
 use serde_json::{Map, Value, json};
 use snafu::{ResultExt, Snafu, ensure};
 
@@ -24,8 +23,8 @@ use crate::own_image::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};
 use crate::portal::{PortalForm, Source};
 use crate::registry::{ABOUT, ABOUT_OFFERING, CHARTS, Entry};
 use crate::rendered::Chart;
-use crate::template::{Context, Renderer};
-use crate::{definitions, normalize, readme, schema, values_file, versions};
+use crate::template::{Context, Renderer, tidy};
+use crate::{definitions, normalize, readme, rule_files, schema, values_file, versions};
 
 /// The chart's version: that of the program which makes it.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -309,21 +308,17 @@ fn published_fields(plan: &Plan<'_>) -> Vec<String> {
 /// # Errors
 /// When a template source does not render: a fault of this program.
 pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
-    let renderer = Renderer::new(plan.entry.all_sources()).context(RenderSnafu { name: "all" })?;
-    let context = Context::of(context(&renderer, plan)?);
-    let name = &plan.name;
-    let mut files = BTreeMap::new();
-    for source in plan.entry.files() {
-        let text = renderer
-            .named(source, &context)
-            .context(RenderSnafu { name: source })?;
-        let text = with_prepared_values(plan.entry.model.chart, source, text);
-        let text = match plan.completion {
-            Some(_) => of_offering(plan, source, &text),
-            None => text,
-        };
-        files.insert(source.to_owned(), text.into_bytes());
-    }
+    let (name, model) = (&plan.name, &plan.entry.model);
+    let renderer = Renderer::new(model.chart, plan.entry.all_sources())
+        .context(RenderSnafu { name: "all" })?;
+    let rules = rule_files::of(&renderer, model, plan.base, plan.described)
+        .context(RenderSnafu { name: "rules" })?;
+    let context = Context::of(context(plan, &rules.templates)?);
+    let mut files = rendered_sources(plan, &renderer, &context)?;
+    files.insert(
+        "rules.json".to_owned(),
+        schema::file(&rules.data).context(JsonSnafu)?,
+    );
     if let Some(completion) = plan.completion {
         files.insert(
             "templates/_offering.tpl".to_owned(),
@@ -392,6 +387,34 @@ pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
     })
 }
 
+/// The files that come from template sources, and the helper files with their shared blocks.
+fn rendered_sources(
+    plan: &Plan<'_>,
+    renderer: &Renderer,
+    context: &Context,
+) -> Result<BTreeMap<String, Vec<u8>>, Error> {
+    let mut texts = Vec::new();
+    for source in plan.entry.files() {
+        let text = renderer
+            .named(source, context)
+            .context(RenderSnafu { name: source })?;
+        texts.push((
+            source.to_owned(),
+            with_prepared_values(plan.entry.model.chart, source, text),
+        ));
+    }
+    let finished = texts
+        .into_iter()
+        .chain(renderer.helper_files())
+        .map(|(path, mut text)| {
+            if path.starts_with("templates/") {
+                text = tidy(&renamed(plan, &text));
+            }
+            (path, text.into_bytes())
+        });
+    Ok(finished.collect())
+}
+
 /// Makes a template normalize the values first, because Helm promises no rendering order. NOTES also print the resulting warnings.
 fn with_prepared_values(chart: &str, source: &str, text: String) -> String {
     let end = match source.strip_prefix("templates/") {
@@ -416,18 +439,14 @@ fn object_templates(entry: &Entry) -> Vec<&'static str> {
         .collect()
 }
 
-/// A file of the base chart in that of an offering. Its named templates get the offering's name, since two charts of one
-/// family may be in the same parent, where names are shared.
-fn of_offering(plan: &Plan<'_>, source: &str, text: &str) -> String {
+/// Gives named templates the name of an offering, since two charts of one family may be in the same parent, where names are shared.
+fn renamed(plan: &Plan<'_>, text: &str) -> String {
     let (name, base) = (&plan.name, plan.entry.model.chart);
-    if !source.starts_with("templates/") {
-        return text.to_owned();
-    }
     text.replace(&format!("\"{base}."), &format!("\"{name}."))
 }
 
 /// What template sources may read: what stands in every chart, and what the entry of this one says.
-fn context(renderer: &Renderer, plan: &Plan<'_>) -> Result<Value, Error> {
+fn context(plan: &Plan<'_>, rules: &[Value]) -> Result<Value, Error> {
     let paths = |description: &Description| -> Vec<String> {
         let fields = description.fields().into_iter();
         fields.map(|field| field.path.to_owned()).collect()
@@ -437,12 +456,12 @@ fn context(renderer: &Renderer, plan: &Plan<'_>) -> Result<Value, Error> {
         .iter()
         .filter(|path| !shown.contains(path))
         .collect();
-    let conditions: Vec<Value> = plan
-        .base
-        .conditions()
+    let required = plan
+        .described
+        .fields()
         .into_iter()
-        .map(|(path, condition)| json!({ "path": path, "holds": in_helm(condition) }))
-        .collect();
+        .filter(|field| field.is_required() && field.visible.is_always());
+    let always_required = required.map(|field| field.path);
     let mut context = json!({
         "chart": plan.entry.model.chart,
         "name": plan.name,
@@ -464,13 +483,10 @@ fn context(renderer: &Renderer, plan: &Plan<'_>) -> Result<Value, Error> {
             || format!("data:image/svg+xml;base64,{}", BASE64_STANDARD.encode(plan.entry.icon))
         ),
         "objectTemplates": object_templates(plan.entry),
-        "rules": rules(renderer, plan.entry, &plan.entry.model.rules())?,
-        "advisories": rules(renderer, plan.entry, &plan.entry.model.advisories())?,
-        "required": required(plan),
-        "conditions": conditions,
+        "rules": rules,
+        "alwaysRequired": always_required.collect::<Vec<_>>(),
+        "hasAdvisories": !plan.entry.model.advisories().is_empty(),
         "hostPathConditions": host_path_conditions(plan.base),
-        "containerNames": containers::reserved_names(plan.base),
-        "containerAdvice": in_quotes(&format!("; allowed: {}; {}", containers::ALLOWED, containers::HINT)),
         "hasServers": plan.base.schema_at("extraServices").is_some(),
         "hasClients": plan.base.schema_at("networkPolicy.clients").is_some(),
         "ownImageGroups": plan.entry.own_image_groups(plan.base),
@@ -534,52 +550,6 @@ fn published_defaults(plan: &Plan<'_>) -> String {
     json!(Value::Object(published).to_string()).to_string()
 }
 
-/// The rules of a chart as named templates, with what is said of what they refuse.
-fn rules(renderer: &Renderer, entry: &Entry, table: &[RuleText]) -> Result<Vec<Value>, Error> {
-    let chart = entry.model.chart;
-    let mut rules = Vec::new();
-    for rule in table {
-        for section in rule.sections {
-            let text = renderer
-                .text(rule.template, json!({ "chart": chart, "section": section }))
-                .context(RenderSnafu { name: rule.id })?;
-            let name = if section.is_empty() {
-                format!("{chart}.rule.{}", rule.id)
-            } else {
-                format!("{chart}.rule.{}.{section}", rule.id)
-            };
-            let advice = format!("; allowed: {}; {}", rule.allowed, rule.hint);
-            let hints = entry.model.hints(rule.id).into_iter();
-            let specific: Vec<_> = hints
-                .map(|(path, hint)| {
-                    (
-                        path,
-                        in_quotes(&format!("; allowed: {}; {hint}", rule.allowed)),
-                    )
-                })
-                .collect();
-            rules.push(json!({ "id": rule.id, "allowed": in_quotes(rule.allowed), "name": name, "text": text, "advice": in_quotes(&advice), "specific": specific }));
-        }
-    }
-    Ok(rules)
-}
-
-/// The fields that must not be empty while they matter. What an offering sets must not be empty either.
-fn required(plan: &Plan<'_>) -> Vec<Value> {
-    let set = plan.base.fields().into_iter();
-    let set = set.filter(|field| plan.described.schema_at(field.path).is_none());
-    let required = plan.described.fields().into_iter().chain(set);
-    required
-        .filter(Field::is_required)
-        .map(|field| {
-            let finding = in_quotes(&Finding::missing(&field).to_string());
-            let holds = in_helm(field.visible);
-            let always = field.visible.is_always();
-            json!({ "path": field.path, "holds": holds, "finding": finding, "always": always })
-        })
-        .collect()
-}
-
 /// Text as a string of Helm's templates: a JSON string is one.
 fn in_quotes(text: &str) -> String {
     let mut quoted = String::new();
@@ -592,24 +562,6 @@ fn in_quotes(text: &str) -> String {
         }
     }
     quoted
-}
-
-/// A condition as an expression of Helm's templates.
-fn in_helm(condition: &Condition) -> String {
-    let terms = condition.terms.iter().map(|term| {
-        let values: Vec<String> = term
-            .values
-            .iter()
-            .map(|value| in_quotes(&word(value)))
-            .collect();
-        // Parentheses make an absent group read as nil, as a newer one is after `helm upgrade --reuse-values`.
-        let field = match term.path.split_once('.') {
-            Some((group, rest)) => format!("(.Values.{group}).{rest}"),
-            None => format!(".Values.{}", term.path),
-        };
-        format!("(has (toString {field}) (list {}))", values.join(" "))
-    });
-    format!("(and true {})", terms.collect::<Vec<_>>().join(" "))
 }
 
 #[cfg(test)]

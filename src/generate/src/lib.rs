@@ -23,6 +23,7 @@ mod registry;
 mod rendered;
 mod report;
 mod review;
+mod rule_files;
 mod schema;
 mod template;
 mod totals;

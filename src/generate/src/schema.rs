@@ -171,11 +171,17 @@ pub(crate) fn allowed(schema: &Value) -> String {
             format!("{minimum} to {maximum}")
         }
         _ => match schema["pattern"].as_str() {
+            Some(quantity::CPU_PATTERN) if schema["x-bounded"] == true => {
+                "cores such as 0.5, or millicores such as 500m".to_owned()
+            }
             Some(pattern) => in_words(pattern).to_owned(),
             None => String::new(),
         },
     }
 }
+
+/// An email address that `helm lint` accepts.
+pub(crate) const EMAIL_PATTERN: &str = r"^[^@. ]+(\.[^@. ]+)*@[^@. ]+(\.[^@. ]+)+$";
 
 /// A pattern of the model in words; the pattern itself where it has none.
 pub(crate) fn in_words(pattern: &str) -> &str {
@@ -188,6 +194,7 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         midships_model::fields::RELEASE_PATTERN => {
             "lower-case letters, digits and dashes; RELEASE/FULLNAME if its names are overridden"
         }
+        EMAIL_PATTERN => "an email address",
         MANIFEST_PATTERN => "a Kubernetes object, or a template that renders one",
         "^[%a-zA-Z0-9_-]+$" => "letters, digits, dashes, underscores and percent signs",
         "^[A-Za-z][A-Za-z0-9_.]*$" => {

@@ -1,10 +1,19 @@
 //! Renders template sources: minijinja with the delimiters `<% %>`, `<< >>` and `<# #>`, so that Helm's pass through.
 
-use midships_model::rocketmq::properties;
+pub(crate) mod actions;
+mod fold;
+mod helpers;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use minijinja::syntax::SyntaxConfig;
-use minijinja::value::Serde;
+use minijinja::value::{Kwargs, Serde};
 use minijinja::{Environment, UndefinedBehavior};
 use serde::Serialize;
+
+pub(crate) use fold::tidy;
+use helpers::{Helpers, Use};
 
 /// What named sources read: made once, and shared by all of them.
 pub(crate) struct Context(minijinja::Value);
@@ -19,11 +28,17 @@ impl Context {
 /// Renders sources that may include and import each other by name.
 pub(crate) struct Renderer {
     environment: Environment<'static>,
+    helpers: Arc<Helpers>,
 }
 
 impl Renderer {
-    /// A renderer over named sources.
+    /// A renderer over the named sources of a chart. They can use these filters:
+    ///
+    /// - `helper(TOPIC, NAME, COMMENT, at=INDENT, ARGUMENT=EXPRESSION…)` moves a block to `_TOPIC.tpl` and includes it.
+    ///   An argument that is false or empty is omitted.
+    /// - `expression` turns a text with actions into a Helm expression, and `expressions` a list of them.
     pub(crate) fn new(
+        chart: &'static str,
         sources: impl Iterator<Item = (&'static str, &'static str)>,
     ) -> Result<Self, minijinja::Error> {
         let mut environment = Environment::new();
@@ -39,13 +54,55 @@ impl Renderer {
         );
         environment.set_undefined_behavior(UndefinedBehavior::Strict);
         environment.set_auto_escape_callback(|_| minijinja::AutoEscape::None);
-        environment.add_function("rocketmq_properties", |section: &str| {
-            minijinja::Value::from(Serde(properties::of_section(section).collect::<Vec<_>>()))
+        let helpers = Arc::new(Helpers::default());
+        let shared = Arc::clone(&helpers);
+        let helper = move |block: &str, topic: &str, name: &str, comment: &str, given: Kwargs| {
+            let mut arguments = Vec::new();
+            for key in given.args().filter(|key| *key != "at") {
+                let value: minijinja::Value = given.get(key)?;
+                if value.is_true() {
+                    let text = if value == true.into() {
+                        "true".to_owned()
+                    } else {
+                        value.to_string()
+                    };
+                    arguments.push((key.to_owned(), text));
+                }
+            }
+            let (name, indent) = (format!("{chart}.{name}"), given.get("at")?);
+            shared.include(
+                block,
+                Use {
+                    name,
+                    topic,
+                    comment,
+                    arguments,
+                    indent,
+                },
+            )
+        };
+        environment.add_filter("helper", helper);
+        environment.add_filter("expression", helpers::expression);
+        environment.add_filter("expressions", |texts: Vec<String>| {
+            let items: Vec<String> = texts.iter().map(|text| helpers::expression(text)).collect();
+            if items.is_empty() {
+                String::new()
+            } else {
+                format!("list {}", items.join(" "))
+            }
         });
         for (name, source) in sources {
             environment.add_template(name, source)?;
         }
-        Ok(Self { environment })
+        Ok(Self {
+            environment,
+            helpers,
+        })
+    }
+
+    /// The files with the shared blocks of the sources that have been rendered.
+    pub(crate) fn helper_files(&self) -> BTreeMap<String, String> {
+        self.helpers.files()
     }
 
     /// Renders a named source.

@@ -22,6 +22,7 @@ mod platforms;
 mod pod_restarts;
 mod portals;
 mod rabbitmq_chart;
+mod readability;
 mod redis_charts;
 mod rendering;
 mod rocketmq_pods;

@@ -175,7 +175,7 @@ impl Form<'_> {
                 }
             }
             "array" if self.dialect == Dialect::OpenShift && schema["x-widget"] != "yaml" => {
-                input["items"] = self.input(&schema["items"])?
+                input["items"] = self.input(&schema["items"])?;
             }
             "object" if self.dialect == Dialect::OpenShift => {
                 for (name, property) in schema["properties"].as_object()? {

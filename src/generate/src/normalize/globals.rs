@@ -15,7 +15,7 @@ pub(crate) const KEYS: [&str; 4] = [
 ];
 
 /// The registry that Rancher passes to every chart. It counts after `imageRegistry`.
-const RANCHER_REGISTRY: &str = "cattle.systemDefaultRegistry";
+pub(crate) const RANCHER_REGISTRY: &str = "cattle.systemDefaultRegistry";
 
 /// A field that takes its value from a global one.
 #[derive(Debug, Serialize)]

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use crate::schema::EMAIL_PATTERN;
 use crate::yaml::write_yaml;
 
 /// A maintainer of the chart.
@@ -17,7 +18,7 @@ pub(super) struct Maintainer {
     name: String,
     /// Email address.
     #[serde(default, skip_serializing_if = "String::is_empty")]
-    #[schemars(length(max = 200))]
+    #[schemars(length(max = 200), regex(pattern = EMAIL_PATTERN))]
     email: String,
     /// Web page.
     #[serde(default, skip_serializing_if = "String::is_empty")]

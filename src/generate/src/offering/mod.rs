@@ -167,21 +167,7 @@ impl Offering {
         };
         let base = entry.description(images).context(DescribeSnafu)?;
         let base = docs_url::with_runbook(&file.chart, base, docs).context(DescribeSnafu)?;
-        let mut schema = base.schema().clone();
-        if let Some(properties) = schema["properties"].as_object_mut() {
-            properties.retain(|name, _| !OF_PARENTS.contains(&name.as_str()));
-        }
-        let validator = validate::compiled(&schema).context(CheckSnafu)?;
-        for (steps, _) in file.excerpts() {
-            if let Some(found) = root.at(&steps) {
-                let (node, defaults) = (found.node, base.defaults());
-                let judged = validate::judge(&validator, &schema, defaults, node, &node.value());
-                findings.extend(judged.findings.into_iter().map(|finding| {
-                    let path = format!("{}.{}", dotted(&steps), finding.path);
-                    Finding { path, ..finding }
-                }));
-            }
-        }
+        findings.extend(excerpt_findings(&file, &base, &root)?);
         if file.name == file.chart {
             findings.push(finding(
                 &["name"],
@@ -481,6 +467,31 @@ impl Offering {
         }
         Ok(findings)
     }
+}
+
+/// Validates the parts of the file that are written as values of the base chart.
+fn excerpt_findings(
+    file: &File,
+    base: &Description,
+    root: &yaml::Node,
+) -> Result<Vec<Finding>, OfferingError> {
+    let mut findings = Vec::new();
+    let mut schema = base.schema().clone();
+    if let Some(properties) = schema["properties"].as_object_mut() {
+        properties.retain(|name, _| !OF_PARENTS.contains(&name.as_str()));
+    }
+    let validator = validate::compiled(&schema).context(CheckSnafu)?;
+    for (steps, _) in file.excerpts() {
+        if let Some(found) = root.at(&steps) {
+            let (node, defaults) = (found.node, base.defaults());
+            let judged = validate::judge(&validator, &schema, defaults, node, &node.value());
+            findings.extend(judged.findings.into_iter().map(|finding| {
+                let path = format!("{}.{}", dotted(&steps), finding.path);
+                Finding { path, ..finding }
+            }));
+        }
+    }
+    Ok(findings)
 }
 
 /// Gives findings the places of what they are about, or of what is around it, and sorts them.

@@ -60,9 +60,14 @@ impl Range {
             ("x-summary-zh", &chinese),
         ] {
             if let Some(Value::String(help)) = schema.get_mut(key) {
-                help.push_str(text);
+                // A bounded field cannot be left empty.
+                let sentences = help
+                    .split_inclusive(['.', '。'])
+                    .filter(|sentence| !sentence.contains("empty") && !sentence.contains("留空"));
+                *help = sentences.chain([text.as_str()]).collect();
             }
         }
+        schema["x-bounded"] = json!(true);
     }
 
     /// The error for values that are out of range.

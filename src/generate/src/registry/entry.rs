@@ -56,6 +56,8 @@ pub(super) const SHARED: &[Source] = shared!(
     "templates/refuse.yaml" = "refuse.yaml",
     "templates/_values.tpl" = "values",
     "templates/_platform.tpl" = "platform",
+    "templates/_rules.tpl" = "rules",
+    "templates/_security.tpl" = "security-contexts",
     "templates/names/0/0/0/0/register.yaml" = "register.yaml",
     "templates/extra-manifests.yaml" = "extra-manifests.yaml",
     "templates/egress-policy.yaml" = "egress-policy.yaml",
@@ -76,7 +78,6 @@ pub(super) const SHARED: &[Source] = shared!(
     "sync-failure",
     "zones",
     "notes",
-    "rules",
     "chart-head",
     "chart-tail",
     "about-offering.md"

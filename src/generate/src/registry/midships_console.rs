@@ -20,7 +20,6 @@ pub(super) const ENTRY: Entry = Entry {
         "Chart.yaml",
         "templates/NOTES.txt",
         "templates/_names.tpl",
-        "templates/_rules.tpl",
         "templates/console.yaml",
         "templates/desired.yaml",
         "templates/network-policy.yaml",

@@ -20,7 +20,6 @@ pub(super) const ENTRY: Entry = Entry {
         "Chart.yaml",
         "templates/NOTES.txt",
         "templates/_names.tpl",
-        "templates/_rules.tpl",
         "templates/desired.yaml",
         "templates/export.yaml",
         "templates/lock.yaml",

@@ -3,7 +3,7 @@
 use midships_model::fields::Image;
 use midships_model::model::Model;
 use midships_model::rabbitmq::version::Version;
-use midships_model::rabbitmq::{self, Values, arguments, configuration, plugins, small_node};
+use midships_model::rabbitmq::{self, Values, configuration, plugins, small_node};
 use midships_model::redis::authentication::PASSWORD_KEY;
 use midships_model::redis::{DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPERATION_SECONDS};
 use serde_json::{Value, json};
@@ -38,7 +38,6 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/start.sh",
         "templates/NOTES.txt",
         "templates/_names.tpl",
-        "templates/_rules.tpl",
         "templates/backup.yaml",
         "templates/check.yaml",
         "templates/configuration.yaml",
@@ -100,7 +99,6 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
             "user": USER,
             "mnesiaVersions": mnesia_versions,
             "maxReplicas": rabbitmq::MAX_REPLICAS,
-            "integerArguments": arguments::INTEGER_KEYS.join(" "),
             "deprecatedFeatures": configuration::DEPRECATED_FEATURES,
             "passwordKey": PASSWORD_KEY,
             "tls": secret_of_tls(),

@@ -46,7 +46,7 @@ macro_rules! family_sources {
             "scripts/modules.sh",
             "scripts/users.sh",
             "templates/_names.tpl",
-            "templates/_rules.tpl",
+            "versions.yaml",
             "templates/backup.yaml",
             "templates/check.yaml",
             "templates/configuration.yaml",

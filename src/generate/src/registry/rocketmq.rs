@@ -60,7 +60,6 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/store.sh",
         "templates/NOTES.txt",
         "templates/_names.tpl",
-        "templates/_rules.tpl",
         "templates/advertising.yaml",
         "templates/backup.yaml",
         "templates/brokers.yaml",

@@ -26,7 +26,6 @@ pub(super) const ENTRY: Entry = Entry {
         "Chart.yaml",
         "templates/NOTES.txt",
         "templates/_names.tpl",
-        "templates/_rules.tpl",
         "templates/network-policy.yaml",
         "templates/operations.yaml",
         "templates/transfer.yaml",

@@ -1,5 +1,6 @@
 //! Warnings for ordinary Helm values that are accepted but do not do what they do in other charts.
 
+use midships_model::condition::at;
 use midships_model::description::{Description, is_empty};
 use midships_model::rules::{Finding, Severity};
 use serde_json::Value;
@@ -31,12 +32,19 @@ pub(super) fn warnings(description: &Description, root: &Node, values: &Value) -
     let mut values = values.clone();
     values["global"] = given["global"].clone();
     let usable = globals::apply(description, &mut values);
-    for (key, value) in given["global"].as_object().into_iter().flatten() {
-        if is_empty(value) || usable.contains(&key.as_str()) {
+    let entries = given["global"]
+        .as_object()
+        .into_iter()
+        .flatten()
+        .map(|(key, value)| (key.as_str(), value));
+    let of_rancher = at(&given["global"], globals::RANCHER_REGISTRY)
+        .map(|value| (globals::RANCHER_REGISTRY, value));
+    for (key, value) in entries.chain(of_rancher) {
+        if is_empty(value) || usable.contains(&key) {
             continue;
         }
         let path = format!("global.{key}");
-        if globals::KEYS.contains(&key.as_str()) {
+        if globals::KEYS.contains(&key) || key == globals::RANCHER_REGISTRY {
             let allowed = "a valid value for an unrestricted field of this chart, without platform.legacyDefaults";
             warn(
                 path,

@@ -468,7 +468,13 @@ impl Refusals<'_> {
                 if let Some(alone) = alone.filter(is_good) {
                     finding.hint = format!("write the number without its unit: {alone}");
                     finding.suggestion = suggest(alone.to_string());
-                } else if let Some(bare) = yaml::plain(text).filter(is_good) {
+                } else if let Some(bare) = text
+                    .parse::<i64>()
+                    .map(Value::from)
+                    .ok()
+                    .or_else(|| yaml::plain(text))
+                    .filter(is_good)
+                {
                     finding.hint = format!("write it without quotes: {bare}");
                     finding.suggestion = suggest(bare.to_string());
                 }

@@ -172,6 +172,10 @@ fn a_full_name_override_makes_any_release_name_usable() {
 #[test]
 fn ignored_values_get_a_warning() {
     for (values, path) in [
+        (
+            "global: {cattle: {systemDefaultRegistry: 'https://a'}}",
+            "global.cattle.systemDefaultRegistry",
+        ),
         ("global: {imageRegistery: a}", "global.imageRegistery"),
         ("global: {storageClass: {name: a}}", "global.storageClass"),
         (

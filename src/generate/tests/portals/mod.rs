@@ -62,7 +62,7 @@ fn both_schema_shapes_judge_random_values_alike() {
 fn a_resubmitted_hook_image_is_replaced_but_a_chosen_one_stays() {
     let (plain, adapted) = (
         checkout(),
-        checkout_for(sample::one_of(PORTALS.to_vec()), false),
+        checkout_for(sample::one_of(PORTALS.to_vec())[0], false),
     );
     for (model, program) in with_helms(
         3,

@@ -5,6 +5,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::fields::self_healing::SCHEDULE_PATTERN;
 
+/// The default schedule of every family's drill.
+pub(crate) const DRILL_SCHEDULE: &str = "0 4 * * 0";
+
 /// Fields of `backup` in the Redis charts.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -125,8 +128,9 @@ struct Drill {
 
 impl Default for Drill {
     fn default() -> Self {
-        let crate::redis::backup::Drill { enabled, schedule } =
-            crate::redis::backup::Drill::default();
-        Self { enabled, schedule }
+        Self {
+            enabled: false,
+            schedule: DRILL_SCHEDULE.to_owned(),
+        }
     }
 }

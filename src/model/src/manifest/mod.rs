@@ -6,7 +6,7 @@
 mod access;
 mod alerts;
 mod cluster_replication;
-mod continuous;
+pub(crate) mod continuous;
 mod egress;
 mod fields;
 mod fleet;

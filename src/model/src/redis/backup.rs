@@ -30,7 +30,7 @@ impl Default for Drill {
     fn default() -> Self {
         Self {
             enabled: false,
-            schedule: "0 4 * * 0".to_owned(),
+            schedule: crate::manifest::continuous::DRILL_SCHEDULE.to_owned(),
         }
     }
 }

@@ -2,7 +2,8 @@
 <% from "shared/macros" import metadata %>
 <% from "shared/hooks" import object %>
 <% set has_jobs = chart not in ["midships-console", "nfs-storage"] %>
-<% macro selector() %>
+<% macro rules(is_for_jobs=false) %>
+<% filter helper("network", "egressRules", "The pods of an egress policy, and what all of them may reach.", isForJobs=is_for_jobs) %>
   policyTypes:
     - Egress
   podSelector:
@@ -16,8 +17,9 @@
       app.kubernetes.io/name: << chart >>
 <% endif %>
       midships/cluster: {{ << ".Values.target" if chart == "redis-restore" else "$name" >> | quote }}
-<%- endmacro %>
-<% macro rules() %>
+      {{- if $.isForJobs }}
+      midships/component: hook
+      {{- end }}
   egress:
     # A node-local DNS cache is not a pod, so DNS is allowed to any address.
     - ports:
@@ -35,8 +37,10 @@
     {{- with .Values.networkPolicy.egress.extraRules }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+<% endfilter %>
 <%- endmacro %>
 <% macro api_server() %>
+<% filter helper("network", "apiServerRule", "The egress rule for the API server.") %>
     {{- range .Values.networkPolicy.egress.apiServerCidrs }}
     - to:
         - ipBlock:
@@ -44,6 +48,7 @@
     {{- else }}
     - {}
     {{- end }}
+<% endfilter %>
 <%- endmacro %>
 {{- if .Values.networkPolicy.egress.enabled }}
 {{- $name := include "<< chart >>.fullName" . }}
@@ -51,7 +56,6 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 << metadata("{{ $name }}-egress") >>
 spec:
-<< selector() >>
 << rules() >>
 <% if not has_jobs %>
 << api_server() >>
@@ -69,9 +73,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 << object(name, events, -100, policy="before-hook-creation,hook-succeeded") >>
 spec:
-<< selector() >>
-      midships/component: hook
-<< rules() >>
+<< rules(true) >>
 << api_server() >>
 <% endfor %>
 <% endif %>

@@ -278,7 +278,7 @@ pub(super) const ARGUMENTS_ARE_INTEGERS: Rule<Values> = Rule {
         violations
     },
     template: r#"{{- $field := ternary "definition" "arguments" (eq "<< section >>" "policies") }}
-{{- $keys := include "<< chart >>.integerArguments" . | splitList " " }}
+{{- $keys := $.midships.rules.tables.integerArguments }}
 {{- range $index, $entry := .Values.topology.<< section >> }}
 {{- range $key, $value := get $entry $field | default (dict) }}
 {{- $text := toRawJson $value | trimAll `"` }}

@@ -41,9 +41,9 @@ pub(super) const ADVISORIES: &[Rule<Values>] = &[
         },
         template: r#"{{- $section := .Values.<< section >> }}
 {{- $tag := $section.image.tag }}
-{{- if and << '(eq $section.source "Own")' if section == "nameServers" else "$section.enabled" >> (regexMatch "^(4\\.|5\\.[0-3]\\.|5\\.[45]\\.0)" $tag) (not (contains "-custom" $tag)) }}
+{{- if and (or $section.enabled (eq (toString $section.source) "Own")) (regexMatch "^(4\\.|5\\.[0-3]\\.|5\\.[45]\\.0)" $tag) (not (contains "-custom" $tag)) }}
 {{- range $key, $_ := $section.configuration }}
-{{- if not (include "rocketmq.propertyType.<< section >>" $key) }}
+{{- if not (dig "<< section >>" $key "" $.midships.rules.tables.propertyTypes) }}
 << section >>.configuration.{{ $key }}|an unknown key, which RocketMQ ignores
 {{- end }}
 {{- end }}
@@ -82,9 +82,9 @@ pub(super) const ADVISORIES: &[Rule<Values>] = &[
         template: r#"{{- $patterns := dict "boolean" "(?i)^(true|false)$" "int" "^[+-]?[0-9]+$" "long" "^[+-]?[0-9]+$" "double" "^[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]+)?[dDfF]?$" }}
 {{- $limits := dict "int" 2147483647.0 "long" 9223372036854775807.0 }}
 {{- $section := .Values.<< section >> }}
-{{- if << '(eq $section.source "Own")' if section == "nameServers" else "$section.enabled" >> }}
+{{- if (or $section.enabled (eq (toString $section.source) "Own")) }}
 {{- range $key, $value := .Values.<< section >>.configuration }}
-{{- $type := include "rocketmq.propertyType.<< section >>" $key }}
+{{- $type := dig "<< section >>" $key "" $.midships.rules.tables.propertyTypes }}
 {{- $text := ternary $value (toJson $value) (kindIs "string" $value) }}
 {{- $limit := get $limits $type }}
 {{- if or (not (regexMatch (get $patterns $type) $text)) (and $limit (or (gt (float64 $text) $limit) (lt (float64 $text) (subf -1 $limit)))) }}

@@ -11,12 +11,8 @@
 {{- $name := include "rabbitmq.fullName" . }}
 << no_pods() >>
 << add_pod("server") >>
-<# Before an install that Helm renders with a cluster, only the user's Secrets, certificate and definitions are checked. #>
-{{- $hasOwnSecrets := gt (len (include "rabbitmq.hookSecrets" . | fromJson)) (len (include "rabbitmq.generatedSecrets" . | fromJsonArray)) }}
-{{- $checksInstall := or (not .midships.initsPassword) $hasOwnSecrets .Values.tls.secretName .Values.topology.definitions.configMapName }}
 << removals() >>
-<% set before = "{{ if or $.midships.preparesInstall $checksInstall }}pre-install,{{ end }}pre-upgrade,pre-rollback" %>
-<% for phase, events in [("before", before), ("after", "post-install,post-upgrade,post-rollback")] %>
+<% for phase, events in [("before", "{{ $.midships.beforeEvents }}"), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# The objects of the pre-upgrade Job must be hooks too, because it runs before Helm applies the release. #>
 <% set needs = events if phase == "before" else "" %>
 {{- define "rabbitmq.<< phase >>Job" -}}

@@ -23,7 +23,7 @@ apiVersion: v1
 kind: ConfigMap
 << metadata("{{ $name }}-migrate", "hook") >>
 << account("{{ $name }}-migrate", "{{ $name }}", false, has_report=true) >>
-<< hook("{{ $name }}-migrate", "post-install,post-upgrade", 7, "toYaml $job") >>
+<< hook("migrate", "post-install,post-upgrade", 7, "toYaml $job") >>
 {{- if .Values.networkPolicy.egress.enabled }}
 {{- $management := .Values.migration.managementUrl }}
 {{- $amqp := .Values.migration.amqpUrl | default (ternary "amqps://source" "amqp://source" (hasPrefix "https:" $management)) }}

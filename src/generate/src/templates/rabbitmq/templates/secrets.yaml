@@ -1,7 +1,8 @@
 {{/* The hook Job that creates the missing generated Secrets. Random values in a template would change with every GitOps render. */}}
 <% from "shared/macros" import container_security, hook_job %>
+<% from "shared/security" import resolve_security %>
 <% from "shared/hooks" import init_password, object, passing_account %>
-<% set events = "{{ if not $.midships.initsPassword }}pre-install,{{ end }}{{ if not $exists }}pre-upgrade,{{ end }}pre-rollback" %>
+<% set events = "{{ $events }}" %>
 <% set options = "--namespace, {{ $.Release.Namespace | quote }}, --cluster, {{ $name }}" %>
 {{- $name := include "rabbitmq.fullName" . }}
 {{- $exists := .Release.IsUpgrade }}
@@ -9,6 +10,7 @@
 {{- range $secrets }}
 {{- $exists = and $exists (lookup "v1" "Secret" $.Release.Namespace .) }}
 {{- end }}
+{{- $events := print (ternary "pre-install," "" (not $.midships.initsPassword)) (ternary "pre-upgrade," "" (not $exists)) "pre-rollback" }}
 << passing_account("make-password", events, -5, "secrets", "create") >>
 ---
 apiVersion: batch/v1
@@ -16,6 +18,7 @@ kind: Job
 << object("make-password", events, -2, policy="before-hook-creation,hook-succeeded", job=true) >>
 << hook_job("", "make-password, {{ $name }}-hook, " ~ options, "{{ $name }}-make-password") >>
 <# A hook image older than 0.4.0 creates one Secret per container. #>
+<< resolve_security("hook", 65532, 65532, false) | indent(8, true) >>
         {{- range without $secrets (print $name "-hook") }}
         - name: {{ trimPrefix (print $name "-") . }}
           image: {{ include "rabbitmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}

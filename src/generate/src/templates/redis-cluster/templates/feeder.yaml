@@ -1,5 +1,5 @@
 {{/* The feeder of a standby, which reads the primary's recording and plays the master for every server. */}}
-<% from "shared/macros" import exporter_policy, metadata, metrics, scraped %>
+<% from "shared/macros" import bind, exporter_policy, metadata, metrics, scraped %>
 <% from "shared/pods" import service_account %>
 {{- $fullName := include "<< chart >>.fullName" . }}
 {{- $name := print $fullName "-standby" }}
@@ -42,14 +42,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 << metadata("{{ $name }}", "hook") >>
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}
-    namespace: {{ .Release.Namespace | quote }}
+<< bind("{{ $name }}") >>
 ---
 apiVersion: v1
 kind: Service

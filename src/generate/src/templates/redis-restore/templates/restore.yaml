@@ -11,7 +11,7 @@
 {{- /* The target's network policy admits pods with its own label. */}}
 {{- $_ := set $job.template.metadata.labels "midships/cluster" .Values.target }}
 << account("{{ $name }}-run", "{{ .Values.target }}", true, "{{ $name }}-journal") >>
-<< hook("{{ $name }}-run", "post-install,post-upgrade", 1, "toYaml $job") >>
+<< hook("run", "post-install,post-upgrade", 1, "toYaml $job") >>
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -140,7 +140,7 @@
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
 << tls_keys(12) >>
         {{- end }}
         {{- if eq .Values.sentinels.storage.mode "HostPath" }}

@@ -3,26 +3,7 @@
 <% include "shared/names" %>
 {{/* What the version implies. */}}
 {{- define "<< chart >>.implied" -}}
-<% for version in versions %>
-{{- if eq .Values.version "<< version.name >>" }}
-repository: << version.repository >>
-tag: "<< version.tag >>"
-hasUsers: << version.hasUsers >>
-hasFunctions: << version.hasFunctions >>
-hasBundledModules: << version.hasBundledModules >>
-loadsBundledModules: << version.loadsBundledModules >>
-<% if version.warning %>
-warning: "<< version.warning >>"
-<% endif %>
-hasTls: << version.hasTls >>
-hasThreads: << version.hasThreads >>
-hasLazyDeletes: << version.hasLazyDeletes >>
-hasLazyFlushes: << version.hasLazyFlushes >>
-hasHostnames: << version.hasHostnames >>
-hasSentinelNames: << version.hasSentinelNames >>
-announcesTlsPort: << version.announcesTlsPort >>
-{{- end }}
-<% endfor %>
+{{- with get .midships.versions (toString .Values.version) }}{{ toYaml . }}{{ end }}
 {{- end }}
 
 <% import "shared/redis-access" as access %>

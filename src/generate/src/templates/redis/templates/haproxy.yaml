@@ -250,7 +250,7 @@ spec:
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             items:
               - key: << tls.authorities >>
                 path: << tls.authorities >>

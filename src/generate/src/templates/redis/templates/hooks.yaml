@@ -1,21 +1,25 @@
 <% from "shared/macros" import hook_job %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules %>
 <% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, pinning_rules, removals %>
-<# Every pod that a release can have, with a prefix. The values alone do not name the pods that a scale-in removes. #>
 <% macro pods(prefix, shards=none) %>
+<% if isCluster or isSentinel %>
+<% filter helper("rbac", "podNames", "Every pod that a release can have, as a YAML list. The values alone do not name those that a scale-in removes.",
+  stem=(prefix ~ "{{ $name }}") | expression, shardCount=isCluster and (shards or mostShards)) %>
 <% if isCluster %>
-      {{- range $shard := until << shards or mostShards >> }}
+      {{- range $shard := until $.shardCount }}
       {{- range $server := until << mostReplicas + 1 >> }}
-      - << prefix >>{{ $name }}-shard-{{ $shard }}-{{ $server }}
+      - {{ $.stem }}-shard-{{ $shard }}-{{ $server }}
       {{- end }}
       {{- end }}
-<%- elif isSentinel %>
+<% else %>
       {{- range $server := until << mostReplicas + 1 >> }}
-      - << prefix >>{{ $name }}-server-{{ $server }}
+      - {{ $.stem }}-server-{{ $server }}
       {{- end }}
       {{- range $sentinel := until << mostSentinels >> }}
-      - << prefix >>{{ $name }}-sentinel-{{ $sentinel }}
+      - {{ $.stem }}-sentinel-{{ $sentinel }}
       {{- end }}
+<% endif %>
+<% endfilter %>
 <%- else %>
       - << prefix >>{{ $name }}-server-0
 <%- endif %>
@@ -49,9 +53,7 @@
 {{- end }}
 <% endfor %>
 << removals() >>
-<# Before an install there is nothing to check but the user's Secret. #>
-<% set before = '{{ if or $.midships.preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
-<% for phase, events in [("before", before), ("after", "post-install,post-upgrade,post-rollback")] %>
+<% for phase, events in [("before", "{{ $.midships.beforeEvents }}"), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# Only the Job is a hook in both phases. #>
 <% set needs = events if phase == "before" else "" %>
 ---

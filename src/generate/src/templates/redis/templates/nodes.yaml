@@ -16,6 +16,7 @@ apiVersion: batch/v1
 kind: Job
 << object(job, events, weight + 3, policy="before-hook-creation,hook-succeeded", job=true) >>
 << hook_job("", "count-nodes, {{ $wanted | quote }}, --field, " ~ field ~ ", --component, " ~ component ~ ", --namespace, {{ .Release.Namespace | quote }}, --cluster, {{ $name }}, --identity, $(MIDSHIPS_IDENTITY)", "{{ $name }}-" ~ job, placed=pod) >>
+
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:

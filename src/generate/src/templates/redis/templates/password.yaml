@@ -6,8 +6,9 @@
 {{- if eq .Values.authentication.source "Generated" }}
 {{- $name := include "<< chart >>.fullName" . }}
 {{- $exists := and .Release.IsUpgrade (lookup "v1" "Secret" .Release.Namespace (print $name "-password")) }}
-<% set events = "{{ if not $.midships.initsPassword }}pre-install,{{ end }}{{ if not $exists }}pre-upgrade,{{ end }}pre-rollback" %>
+<% set events = "{{ $events }}" %>
 <% set gone = "before-hook-creation,hook-succeeded" %>
+{{- $events := print (ternary "pre-install," "" (not $.midships.initsPassword)) (ternary "pre-upgrade," "" (not $exists)) "pre-rollback" }}
 << passing_account("make-password", events, -5, "secrets", "create") >>
 ---
 apiVersion: batch/v1

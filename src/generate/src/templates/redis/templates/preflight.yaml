@@ -95,7 +95,7 @@ spec:
 {{- end }}
 {{- with include "<< chart >>.preflightJob" . }}
 {{- $name := include "<< chart >>.fullName" $ }}
-<% set events = '{{ if not $.midships.mergesPreflight }}pre-install,{{ end }}pre-upgrade' %>
+<% set events = '{{ ternary "pre-install,pre-upgrade" "pre-upgrade" (not $.midships.mergesPreflight) }}' %>
 <% set gone = "before-hook-creation,hook-succeeded" %>
 apiVersion: v1
 kind: ServiceAccount

@@ -1,5 +1,5 @@
 {{/* The agent of a standby. It is not a sidecar, so that a role change restarts no server. */}}
-<% from "shared/macros" import hook_pod, metadata %>
+<% from "shared/macros" import bind, hook_pod, metadata %>
 {{- if include "<< chart >>.hasAgent" . }}
 {{- $name := print (include "<< chart >>.fullName" .) "-standby" }}
 # The agent stores its state here.
@@ -27,14 +27,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 << metadata("{{ $name }}", "hook") >>
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}
-    namespace: {{ .Release.Namespace | quote }}
+<< bind("{{ $name }}") >>
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -59,5 +52,5 @@ spec:
       annotations:
         {{- merge (dict "midships/configuration" (toJson .midships.hookValues | sha256sum)) .Values.hook.annotations | toYaml | nindent 8 }}
     spec:
-<< hook_pod(6, "after", "redis-agent, --desired, /etc/midships/desired.json", "{{ $name }}", "true") | replace("restartPolicy: Never", "restartPolicy: Always") >>
+<< hook_pod(6, "after", "redis-agent, --desired, /etc/midships/desired.json", "{{ $name }}", "true", restarts=true) >>
 {{- end }}

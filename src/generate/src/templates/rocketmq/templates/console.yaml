@@ -165,7 +165,7 @@ spec:
         - name: users
           secret:
             secretName: {{ .Values.console.usersSecretName | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             items:
               - key: << console.users >>
                 path: << console.users >>
@@ -178,7 +178,7 @@ spec:
         - name: credentials
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
             items:
               - key: << accessKey >>
                 path: rocketmq/config/accessKey
@@ -189,7 +189,7 @@ spec:
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: {{ $secretMode }}
+            defaultMode: {{ $security.secretMode }}
 << tls_keys(12, false) >>
         {{- end }}
         {{- with .Values.console.pod.volumes }}

@@ -1,26 +1,28 @@
 <% from "shared/macros" import hook_job %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules %>
 <% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, pinning_rules, removals %>
-<# Every broker that a release may have, not only those of its values, which no longer name what leaves; with text around. #>
 <% macro brokers(before, after, is_elected="$.Values.controllers.enabled") %>
+<% filter helper("rbac", "brokerNames", "Every broker that a release can have, as a YAML list. The values alone do not name those that a scale-in removes.", prefix=before | expression, suffix=after | expression, isElected=is_elected) %>
       {{- range $group := until << mostGroups >> }}
-      {{- if << is_elected >> }}
+      {{- if $.isElected }}
       {{- range $number := until << mostReplicas + 1 >> }}
-      - << before >>{{ $name }}-broker-{{ $group }}-{{ $number }}<< after >>
+      - {{ default "" $.prefix }}{{ $name }}-broker-{{ $group }}-{{ $number }}{{ default "" $.suffix }}
       {{- end }}
       {{- else }}
-      - << before >>{{ $name }}-broker-{{ $group }}-master<< after >>
+      - {{ default "" $.prefix }}{{ $name }}-broker-{{ $group }}-master{{ default "" $.suffix }}
       {{- range $number := untilStep 1 << mostReplicas + 1 >> 1 }}
-      - << before >>{{ $name }}-broker-{{ $group }}-replica-{{ $number }}<< after >>
+      - {{ default "" $.prefix }}{{ $name }}-broker-{{ $group }}-replica-{{ $number }}{{ default "" $.suffix }}
       {{- end }}
       {{- end }}
       {{- end }}
+<% endfilter %>
 <%- endmacro %>
-<# The same of servers of a StatefulSet, which are counted from 0. #>
 <% macro counted(before, component, most) %>
-      {{- range $number := until << most >> }}
-      - << before >>{{ $name }}-<< component >>-{{ $number }}
+<% filter helper("rbac", "podNames", "The first $.count pods of a StatefulSet, as a YAML list.", stem=(before ~ "{{ $name }}-" ~ component) | expression, count=most) %>
+      {{- range $number := until $.count }}
+      - {{ $.stem }}-{{ $number }}
       {{- end }}
+<% endfilter %>
 <%- endmacro %>
 <% macro removed_sets() %>
       {{- if ne $.Values.nameServers.source "Own" }}
@@ -43,14 +45,11 @@
 {{- if and .Values.brokers.enabled .Values.controllers.enabled }}
 << add_pod("controller", has_digest=false) >>
 {{- end }}
-{{- $checksInstall := or .Values.accessControl.secretName (and .Values.brokers.enabled (or .Values.topics .Values.consumerGroups (ne .Values.nameServers.source "Own"))) }}
 {{- define "<< chart >>.afterJob" -}}
 << job("after") >>
 {{- end }}
 << removals() >>
-<# Before an install only the user's Secret and topic, group and broker names are checked. A pull Secret from a parent chart does not exist yet. #>
-<% set before = '{{ if or $.midships.preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
-<% for phase, events in [("before", before), ("after", "post-install,post-upgrade,post-rollback")] %>
+<% for phase, events in [("before", "{{ $.midships.beforeEvents }}"), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# Only the Job is a hook in both phases. #>
 <% set needs = events if phase == "before" else "" %>
 ---
@@ -94,6 +93,7 @@ rules:
 <% endif %>
     verbs: [get, create]
   {{- end }}
+<% filter helper("rbac", "evictionRules", "The Role rules for restarting controllers and name servers.") %>
   {{- if $.Values.controllers.enabled }}
   - apiGroups: [""]
     resources: [pods/eviction]
@@ -110,6 +110,8 @@ rules:
     verbs: [create]
 << log_rule(counted("", "name-server", mostNameServers)) >>
   {{- end }}
+<% endfilter %>
+
 <% if phase == "before" %>
   # Volume expansion patches PVCs and recreates StatefulSets. Only PVCs that were never bound are deleted.
   {{- if $.Values.brokers.enabled }}
@@ -174,6 +176,7 @@ rules:
 << claim_rules("nameServers", counted("data-", "name-server", mostNameServers), '(eq $.Values.nameServers.source "Own")') >>
 << claim_rules("controllers", counted("data-", "controller", controller.most), "$.Values.controllers.enabled") >>
 <% endif %>
+<% filter helper("rbac", "pinningRules", "The Role rules for HostPath storage.") %>
   {{- if and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "HostPath") }}
 << pinning_rules(brokers("", ""), brokers("", "-0")) >>
   {{- end }}
@@ -183,6 +186,8 @@ rules:
   {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "HostPath") }}
 << pinning_rules("      - {{ $name }}-name-server", counted("", "name-server", mostNameServers)) >>
   {{- end }}
+<% endfilter %>
+
 <# Brokers that never served can be replaced by those of the other mode. #>
 <% set members = brokers("", "", "true") ~ "\n" ~ brokers("", "", "false") %>
   # A broker can be drained only through its Service.

@@ -35,7 +35,7 @@ spec:
         {{- end }}
       {{- end }}
     spec:
-<< hook_pod_start(6, '{{ include "' ~ chart ~ '.fullName" . }}', "false") | replace("restartPolicy: Never", "restartPolicy: Always") >>
+<< hook_pod_start(6, '{{ include "' ~ chart ~ '.fullName" . }}', "false", restarts=true) >>
       containers:
         - name: exporter
           image: {{ include "<< chart >>.image" (dict "root" $ "image" $.Values.hook.image) | quote }}

@@ -1,5 +1,5 @@
 {{/* The recorder for point-in-time recovery. It is not a sidecar, so that enabling it restarts no server. */}}
-<% from "shared/macros" import exporter_policy, metadata, metrics, scraped %>
+<% from "shared/macros" import bind, exporter_policy, metadata, metrics, scraped %>
 <% from "shared/pods" import service_account %>
 {{- if and .Values.backup.enabled .Values.backup.continuous.enabled }}
 {{- if <% if chart == "rocketmq" %>or (has .midships.hookVersion (list "0.3" "0.4")) <% endif %>.midships.hasOlderHook }}
@@ -50,14 +50,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 << metadata("{{ $name }}", "hook") >>
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}
-    namespace: {{ .Release.Namespace | quote }}
+<< bind("{{ $name }}") >>
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,0 +1,25 @@
+{{/* The metadata of an object. $.labels and $.annotations are lines, and $.userAnnotations replaces commonAnnotations. */}}
+{{- define "midships-console.metadata" -}}
+name: {{ $.name }}
+{{- if not $.isClusterScoped }}
+namespace: {{ $.Release.Namespace | quote }}
+{{- end }}
+labels:
+  {{- include "midships-console.labels" $ | nindent 2 }}
+  {{- with $.component }}
+  midships/component: {{ . }}
+  {{- end }}
+  {{- range $.labels }}
+  {{ . }}
+  {{- end }}
+{{- $user := ternary $.userAnnotations $.Values.commonAnnotations (hasKey $ "userAnnotations") }}
+{{- if or $.annotations $user }}
+annotations:
+  {{- range $.annotations }}
+  {{ . }}
+  {{- end }}
+  {{- with $user }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- end }}
+{{- end }}

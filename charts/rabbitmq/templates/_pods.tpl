@@ -1,0 +1,141 @@
+{{/* The affinity of a pod with the values $.pod, or anti-affinity to the pods with the label $.peers. */}}
+{{- define "rabbitmq.affinity" }}
+      {{- $strict := $.pod.antiAffinity }}
+      {{- if $.pod.affinity }}
+      affinity:
+        {{- toYaml $.pod.affinity | nindent 8 }}
+      {{- else if ne $strict "None" }}
+      affinity:
+        podAntiAffinity:
+          {{- if eq $strict "Hard" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  midships/cluster: {{ include "rabbitmq.fullName" $ }}
+                  {{ $.peers }}
+
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    midships/cluster: {{ include "rabbitmq.fullName" $ }}
+                    {{ $.peers }}
+
+          {{- end }}
+      {{- end }}
+{{- end }}
+
+{{/* The volumeClaimTemplates of a StatefulSet. */}}
+{{- define "rabbitmq.claimTemplates" -}}
+volumeClaimTemplates:
+  - apiVersion: v1
+    kind: PersistentVolumeClaim
+    metadata:
+      name: data
+      labels:
+        midships/cluster: {{ include "rabbitmq.fullName" $ }}
+    spec:
+      accessModes:
+        - {{ $.accessMode }}
+      {{- with $.className }}
+      storageClassName: {{ trimPrefix "-" . | quote }}
+      {{- end }}
+      resources:
+        requests:
+          storage: {{ $.size }}
+{{- end }}
+
+{{/* The PodDisruptionBudget of a component that can lose $.spare pods. */}}
+{{- define "rabbitmq.disruptionBudget" }}
+{{- if $.Values.podDisruptionBudget.enabled }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "rabbitmq.metadata" $ | nindent 2 }}
+spec:
+  maxUnavailable: {{ $.spare | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      midships/cluster: {{ include "rabbitmq.fullName" $ }}
+      midships/component: {{ $.component }}
+      {{- range $.labels }}
+      {{ . }}
+      {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The account, network and nodes of a pod with the values $.pod. */}}
+{{- define "rabbitmq.podAccountAndNodes" }}
+      {{- with $.Values.imagePullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ . | quote }}
+        {{- end }}
+      {{- end }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rabbitmq.fullName" $ }}{{ end }}
+      automountServiceAccountToken: {{ not (not $.hasToken) }}
+      enableServiceLinks: false
+      {{- if $.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
+      {{- with $.pod.priorityClassName }}
+      priorityClassName: {{ . | quote }}
+      {{- end }}
+      {{- with $.pod.nodeSelector }}
+      nodeSelector:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with $.pod.tolerations }}
+      tolerations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+{{- end }}
+
+{{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}
+{{- define "rabbitmq.topologySpread" }}
+      {{- if or ($.Values.zones).enabled $.constraints }}
+      topologySpreadConstraints:
+        {{- if and ($.Values.zones).enabled (not $.isStateless) }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          minDomains: {{ $.Values.zones.count | default 3 | int }}
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rabbitmq.fullName" $ }}
+              {{- range list $.spreadLabel $.copiesLabel | compact }}
+              {{ . }}
+              {{- end }}
+        {{- end }}
+        {{- if and ($.Values.zones).enabled (or $.isStateless $.copiesLabel) }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rabbitmq.fullName" $ }}
+              {{- range list $.spreadLabel }}
+              {{ . }}
+              {{- end }}
+        {{- end }}
+        {{- range $.constraints }}
+        {{- if and ($.Values.zones).enabled (eq .topologyKey "topology.kubernetes.io/zone") }}{{ continue }}{{ end }}
+        - topologyKey: {{ .topologyKey | quote }}
+          maxSkew: {{ int .maxSkew }}
+          whenUnsatisfiable: {{ .whenUnsatisfiable }}
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rabbitmq.fullName" $ }}
+              {{- range $.peers }}
+              {{ . }}
+              {{- end }}
+        {{- end }}
+      {{- end }}
+{{- end }}

@@ -1,0 +1,202 @@
+{{/* The data of the ConfigMap that a hook Job reads. $.digests has the digest of each pod template. */}}
+{{- define "redis.hookInput" -}}
+data:
+  # Lets the hook distinguish a rollback from an upgrade.
+  revision: {{ .Release.Revision | quote }}
+  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets) $.rendering }}
+  rendering.json: {{ toJson $input | quote }}
+  {{- if .midships.mayHaveOlderHook }}
+  # Hook images before 0.3.0 read these fields of rendering.json from keys of their own.
+  gitops: {{ quote $input.gitOps }}
+  creates-secrets: {{ quote $input.createsSecrets }}
+  {{- with $input.connection }}
+  connection.json: {{ toJson . | quote }}
+  {{- end }}
+  {{- end }}
+  desired.json: {{ dict "format" 1 "chart" "redis" "chartVersion" "0.5.0" "release" .Release.Name "namespace" .Release.Namespace
+      "fullName" $.name "templates" $.digests "values" .midships.hookValues | toJson | quote }}
+  # The changed values that only templates read, by path.
+  manifest.json: {{ pick .midships "legacyDefaults" "fastStartup" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
+  # Defaults set when the chart was published. Tools that export the values omit them.
+  defaults.json: {{ "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.5.0\",\"pullPolicy\":\"IfNotPresent\"}}}" | quote }}
+{{- end }}
+
+{{/* The spec of a Job that runs the hook program. It takes the arguments of hookPod. */}}
+{{- define "redis.hookJob" -}}
+backoffLimit: 3
+{{- if $.placement }}
+activeDeadlineSeconds: {{ ternary (include "redis.deadlineSeconds" .) 360 .midships.isLive }}
+{{- else }}
+activeDeadlineSeconds: {{ include "redis.deadlineSeconds" . }}
+{{- end }}
+{{- if not $.isOnDemand }}
+# Helm deletes a successful Job. A failed one is kept for a day.
+ttlSecondsAfterFinished: 86400
+{{- end }}
+# Retry only crashes. With this policy, a pod is replaced only after it has terminated.
+podFailurePolicy:
+  rules:
+    - action: FailJob
+      onExitCodes:
+        containerName: hook
+        operator: In
+        values: [10, 11, 12, 13, 64, 70]
+    - action: Ignore
+      onPodConditions:
+        - type: DisruptionTarget
+          status: "True"
+template:
+  {{- include "redis.hookPodMetadata" $ | nindent 2 }}
+  spec:
+    {{- include "redis.hookPod" $ | nindent 4 }}
+{{- end }}
+
+{{/* The spec of a pod that runs the hook program with $.args. With $.phase, it reads the values of that ConfigMap. */}}
+{{- define "redis.hookPod" -}}
+{{ include "redis.hookPodStart" $ }}
+{{- $security := dict "root" $ "overrides" $.Values.hook "user" 65532 "group" 65532 }}
+{{- include "redis.resolveSecurity" $security }}
+securityContext:
+  {{- include "redis.podSecurityContext" $security | nindent 2 }}
+{{- $sources := and (regexMatch "^(run,|redis-agent)" $.args) $.phase (include "redis.sourceSecrets" $ | fromYaml) | default (dict) }}
+{{- $login := and (hasPrefix "run," $.args) (include "redis.connectionLogin" $) }}
+containers:
+  - name: hook
+    image: {{ include "redis.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+    imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
+    args: [{{ $.args }}
+      {{- if and $.phase (include "redis.passwordSecret" $) }}, --credentials, /etc/midships-credentials{{ end }}
+      {{- if and $.phase $.Values.tls.secretName }}, --tls, /etc/midships-tls{{ end }}]
+    env:
+      - name: MIDSHIPS_IDENTITY
+        valueFrom:
+          fieldRef:
+            fieldPath: metadata.name
+      {{- if or $.phase (hasSuffix "-init-password" $.account) }}
+      - name: MIDSHIPS_JOB
+        valueFrom:
+          fieldRef:
+            fieldPath: metadata.labels['job-name']
+      {{- end }}
+      {{- if $.phase }}
+      - name: MIDSHIPS_LOG
+        value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+      {{- if not $.midships.isLive }}
+      - name: MIDSHIPS_RENDERED_OFFLINE
+        value: "true"
+      {{- end }}
+      {{- end }}
+    terminationMessagePolicy: FallbackToLogsOnError
+    resources:
+      {{- include "redis.resources" $.Values.hook.resources | nindent 6 }}
+    securityContext:
+      {{- include "redis.containerSecurityContext" $security | nindent 6 }}
+{{- if $.phase }}
+    volumeMounts:
+      - name: desired
+        mountPath: /etc/midships
+        readOnly: true
+      {{- if include "redis.passwordSecret" $ }}
+      - name: credentials
+        mountPath: /etc/midships-credentials
+        readOnly: true
+      {{- end }}
+      {{- if $.Values.tls.secretName }}
+      - name: certificates
+        mountPath: /etc/midships-tls
+        readOnly: true
+      {{- end }}
+      {{- if $login }}
+      - name: connection
+        mountPath: /etc/midships-connection
+        readOnly: true
+      {{- end }}
+      {{- range $part, $_ := $sources }}
+      - name: source-{{ $part }}
+        mountPath: /etc/midships-source/{{ $part }}
+        readOnly: true
+      {{- end }}
+volumes:
+  - name: desired
+    configMap:
+      name: {{ include "redis.fullName" $ }}-{{ $.phase }}
+  {{- with $login }}
+  - name: connection
+    secret:
+      {{- set (fromYaml .) "optional" true | toYaml | nindent 6 }}
+  {{- end }}
+  {{- range $part, $secret := $sources }}
+  - name: source-{{ $part }}
+    secret:
+      {{- set $secret "optional" true | toYaml | nindent 6 }}
+  {{- end }}
+  {{- with include "redis.passwordSecret" $ }}
+  # Optional, so that the hook starts and reports a missing Secret.
+  - name: credentials
+    secret:
+      secretName: {{ . | quote }}
+      {{- if not $.awaitsPassword }}
+      optional: true
+      items:
+        - key: {{ include "redis.passwordKey" $ | quote }}
+          path: password
+        - key: {{ printf "previous-%s" (include "redis.passwordKey" $) | quote }}
+          path: previous-password
+      {{- end }}
+  {{- end }}
+  {{- with $.Values.tls.secretName }}
+  - name: certificates
+    secret:
+      secretName: {{ . | quote }}
+      optional: true
+      items:
+        - key: ca.crt
+          path: ca.crt
+        - key: tls.crt
+          path: tls.crt
+
+        {{- if $.hasPrivateKey }}
+        - key: tls.key
+          path: tls.key
+        {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The labels and annotations of a hook Job's pod. */}}
+{{- define "redis.hookPodMetadata" -}}
+metadata:
+  labels:
+    {{- include "redis.podLabels" . | nindent 4 }}
+    midships/component: hook
+    {{- with .Values.hook.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  {{- with include "redis.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
+  annotations:
+    {{- . | nindent 4 }}
+  {{- end }}
+{{- end }}
+
+{{/* The account and nodes of a pod that runs the hook program. */}}
+{{- define "redis.hookPodStart" -}}
+restartPolicy: {{ ternary "Never" "Always" (not $.restarts) }}
+{{- with $.Values.imagePullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ . | quote }}
+  {{- end }}
+{{- end }}
+serviceAccountName: {{ $.account }}
+automountServiceAccountToken: {{ not (not $.hasToken) }}
+enableServiceLinks: false
+terminationGracePeriodSeconds: 20
+{{- with ($.placement | default $.Values.hook).nodeSelector }}
+nodeSelector:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with ($.placement | default $.Values.hook).tolerations }}
+tolerations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}

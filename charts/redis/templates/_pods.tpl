@@ -1,0 +1,249 @@
+{{/* The affinity of a pod with the values $.pod, or anti-affinity to the pods with the label $.peers. */}}
+{{- define "redis.affinity" }}
+      {{- $strict := $.pod.antiAffinity }}
+      {{- if $.pod.affinity }}
+      affinity:
+        {{- toYaml $.pod.affinity | nindent 8 }}
+      {{- else if ne $strict "None" }}
+      affinity:
+        podAntiAffinity:
+          {{- if eq $strict "Hard" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  midships/cluster: {{ include "redis.fullName" $ }}
+                  {{ $.peers }}
+
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    midships/cluster: {{ include "redis.fullName" $ }}
+                    {{ $.peers }}
+
+          {{- end }}
+      {{- end }}
+{{- end }}
+
+{{/* The volumeClaimTemplates of a StatefulSet. */}}
+{{- define "redis.claimTemplates" -}}
+volumeClaimTemplates:
+  - apiVersion: v1
+    kind: PersistentVolumeClaim
+    metadata:
+      name: data
+      labels:
+        midships/cluster: {{ include "redis.fullName" $ }}
+    spec:
+      accessModes:
+        - {{ $.accessMode }}
+      {{- with $.className }}
+      storageClassName: {{ trimPrefix "-" . | quote }}
+      {{- end }}
+      resources:
+        requests:
+          storage: {{ $.size }}
+{{- end }}
+
+{{/* The data volume of a pod without a PVC. */}}
+{{- define "redis.dataVolume" }}
+        {{- if eq $.mode "EmptyDir" }}
+        - name: data
+          emptyDir:
+            sizeLimit: {{ $.size }}
+        {{- else if eq $.mode "HostPath" }}
+        - name: data
+          hostPath:
+            path: {{ $.hostPath | quote }}
+            type: DirectoryOrCreate
+        {{- end }}
+{{- end }}
+
+{{/* The PodDisruptionBudget of a component that can lose $.spare pods. */}}
+{{- define "redis.disruptionBudget" }}
+{{- if $.Values.podDisruptionBudget.enabled }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "redis.metadata" $ | nindent 2 }}
+spec:
+  maxUnavailable: {{ $.spare | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      midships/cluster: {{ include "redis.fullName" $ }}
+      midships/component: {{ $.component }}
+      {{- range $.labels }}
+      {{ . }}
+      {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The exporter sidecar of a server or Sentinel. */}}
+{{- define "redis.exporterContainer" -}}
+# By the socket, which needs no TLS and which nobody else reaches.
+- name: metrics
+  image: {{ include "redis.image" (dict "root" . "image" .Values.metrics.image) | quote }}
+  imagePullPolicy: {{ .Values.metrics.image.pullPolicy }}
+  env:
+    - name: REDIS_ADDR
+      value: unix:///run/redis/redis.sock
+    - name: REDIS_EXPORTER_WEB_LISTEN_ADDRESS
+      value: ":9121"
+    # Whoever reaches it may name keys that it looks at.
+    - name: REDIS_EXPORTER_DISABLE_EXPORTING_KEY_VALUES
+      value: "true"
+    {{- if $.exporterSignsIn }}
+    - name: REDIS_PASSWORD_FILE
+      value: /run/redis/exporter.json
+    {{- end }}
+  ports:
+    - name: metrics
+      containerPort: 9121
+  readinessProbe:
+    tcpSocket:
+      port: 9121
+    periodSeconds: 5
+  livenessProbe:
+    httpGet:
+      # By the former it reads its password anew.
+      path: {{ if $.exporterSignsIn }}/-/reload{{ else }}/health{{ end }}
+      port: 9121
+    timeoutSeconds: 10
+    periodSeconds: 10
+    failureThreshold: 6
+  resources:
+    {{- include "redis.resources" .Values.metrics.resources | nindent 4 }}
+  securityContext:
+    {{- include "redis.containerSecurityContext" $.security | nindent 4 }}
+  volumeMounts:
+    - name: run
+      mountPath: /run/redis
+      readOnly: true
+{{- end }}
+
+{{/* The init container that writes the exporter's password file. */}}
+{{- define "redis.exporterPasswordContainer" -}}
+# The exporter does not start without its file.
+- name: metrics-password
+  image: {{ include "redis.serverImage" . | quote }}
+  imagePullPolicy: {{ .Values.server.image.pullPolicy }}
+  command: ["sh", "/scripts/exporter.sh"]
+  resources:
+    {{- include "redis.resources" .Values.metrics.resources | nindent 4 }}
+  securityContext:
+    {{- include "redis.containerSecurityContext" $.security | nindent 4 }}
+  volumeMounts:
+    - name: run
+      mountPath: /run/redis
+    - name: scripts
+      mountPath: /scripts
+      readOnly: true
+    - name: password
+      mountPath: /config/password
+      readOnly: true
+{{- end }}
+
+{{/* The init container that gives a HostPath directory to the user of the server. */}}
+{{- define "redis.ownerContainer" -}}
+# The kubelet makes the directory for root; only root may hand it over to the user of the server.
+- name: owner
+  image: {{ $.ownerImage | quote }}
+  imagePullPolicy: {{ $.pullPolicy }}
+  command: ["chown", "{{ coalesce $.security.container.runAsUser $.security.pod.runAsUser $.user | int64 }}:{{ coalesce
+      $.security.container.runAsGroup $.security.pod.runAsGroup $.user | int64 }}", "/data"]
+  env:
+    - name: MIDSHIPS_POD_NAME
+      valueFrom:
+        fieldRef:
+          fieldPath: metadata.name
+  resources:
+    {{- include "redis.resources" $.resources | nindent 4 }}
+  securityContext:
+    runAsNonRoot: false
+    runAsUser: 0
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities:
+      drop:
+        - ALL
+      add:
+        - CHOWN
+  volumeMounts:
+    - name: data
+      mountPath: /data
+      subPathExpr: "{{ $.Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
+{{- end }}
+
+{{/* The volume with the password, if there is one. */}}
+{{- define "redis.passwordVolume" }}
+        {{- with include "redis.passwordSecret" . }}
+        # The previous password is there while clients may still show it.
+        - name: password
+          projected:
+            defaultMode: {{ $.security.secretMode }}
+            sources:
+              - secret:
+                  name: {{ . | quote }}
+                  items:
+                    - key: {{ include "redis.passwordKey" $ | quote }}
+                      path: password
+              - secret:
+                  name: {{ . | quote }}
+                  optional: true
+                  items:
+                    - key: {{ printf "previous-%s" (include "redis.passwordKey" $) | quote }}
+                      path: previous-password
+        {{- end }}
+{{- end }}
+
+{{/* The account, network and nodes of a pod with the values $.pod. */}}
+{{- define "redis.podAccountAndNodes" }}
+      {{- with $.Values.imagePullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ . | quote }}
+        {{- end }}
+      {{- end }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis.fullName" $ }}{{ end }}
+      automountServiceAccountToken: {{ not (not $.hasToken) }}
+      enableServiceLinks: false
+      {{- if $.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
+      {{- with $.pod.priorityClassName }}
+      priorityClassName: {{ . | quote }}
+      {{- end }}
+      {{- with $.pod.nodeSelector }}
+      nodeSelector:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with $.pod.tolerations }}
+      tolerations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+{{- end }}
+
+{{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}
+{{- define "redis.topologySpread" }}
+      {{- if $.constraints }}
+      topologySpreadConstraints:
+        {{- range $.constraints }}
+        - topologyKey: {{ .topologyKey | quote }}
+          maxSkew: {{ int .maxSkew }}
+          whenUnsatisfiable: {{ .whenUnsatisfiable }}
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "redis.fullName" $ }}
+              {{- range $.peers }}
+              {{ . }}
+              {{- end }}
+        {{- end }}
+      {{- end }}
+{{- end }}

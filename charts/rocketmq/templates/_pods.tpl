@@ -1,0 +1,202 @@
+{{/* The affinity of a pod with the values $.pod, or anti-affinity to the pods with the label $.peers. */}}
+{{- define "rocketmq.affinity" }}
+      {{- $strict := $.pod.antiAffinity }}
+      {{- if $.pod.affinity }}
+      affinity:
+        {{- toYaml $.pod.affinity | nindent 8 }}
+      {{- else if ne $strict "None" }}
+      affinity:
+        podAntiAffinity:
+          {{- if eq $strict "Hard" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  midships/cluster: {{ include "rocketmq.fullName" $ }}
+                  {{ $.peers }}
+
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    midships/cluster: {{ include "rocketmq.fullName" $ }}
+                    {{ $.peers }}
+
+          {{- end }}
+      {{- end }}
+{{- end }}
+
+{{/* The volumeClaimTemplates of a StatefulSet. */}}
+{{- define "rocketmq.claimTemplates" -}}
+volumeClaimTemplates:
+  - apiVersion: v1
+    kind: PersistentVolumeClaim
+    metadata:
+      name: data
+      labels:
+        midships/cluster: {{ include "rocketmq.fullName" $ }}
+    spec:
+      accessModes:
+        - {{ $.accessMode }}
+      {{- with $.className }}
+      storageClassName: {{ trimPrefix "-" . | quote }}
+      {{- end }}
+      resources:
+        requests:
+          storage: {{ $.size }}
+{{- end }}
+
+{{/* The data volume of a pod without a PVC. */}}
+{{- define "rocketmq.dataVolume" }}
+        {{- if eq $.mode "EmptyDir" }}
+        - name: data
+          emptyDir:
+            sizeLimit: {{ $.size }}
+        {{- else if eq $.mode "HostPath" }}
+        - name: data
+          hostPath:
+            path: {{ $.hostPath | quote }}
+            type: DirectoryOrCreate
+        {{- end }}
+{{- end }}
+
+{{/* The PodDisruptionBudget of a component that can lose $.spare pods. */}}
+{{- define "rocketmq.disruptionBudget" }}
+{{- if $.Values.podDisruptionBudget.enabled }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "rocketmq.metadata" $ | nindent 2 }}
+spec:
+  maxUnavailable: {{ $.spare | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      midships/cluster: {{ include "rocketmq.fullName" $ }}
+      midships/component: {{ $.component }}
+      {{- range $.labels }}
+      {{ . }}
+      {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The init container that gives a HostPath directory to the user of the server. */}}
+{{- define "rocketmq.ownerContainer" -}}
+# The kubelet makes the directory for root; only root may hand it over to the user of the server.
+- name: owner
+  image: {{ $.ownerImage | quote }}
+  imagePullPolicy: {{ $.pullPolicy }}
+  command: ["chown", "{{ coalesce $.security.container.runAsUser $.security.pod.runAsUser $.user | int64 }}:{{ coalesce
+      $.security.container.runAsGroup $.security.pod.runAsGroup $.user | int64 }}", "/data"]
+  env:
+    - name: MIDSHIPS_POD_NAME
+      valueFrom:
+        fieldRef:
+          fieldPath: metadata.name
+  resources:
+    {{- include "rocketmq.resources" $.resources | nindent 4 }}
+  securityContext:
+    runAsNonRoot: false
+    runAsUser: 0
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities:
+      drop:
+        - ALL
+      add:
+        - CHOWN
+  volumeMounts:
+    - name: data
+      mountPath: /data
+      subPathExpr: "{{ $.Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
+{{- end }}
+
+{{/* The account, network and nodes of a pod with the values $.pod. */}}
+{{- define "rocketmq.podAccountAndNodes" }}
+      {{- with $.Values.imagePullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ . | quote }}
+        {{- end }}
+      {{- end }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rocketmq.fullName" $ }}{{ end }}
+      automountServiceAccountToken: {{ not (not $.hasToken) }}
+      enableServiceLinks: false
+      {{- if $.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
+      {{- with $.pod.priorityClassName }}
+      priorityClassName: {{ . | quote }}
+      {{- end }}
+      {{- with $.pod.nodeSelector }}
+      nodeSelector:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with $.pod.tolerations }}
+      tolerations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+{{- end }}
+
+{{/* The init container that brings the hook program, with which scripts speak TLS. */}}
+{{- define "rocketmq.programContainer" -}}
+# A shell cannot speak TLS.
+- name: program
+  image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+  imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
+  args: ["place", "/midships"]
+  resources:
+    {{- include "rocketmq.resources" $.Values.hook.resources | nindent 4 }}
+  securityContext:
+    {{- include "rocketmq.containerSecurityContext" $.security | nindent 4 }}
+  volumeMounts:
+    - name: program
+      mountPath: /midships
+{{- end }}
+
+{{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}
+{{- define "rocketmq.topologySpread" }}
+      {{- if or ($.Values.zones).enabled $.constraints }}
+      topologySpreadConstraints:
+        {{- if and ($.Values.zones).enabled (not $.isStateless) }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          minDomains: {{ $.Values.zones.count | default 3 | int }}
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rocketmq.fullName" $ }}
+              {{- range list $.spreadLabel $.copiesLabel | compact }}
+              {{ . }}
+              {{- end }}
+        {{- end }}
+        {{- if and ($.Values.zones).enabled (or $.isStateless $.copiesLabel) }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rocketmq.fullName" $ }}
+              {{- range list $.spreadLabel }}
+              {{ . }}
+              {{- end }}
+        {{- end }}
+        {{- range $.constraints }}
+        {{- if and ($.Values.zones).enabled (eq .topologyKey "topology.kubernetes.io/zone") }}{{ continue }}{{ end }}
+        - topologyKey: {{ .topologyKey | quote }}
+          maxSkew: {{ int .maxSkew }}
+          whenUnsatisfiable: {{ .whenUnsatisfiable }}
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rocketmq.fullName" $ }}
+              {{- range $.peers }}
+              {{ . }}
+              {{- end }}
+        {{- end }}
+      {{- end }}
+{{- end }}

@@ -1,0 +1,183 @@
+//! A chart's validation: one named template per rule, and `rules.json` with the tables and messages that they read.
+
+use midships_model::condition::{Condition, word};
+use midships_model::description::{Description, Field};
+use midships_model::model::Model;
+use midships_model::rabbitmq::arguments::INTEGER_KEYS;
+use midships_model::rocketmq::properties;
+use midships_model::rules::{Finding, RuleText, containers};
+use midships_model::{rabbitmq, rocketmq};
+use serde_json::{Map, Value, json};
+
+use crate::template::Renderer;
+use crate::template::actions::{self, Piece, Term};
+
+/// Stands for the section while a rule with several sections is rendered.
+const SECTION: &str = "SECTION";
+/// The most values that a comparison lists in a template. A longer list is a table.
+const MAX_INLINE: usize = 8;
+
+/// The validation of one chart.
+pub(crate) struct RuleFiles {
+    /// The name, the comment and the text of each rule's template.
+    pub templates: Vec<Value>,
+    /// The content of `rules.json`.
+    pub data: Value,
+}
+
+/// `settable` has the fields that values can set, which for an offering are a subset of `base`.
+pub(crate) fn of(
+    renderer: &Renderer,
+    model: &Model,
+    base: &Description,
+    settable: &Description,
+) -> Result<RuleFiles, minijinja::Error> {
+    let (rules, advisories) = (model.rules(), model.advisories());
+    let (mut templates, mut tables) = (Vec::new(), product_tables(model.chart));
+    for rule in rules.iter().chain(&advisories) {
+        let section = if let [only] = rule.sections {
+            only
+        } else {
+            SECTION
+        };
+        let text = renderer.text(
+            rule.template,
+            json!({ "chart": model.chart, "section": section }),
+        )?;
+        templates
+            .push(json!({ "id": rule.id, "text": parameterized(&text, rule.id, &mut tables) }));
+    }
+    let described = |rules: &[RuleText]| -> Value {
+        let entry = |rule: &RuleText| {
+            let hints: Map<_, _> = model
+                .hints(rule.id)
+                .into_iter()
+                .map(|(path, hint)| (path, json!(hint)))
+                .collect();
+            json!({ "id": rule.id, "sections": rule.sections, "allowed": rule.allowed, "hint": rule.hint, "hints": hints })
+        };
+        rules.iter().map(entry).collect()
+    };
+    // What an offering sets must not be empty either.
+    let locked = base
+        .fields()
+        .into_iter()
+        .filter(|field| settable.schema_at(field.path).is_none());
+    let required = settable
+        .fields()
+        .into_iter()
+        .chain(locked)
+        .filter(Field::is_required);
+    let required = required.map(|field| json!({ "path": field.path, "when": terms(field.visible), "finding": Finding::missing(&field).to_string() }));
+    let conditions = base
+        .conditions()
+        .into_iter()
+        .map(|(path, condition)| json!({ "path": path, "when": terms(condition) }));
+    let names: Map<_, _> = containers::reserved_names(base)
+        .into_iter()
+        .map(|(pod, names)| (pod.to_owned(), json!(names)))
+        .collect();
+    let data = json!({
+        "rules": described(&rules),
+        "advisories": described(&advisories),
+        "required": required.collect::<Value>(),
+        "conditions": conditions.collect::<Value>(),
+        "containers": { "reserved": names, "allowed": containers::ALLOWED, "hint": containers::HINT },
+        "tables": tables,
+    });
+    Ok(RuleFiles { templates, data })
+}
+
+/// The tables that hand-written rules read.
+fn product_tables(chart: &str) -> Value {
+    match chart {
+        rocketmq::CHART => {
+            let types = |section: &str| -> (String, Value) {
+                let types = properties::of_section(section)
+                    .map(|(key, kind)| (key.to_owned(), json!(kind)));
+                (section.to_owned(), Value::Object(types.collect()))
+            };
+            json!({ "propertyTypes": Map::from_iter(["brokers", "nameServers", "proxy"].map(types)) })
+        }
+        rabbitmq::CHART => json!({ "integerArguments": INTEGER_KEYS }),
+        _ => json!({}),
+    }
+}
+
+/// The values of each field for which a condition holds.
+fn terms(condition: &Condition) -> Value {
+    let terms = condition.terms.iter();
+    Value::Object(
+        terms
+            .map(|term| (term.path.clone(), term.values.iter().map(word).collect()))
+            .collect(),
+    )
+}
+
+/// Makes a rule read its section from `$.section` and `$.field`, and its long lists from `tables`.
+fn parameterized(text: &str, id: &str, tables: &mut Value) -> String {
+    let mut pieces = actions::parse(text);
+    let mut count = 0;
+    for piece in &mut pieces {
+        match piece {
+            Piece::Text(text) => *text = text.replace(SECTION, "{{ $.section }}"),
+            Piece::Action(action) => actions::each_command(&mut action.pipeline, &mut |command| {
+                command.iter_mut().for_each(read_section);
+                if let [name, subject, values @ ..] = &command[..]
+                    && name.is("eq")
+                    && values.len() > MAX_INLINE
+                    && let Some(values) = values
+                        .iter()
+                        .map(|value| value.string().filter(|text| !text.contains('\\')))
+                        .collect::<Option<Vec<_>>>()
+                {
+                    count += 1;
+                    let table = if count == 1 {
+                        id.to_owned()
+                    } else {
+                        format!("{id}-{count}")
+                    };
+                    tables[&table] = json!(values);
+                    let lookup = Term::call(
+                        ["get", "$.midships.rules.tables", &json!(table).to_string()]
+                            .map(Term::word)
+                            .to_vec(),
+                    );
+                    *command = vec![Term::word("has"), subject.clone(), lookup];
+                }
+            }),
+        }
+    }
+    actions::print(&pieces)
+}
+
+fn read_section(term: &mut Term) {
+    let Term::Word(word) = &*term else {
+        return;
+    };
+    let Some((before, after)) = word.split_once(SECTION) else {
+        return;
+    };
+    let section = Term::word("$.section");
+    *term = if before.starts_with('"') {
+        let parts = [
+            Term::word(format!("{before}\"")),
+            section,
+            Term::word(format!("\"{after}")),
+        ];
+        let parts: Vec<Term> = parts.into_iter().filter(|part| !part.is("\"\"")).collect();
+        let print = (parts.len() > 1).then(|| Term::word("print"));
+        Term::call(print.into_iter().chain(parts).collect())
+    } else if before.ends_with(".Values.") {
+        Term::word(format!("$.field{after}"))
+    } else {
+        Term::Group(
+            vec![vec![
+                Term::word("index"),
+                Term::word(before.trim_end_matches('.')),
+                section,
+            ]],
+            after.to_owned(),
+        )
+    };
+}

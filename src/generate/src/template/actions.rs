@@ -1,0 +1,300 @@
+//! Parses and prints the actions of Helm templates.
+
+/// A line that is longer than this is wrapped to [`WIDTH`].
+const MAX_LINE: usize = 180;
+const WIDTH: usize = 130;
+const KEYWORDS: [&str; 9] = [
+    "if", "else", "with", "range", "end", "define", "template", "break", "continue",
+];
+
+/// An operand.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) enum Term {
+    /// A literal, a variable, a field or a function name.
+    Word(String),
+    /// A pipeline in parentheses, and the fields that are read from it, such as `.enabled`.
+    Group(Pipeline, String),
+}
+
+/// Commands that are joined by `|`.
+pub(crate) type Pipeline = Vec<Vec<Term>>;
+
+/// What stands between `{{` and `}}`.
+#[derive(Clone, Debug)]
+pub(crate) struct Action {
+    pub trims_before: bool,
+    pub trims_after: bool,
+    /// Keywords and declared variables, such as `range $key, $value :=`.
+    pub head: Vec<String>,
+    pub pipeline: Pipeline,
+}
+
+/// A part of a template. Comments are text.
+#[derive(Clone, Debug)]
+pub(crate) enum Piece {
+    Text(String),
+    Action(Action),
+}
+
+impl Term {
+    pub(crate) fn word(text: impl Into<String>) -> Self {
+        Self::Word(text.into())
+    }
+
+    pub(crate) fn call(command: Vec<Self>) -> Self {
+        Self::Group(vec![command], String::new())
+    }
+
+    /// The text between the quotes of a string, with its escapes.
+    pub(crate) fn string(&self) -> Option<&str> {
+        match self {
+            Self::Word(word) => word.strip_prefix('"')?.strip_suffix('"'),
+            Self::Group(..) => None,
+        }
+    }
+
+    pub(crate) fn is(&self, text: &str) -> bool {
+        matches!(self, Self::Word(word) if word == text)
+    }
+
+    pub(super) fn flat(&self) -> String {
+        match self {
+            Self::Word(word) => word.clone(),
+            Self::Group(pipeline, fields) => format!("({}){fields}", flat(pipeline)),
+        }
+    }
+}
+
+fn flat(pipeline: &Pipeline) -> String {
+    let command =
+        |command: &Vec<Term>| command.iter().map(Term::flat).collect::<Vec<_>>().join(" ");
+    pipeline.iter().map(command).collect::<Vec<_>>().join(" | ")
+}
+
+/// Calls `change` with every command, the inner ones first.
+pub(crate) fn each_command(pipeline: &mut Pipeline, change: &mut dyn FnMut(&mut Vec<Term>)) {
+    for command in pipeline {
+        for term in command.iter_mut() {
+            if let Term::Group(inner, _) = term {
+                each_command(inner, change);
+            }
+        }
+        change(command);
+    }
+}
+
+/// The actions among pieces.
+pub(crate) fn actions(pieces: &mut [Piece]) -> impl Iterator<Item = &mut Action> {
+    pieces.iter_mut().filter_map(|piece| match piece {
+        Piece::Action(action) => Some(action),
+        Piece::Text(_) => None,
+    })
+}
+
+/// Splits a template. What is malformed is left for Helm to report.
+pub(crate) fn parse(mut text: &str) -> Vec<Piece> {
+    let mut pieces = Vec::new();
+    while let Some((before, after)) = text.split_once("{{") {
+        let trimmed = after.strip_prefix("- ");
+        let mut rest = trimmed.unwrap_or(after);
+        if rest.starts_with("/*") {
+            let end = text.len() - rest.len() + rest.find("*/").unwrap_or(rest.len());
+            pieces.push(Piece::Text(text[..end].to_owned()));
+            text = &text[end..];
+            continue;
+        }
+        let mut pipeline = pipeline(&mut rest);
+        let trims_after = rest.starts_with('-');
+        let Some(rest) = rest.trim_start_matches('-').strip_prefix("}}") else {
+            break;
+        };
+        let first = &mut pipeline[0];
+        let assignment = first.iter().position(|term| term.is(":=") || term.is("="));
+        let keywords = first
+            .iter()
+            .take_while(|term| KEYWORDS.iter().any(|keyword| term.is(keyword)));
+        let length = assignment.map_or(keywords.count(), |place| place + 1);
+        let head = first.drain(..length).map(|term| term.flat()).collect();
+        pieces.push(Piece::Text(before.to_owned()));
+        pieces.push(Piece::Action(Action {
+            trims_before: trimmed.is_some(),
+            trims_after,
+            head,
+            pipeline,
+        }));
+        text = rest;
+    }
+    pieces.push(Piece::Text(text.to_owned()));
+    pieces
+}
+
+/// Reads up to a closing parenthesis or the end of the action.
+fn pipeline(rest: &mut &str) -> Pipeline {
+    let (mut commands, mut command) = (Vec::new(), Vec::new());
+    loop {
+        *rest = rest.trim_start();
+        if rest.is_empty() || [")", "}}", "-}}"].iter().any(|end| rest.starts_with(end)) {
+            commands.push(command);
+            return commands;
+        } else if let Some(next) = rest.strip_prefix('|') {
+            *rest = next;
+            commands.push(std::mem::take(&mut command));
+        } else if let Some(next) = rest.strip_prefix('(') {
+            *rest = next;
+            let inner = pipeline(rest);
+            *rest = rest.strip_prefix(')').unwrap_or(rest);
+            let fields = if rest.starts_with('.') {
+                word(rest)
+            } else {
+                String::new()
+            };
+            command.push(Term::Group(inner, fields));
+        } else {
+            command.push(Term::Word(word(rest)));
+        }
+    }
+}
+
+fn word(rest: &mut &str) -> String {
+    let mut letters = rest.char_indices();
+    let end = match letters.next() {
+        Some((_, quote @ ('"' | '`' | '\''))) => {
+            let mut is_escaped = false;
+            let closing = letters.find(|&(_, letter)| {
+                let ends = letter == quote && !is_escaped;
+                is_escaped = letter == '\\' && quote != '`' && !is_escaped;
+                ends
+            });
+            closing.map(|(place, _)| place + 1)
+        }
+        _ => letters
+            .find(|(_, letter)| letter.is_whitespace() || "()|}".contains(*letter))
+            .map(|(place, _)| place),
+    };
+    let (word, after) = rest.split_at(end.unwrap_or(rest.len()));
+    *rest = after;
+    word.to_owned()
+}
+
+impl Action {
+    fn opening(&self) -> String {
+        let mark = if self.trims_before { "{{-" } else { "{{" };
+        self.head
+            .iter()
+            .fold(mark.to_owned(), |text, word| text + " " + word)
+    }
+
+    fn closing(&self) -> &'static str {
+        if self.trims_after { " -}}" } else { " }}" }
+    }
+
+    fn flat(&self) -> String {
+        let text = format!("{} {}", self.opening(), flat(&self.pipeline));
+        text.trim_end().to_owned() + self.closing()
+    }
+}
+
+/// Prints pieces with each action on one line.
+pub(crate) fn print(pieces: &[Piece]) -> String {
+    let flat = |piece: &Piece| match piece {
+        Piece::Text(text) => text.clone(),
+        Piece::Action(action) => action.flat(),
+    };
+    pieces.iter().map(flat).collect()
+}
+
+/// Prints pieces, and breaks the actions of long lines. Line breaks inside an action do not reach the output.
+pub(crate) fn print_wrapped(pieces: &[Piece]) -> String {
+    let flat = print(pieces);
+    let (mut page, mut offset) = (Page::default(), 0);
+    for piece in pieces {
+        match piece {
+            Piece::Text(text) => {
+                page.text.push_str(text);
+                offset += text.len();
+            }
+            Piece::Action(action) => {
+                let line = &flat[flat[..offset].rfind('\n').map_or(0, |place| place + 1)..];
+                let text = action.flat();
+                offset += text.len();
+                if line.find('\n').unwrap_or(line.len()) <= MAX_LINE {
+                    page.text.push_str(&text);
+                } else {
+                    page.text.push_str(&action.opening());
+                    page.pipeline(
+                        &action.pipeline,
+                        line.len() - line.trim_start_matches(' ').len() + 4,
+                        " ",
+                    );
+                    page.text.push_str(action.closing());
+                }
+            }
+        }
+    }
+    page.text
+}
+
+#[derive(Default)]
+struct Page {
+    text: String,
+}
+
+impl Page {
+    fn column(&self) -> usize {
+        self.text.len() - self.text.rfind('\n').map_or(0, |place| place + 1)
+    }
+
+    fn pipeline(&mut self, pipeline: &Pipeline, indent: usize, mut space: &str) {
+        for (number, command) in pipeline.iter().enumerate() {
+            let pipe = (number > 0).then(|| Term::word("|"));
+            for term in pipe.iter().chain(command) {
+                self.term(term, indent, space);
+                space = " ";
+            }
+        }
+    }
+
+    fn term(&mut self, term: &Term, indent: usize, space: &str) {
+        let flat = term.flat();
+        let fits_below = indent + flat.len() <= WIDTH;
+        if !space.is_empty()
+            && self.column() + flat.len() >= WIDTH
+            && (fits_below || self.column() > WIDTH / 2)
+        {
+            self.text.push('\n');
+            self.text.push_str(&" ".repeat(indent));
+        } else {
+            self.text.push_str(space);
+        }
+        match (term, term.string()) {
+            (Term::Group(inner, fields), _) if !fits_below => {
+                self.text.push('(');
+                self.pipeline(inner, indent + 2, "");
+                self.text.push(')');
+                self.text.push_str(fields);
+            }
+            (_, Some(text)) if indent + flat.len() > MAX_LINE => {
+                self.text.push_str("(print");
+                for part in parts(text) {
+                    self.text.push('\n');
+                    self.text
+                        .extend([&" ".repeat(indent + 2), "\"", &part, "\""]);
+                }
+                self.text.push(')');
+            }
+            _ => self.text.push_str(&flat),
+        }
+    }
+}
+
+/// A long string in parts that end in a space or a comma.
+fn parts(text: &str) -> Vec<String> {
+    let mut parts: Vec<String> = Vec::new();
+    for word in text.split_inclusive([' ', ',']) {
+        match parts.last_mut() {
+            Some(part) if part.len() + word.len() < WIDTH - 10 => part.push_str(word),
+            _ => parts.push(word.to_owned()),
+        }
+    }
+    parts
+}

@@ -1,0 +1,234 @@
+//! Removes the constants and parentheses that remain when a macro is expanded with literal arguments.
+
+use super::actions::{self, Piece, Pipeline, Term};
+
+/// The template with its constants folded and its long lines wrapped. It renders the same text.
+pub(crate) fn tidy(text: &str) -> String {
+    let mut pieces = actions::parse(text);
+    for piece in &mut pieces {
+        let Piece::Action(action) = piece else {
+            continue;
+        };
+        let is_condition = action.head.last().is_some_and(|word| word == "if");
+        pipeline(&mut action.pipeline, is_condition);
+        let [[only]] = &action
+            .pipeline
+            .iter()
+            .map(Vec::as_slice)
+            .collect::<Vec<_>>()[..]
+        else {
+            continue;
+        };
+        if action.head == ["else", "if"] && only.is("true") {
+            action.head.pop();
+            action.pipeline.clear();
+        } else if let Some(text) = output(only)
+            .filter(|_| action.head.is_empty() && !action.trims_before && !action.trims_after)
+        {
+            *piece = Piece::Text(text);
+        }
+    }
+    while let Some((start, end)) = certain_block(&pieces) {
+        for place in [end, start] {
+            if let Piece::Action(action) = pieces.remove(place)
+                && let (true, Piece::Text(before)) = (action.trims_before, &mut pieces[place - 1])
+            {
+                before.truncate(before.trim_end().len());
+            }
+        }
+    }
+    actions::print_wrapped(&pieces)
+}
+
+/// The places of an `if true` without an `else`, and of its `end`.
+fn certain_block(pieces: &[Piece]) -> Option<(usize, usize)> {
+    let mut open = Vec::new();
+    for (place, piece) in pieces.iter().enumerate() {
+        let Piece::Action(action) = piece else {
+            continue;
+        };
+        let is_certain = action.head == ["if"] && action.pipeline == [[Term::word("true")]];
+        match action.head.first().map(String::as_str) {
+            Some("if" | "with" | "range" | "define") => {
+                open.push((is_certain && !action.trims_after).then_some(place));
+            }
+            Some("else") => *open.last_mut()? = None,
+            Some("end") => {
+                if let Some(start) = open.pop()?.filter(|_| !action.trims_after) {
+                    return Some((start, place));
+                }
+            }
+            _ => {}
+        }
+    }
+    None
+}
+
+/// What a literal prints, if that can stand in the template as text.
+fn output(term: &Term) -> Option<String> {
+    let Term::Word(word) = term else {
+        return None;
+    };
+    let is_plain =
+        |text: &&str| !text.is_empty() && text.trim() == *text && !text.contains(['\\', '{']);
+    let number = word
+        .parse::<u32>()
+        .ok()
+        .map(|number| number.to_string())
+        .filter(|number| number == word);
+    number.or(term.string().filter(is_plain).map(str::to_owned))
+}
+
+/// With `is_condition`, only the truth of the result matters.
+fn pipeline(commands: &mut Pipeline, is_condition: bool) {
+    let is_condition = is_condition && commands.len() == 1;
+    for (number, command) in commands.iter_mut().enumerate() {
+        // A later command has one more argument, which is not written.
+        let is_logic = number == 0
+            && command
+                .first()
+                .is_some_and(|name| name.is("and") || name.is("or"));
+        let are_conditions = command.first().is_some_and(|name| name.is("not"))
+            || is_condition && (is_logic || command.len() == 1);
+        for operand in command.iter_mut() {
+            term(operand, are_conditions);
+        }
+        if number == 0 {
+            call(command, is_condition);
+        }
+    }
+    if let Some([Term::Group(inner, fields)]) = commands.first_mut().map(Vec::as_mut_slice)
+        && fields.is_empty()
+    {
+        let inner = std::mem::take(inner);
+        commands.splice(..1, inner);
+    }
+}
+
+fn term(term: &mut Term, is_condition: bool) {
+    let Term::Group(inner, fields) = term else {
+        return;
+    };
+    pipeline(inner, is_condition && fields.is_empty());
+    if let [command] = &inner[..]
+        && let [only @ Term::Word(word)] = &command[..]
+        && fields.is_empty()
+        // A function needs its parentheses.
+        && (!word.starts_with(char::is_alphabetic) || truth(only).is_some())
+    {
+        *term = only.clone();
+    }
+}
+
+fn truth(term: &Term) -> Option<bool> {
+    [true, false]
+        .into_iter()
+        .find(|value| term.is(&value.to_string()))
+}
+
+fn call(command: &mut Vec<Term>, is_condition: bool) {
+    let constant = |value: bool| vec![Term::word(value.to_string())];
+    match &mut command[..] {
+        [name, operand] if name.is("not") => {
+            if let Some(value) = truth(operand) {
+                *command = constant(!value);
+            } else if let Term::Group(inner, fields) = operand
+                && let [comparison] = &inner[..]
+                && let [name, left, right] = &comparison[..]
+                && name.is("eq")
+                && fields.is_empty()
+            {
+                *command = vec![Term::word("ne"), left.clone(), right.clone()];
+            }
+        }
+        [name, left, right] if left.string().is_some() && right.string().is_some() => {
+            let [left, right] = [left, right].map(|term| term.string().unwrap_or_default());
+            if name.is("eq") {
+                *command = constant(left == right);
+            } else if name.is("hasPrefix") {
+                *command = constant(right.starts_with(left));
+            }
+        }
+        _ => {}
+    }
+    let [name, operands @ ..] = &command[..] else {
+        return;
+    };
+    if !name.is("and") && !name.is("or") || operands.is_empty() {
+        return;
+    }
+    // The result is the first operand that decides, or else the last one.
+    let (name, deciding) = (name.clone(), name.is("or"));
+    let end = operands
+        .iter()
+        .position(|operand| truth(operand) == Some(deciding))
+        .unwrap_or(operands.len() - 1);
+    let mut kept: Vec<Term> = operands[..end]
+        .iter()
+        .filter(|operand| truth(operand).is_none())
+        .cloned()
+        .collect();
+    match truth(&operands[end]).filter(|_| is_condition) {
+        Some(value) if value == deciding => kept = constant(value),
+        Some(_) if !kept.is_empty() => {}
+        _ => kept.push(operands[end].clone()),
+    }
+    if kept.len() > 1 {
+        kept.insert(0, name);
+    }
+    *command = kept;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::tidy;
+
+    #[test]
+    fn constants_are_folded_without_changing_a_result() {
+        for (given, expected) in [
+            ("{{- if (and true $a (not false)) -}}", "{{- if $a -}}"),
+            ("a\n{{- if or true $a }}\nb\n{{- end }}\n", "a\nb\n"),
+            ("{{ $b := and $a true }}", "{{ $b := and $a true }}"),
+            (
+                "{{ $b := or false $a $c | empty }}",
+                "{{ $b := or $a $c | empty }}",
+            ),
+            ("{{ $a | and true }}", "{{ $a | and true }}"),
+            (
+                "{{ if or $a (eq \"x\" \"x\") }}{{ else if true }}",
+                "{{ if true }}{{ else }}",
+            ),
+            (
+                "{{ if not (eq $a 1) }}{{ not (eq $a 1 2) }}",
+                "{{ if ne $a 1 }}{{ not (eq $a 1 2) }}",
+            ),
+            (
+                "{{ (999) }} {{ \"a b\" }} {{ \" a\" }} {{ 0440 }} {{- 1 }}",
+                "999 a b {{ \" a\" }} {{ 0440 }} {{- 1 }}",
+            ),
+            (
+                "{{ f (dict) (.a).b ($c) \"}} (1)\" }}{{/* {{ (1) }} */}}",
+                "{{ f (dict) (.a).b $c \"}} (1)\" }}{{/* {{ (1) }} */}}",
+            ),
+        ] {
+            assert_eq!(tidy(given), expected);
+        }
+    }
+
+    #[test]
+    fn long_actions_and_strings_are_wrapped() {
+        let wrapped = tidy(&format!(
+            "  {{{{- fail (printf \"{}\" {}) }}}}\n",
+            "a word ".repeat(90),
+            "(quote $a) ".repeat(40)
+        ));
+        assert!(wrapped.lines().all(|line| line.len() <= 140), "{wrapped}");
+        assert_eq!(
+            (
+                wrapped.matches("a ").count(),
+                wrapped.matches("(quote $a)").count()
+            ),
+            (90, 40)
+        );
+    }
+}
