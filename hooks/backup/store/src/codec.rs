@@ -10,6 +10,15 @@ use midships_engine::step::Problem;
 use crate::Result;
 use crate::upload::Upload;
 
+const PROVIDE_KEY: &str =
+    "provide the matching age private key in identitySecretName or --identity";
+
+/// Whether a problem is that the age private key is missing or wrong.
+#[must_use]
+pub fn lacks_key(problem: &Problem) -> bool {
+    problem.remedy == PROVIDE_KEY
+}
+
 /// Limits the zstd window to 32 MiB, whatever a file asks for.
 const MAX_WINDOW_LOG: u32 = 25;
 
@@ -187,11 +196,7 @@ impl Identities {
         } else {
             "encrypted for a different key"
         };
-        Problem::new(
-            name,
-            why,
-            "provide the matching age private key in identitySecretName or --identity",
-        )
+        Problem::new(name, why, PROVIDE_KEY)
     }
 }
 

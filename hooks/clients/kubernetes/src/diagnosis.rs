@@ -47,6 +47,19 @@ impl Finding {
         }
     }
 
+    /// Whether the scheduler rejects some nodes for being cordoned.
+    #[must_use]
+    pub fn is_about_cordon(&self) -> bool {
+        self.message.contains("were unschedulable")
+    }
+
+    /// Whether it is about the container with this name.
+    #[must_use]
+    pub fn is_about_container(&self, name: &str) -> bool {
+        let rest = self.message.strip_prefix(&container_subject(name));
+        rest.is_some_and(|rest| rest.starts_with([' ', ':']))
+    }
+
     /// Whether the scheduler rejects the nodes for lacking the pod's volume, and none for lacking resources.
     #[must_use]
     pub fn is_about_volume_node(&self) -> bool {
@@ -262,9 +275,14 @@ fn pod_finding(pod: &core::Pod) -> Option<Finding> {
     Some(Finding::new(POD, name, reason, &message))
 }
 
+/// How the message about a container starts.
+fn container_subject(name: &str) -> String {
+    format!("container {name}")
+}
+
 /// The reason and details of a container that cannot be created or keeps exiting.
 fn container_error(container: &core::ContainerStatus) -> Option<(&str, String)> {
-    let name = &container.name;
+    let subject = container_subject(&container.name);
     let state = container.state.as_ref()?;
     if let Some(waiting) = &state.waiting
         && let Some(reason) = waiting.reason.as_deref()
@@ -274,7 +292,7 @@ fn container_error(container: &core::ContainerStatus) -> Option<(&str, String)> 
         )
     {
         let message = waiting.message.as_deref().unwrap_or(&container.image);
-        return Some((reason, format!("container {name}: {message}")));
+        return Some((reason, format!("{subject}: {message}")));
     }
     // A crash loop alternates between running, terminated and waiting; report it in all three.
     let last_exit = container
@@ -296,10 +314,7 @@ fn container_error(container: &core::ContainerStatus) -> Option<(&str, String)> 
     let detail = last_line.map_or_else(String::new, |line| format!(": {line}"));
     Some((
         reason,
-        format!(
-            "container {name} exited with code {}{detail}",
-            exit.exit_code
-        ),
+        format!("{subject} exited with code {}{detail}", exit.exit_code),
     ))
 }
 

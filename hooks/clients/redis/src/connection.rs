@@ -108,11 +108,25 @@ impl CallError {
             .to_owned()
     }
 
+    /// Whether the server has reached `maxclients`.
+    #[must_use]
+    pub fn is_connection_limit(&self) -> bool {
+        self.to_string().contains("max number of clients")
+    }
+
     /// Whether what was sent may have been carried out.
     #[must_use]
     pub fn may_have_taken_effect(&self) -> bool {
         matches!(self, Self::NoAnswer { .. } | Self::Malformed { .. })
     }
+}
+
+/// Whether an error quotes a server that rejects the credentials.
+#[must_use]
+pub fn is_about_credentials(error: &str) -> bool {
+    ["NOAUTH", "WRONGPASS", "invalid password"]
+        .iter()
+        .any(|word| error.contains(word))
 }
 
 /// An error that a server answers with: a word in capitals, and a text.

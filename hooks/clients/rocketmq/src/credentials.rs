@@ -55,6 +55,15 @@ impl Credentials {
     }
 }
 
+/// Whether an error quotes a server that rejects the credentials. ACL 1.0 has no response code of its own for that.
+#[must_use]
+pub fn is_about_credentials(error: &str) -> bool {
+    let error = error.to_lowercase();
+    ["accesskey", "signature", "authenticat", "password"]
+        .iter()
+        .any(|word| error.contains(word))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

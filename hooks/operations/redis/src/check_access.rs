@@ -1,6 +1,7 @@
 //! `check_access`: refuses changes that a rolling restart cannot make, because old and new pods could not connect to each other.
 
 use midships_client_kubernetes::Pod;
+use midships_client_redis::connection::is_about_credentials;
 use midships_engine::remedy::Remedy::SkipHooks;
 use midships_engine::step::{Planning, Problem};
 
@@ -11,9 +12,6 @@ use crate::steps::RedisStep;
 use crate::survey::{absent, nothing};
 use crate::view::{View, ask_config_map, ask_pods, ask_program, told};
 use crate::vocabulary::Query;
-
-/// What servers respond to a missing or wrong password.
-const REJECTIONS: [&str; 3] = ["NOAUTH", "WRONGPASS", "invalid password"];
 
 pub(crate) const CHECK_ACCESS: Planner = Planner {
     name: "check_access",
@@ -66,10 +64,7 @@ fn refusal(job: &Job, ready: &[(&Server, &Pod)], view: View<'_>) -> Option<Probl
         .map(|(server, _)| view.program(server).err())
         .collect();
     if let Some(errors) = errors {
-        if errors
-            .iter()
-            .any(|error| REJECTIONS.iter().any(|word| error.why.contains(word)))
-        {
+        if errors.iter().any(|error| is_about_credentials(&error.why)) {
             return Some(if desired.shown == Shown::Nothing {
                 problem(
                     job,

@@ -1,5 +1,6 @@
 //! What answers to questions about clusters of all products have in common: problems, tables, moments.
 
+mod kind;
 mod printable;
 mod table;
 mod time;
@@ -8,6 +9,7 @@ use std::fmt;
 
 use serde::Serialize;
 
+pub use kind::ProblemKind;
 pub use printable::printable;
 pub use table::{Column, NOTHING, or_nothing, table, with_problems};
 pub use time::moment;

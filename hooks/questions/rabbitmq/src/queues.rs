@@ -1,7 +1,7 @@
 //! Queues and streams with their depth, consumers and replicas.
 
 use futures::future::select_ok;
-use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
+use midships_answers::{Column, Problem, ProblemKind, Told, or_nothing, table, with_problems};
 use midships_client_rabbitmq::{self as client, Client, Node, QueueType};
 use serde::Serialize;
 
@@ -99,7 +99,7 @@ impl Queue {
             _ if self.online.len() * 2 <= self.members.len() => {
                 format!("has no quorum; offline replicas: {offline}")
             }
-            _ => format!("has offline replicas: {offline}"),
+            _ => format!("{}: {offline}", ProblemKind::OfflineReplicas),
         };
         Some(Problem::new(
             format!(

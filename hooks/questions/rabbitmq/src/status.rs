@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::{join_all, try_join};
-use midships_answers::{Column, NOTHING, Problem, Told, or_nothing, table, with_problems};
+use midships_answers::{
+    Column, NOTHING, Problem, ProblemKind, Told, or_nothing, table, with_problems,
+};
 use midships_client_rabbitmq::{Client, Node, Overview};
 use serde::Serialize;
 
@@ -77,7 +79,10 @@ impl Poll {
                 }
                 Ok(_) => "does not list itself as a cluster member".to_owned(),
                 Err(error) if error.status() == Some(401) => {
-                    format!("rejected the login ({error}); use a user with the `monitoring` tag")
+                    format!(
+                        "{} ({error}); use a user with the `monitoring` tag",
+                        ProblemKind::LoginRejected
+                    )
                 }
                 Err(error) => format!("could not be queried: {error}"),
             };
@@ -169,7 +174,8 @@ impl Poll {
         if lists.len() > 1 {
             let lists: Vec<_> = lists.into_iter().map(listed).collect();
             let why = format!(
-                "is split: nodes list different members: [{}]",
+                "{}: nodes list different members: [{}]",
+                ProblemKind::Split,
                 lists.join("] and [")
             );
             problems.push(Problem::new("cluster", why));
@@ -225,7 +231,11 @@ impl Member {
             .chain(&self.partitions)
             .collect();
         if !cut_off.is_empty() {
-            faults.push(format!("is partitioned from {}", listed(cut_off)));
+            faults.push(format!(
+                "{} from {}",
+                ProblemKind::Partitioned,
+                listed(cut_off)
+            ));
         }
         faults
     }

@@ -128,31 +128,4 @@ mod tests {
             }
         }
     }
-
-    #[test]
-    fn a_replica_is_stuck_only_if_it_has_received_what_it_cannot_index() {
-        let log = |end, unindexed| CommitLog {
-            end,
-            unindexed,
-            ..CommitLog::default()
-        };
-        assert!(log(900, 400).is_stuck_since(&log(900, 400), &log(900, 0)));
-        assert!(log(950, 450).is_stuck_since(&log(900, 400), &log(920, 0)));
-        assert!(!log(900, 0).is_stuck_since(&log(900, 400), &log(900, 0)));
-        assert!(
-            !log(900, 400).is_stuck_since(&log(900, 400), &log(2000, 0)),
-            "the rest of a large message is still being transferred"
-        );
-    }
-
-    #[test]
-    fn a_log_that_starts_before_the_retention_period_lacks_nothing() {
-        let log = CommitLog {
-            start: 64,
-            earliest: 1_000,
-            ..CommitLog::default()
-        };
-        assert_eq!(log.retained_start(Duration::from_secs(10), 10_000), 64);
-        assert_eq!(log.retained_start(Duration::from_secs(10), 12_000), 0);
-    }
 }

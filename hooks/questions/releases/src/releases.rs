@@ -331,8 +331,11 @@ pub(crate) fn job_finding(full_name: &str, jobs: &[&Job]) -> Option<Kind> {
         .filter(|job| state_of(job) != JobState::Running && !job_name(job).ends_with(TRANSFER))
         .max_by_key(|job| job.metadata.creation_timestamp.as_ref().map(|time| time.0))
         .is_some_and(|job| state_of(job) == JobState::Failed);
-    // Nothing replaces the Job of a failed action, so a later success supersedes it.
-    (latest_failed || unscheduled(JobState::Failed).any(|job| action(job).is_none()))
+    // Nothing replaces the Job of a failed action or of a restore to a time, so a later success supersedes it.
+    let is_hook = |job: &Job| {
+        action(job).is_none() && !job_name(job).starts_with(&format!("{full_name}-replay-"))
+    };
+    (latest_failed || unscheduled(JobState::Failed).any(|job| is_hook(job)))
         .then_some(Kind::OperationFailed)
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_answers::Problem;
+use midships_answers::{Problem, ProblemKind};
 use midships_client_rocketmq::{Answer, ClusterInfo, Reply, Request};
 use serde::Serialize;
 
@@ -150,7 +150,8 @@ fn differences(
         for server in answered.difference(by) {
             let by: Vec<&str> = by.iter().copied().collect();
             let why = format!(
-                "does not list broker {} (ID {}) at {}, but {} does",
+                "{} {} (ID {}) at {}, but {} does",
+                ProblemKind::BrokerUnlisted,
                 broker.name,
                 broker.id,
                 broker.address,

@@ -42,7 +42,7 @@ pub fn record(control: &Control, host: impl Host, site: &dyn Site) {
             scope.spawn(|| bases::run(&session));
             writer.run(control, &mut || {
                 session.confirm(control, &mut |group| {
-                    drop(scope.spawn(move || group.tap.run(writer)))
+                    drop(scope.spawn(move || group.tap.run(writer)));
                 })
             });
         });

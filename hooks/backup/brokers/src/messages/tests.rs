@@ -211,7 +211,7 @@ fn history(seed: u64) -> (Frames, Vec<Vec<Queues>>) {
                         (topic, random.u32(..2)),
                         &random.u64(..).to_string(),
                         &[],
-                    )
+                    );
                 }),
             }
             broker.record(group, second, &mut frames);

@@ -1,6 +1,6 @@
 //! How each server is, and what is wrong with it by itself.
 
-use midships_answers::Problem;
+use midships_answers::{Problem, ProblemKind};
 use midships_client_redis::{Health, Information, Migration, Nodes};
 
 use crate::figures;
@@ -79,7 +79,10 @@ pub(super) fn of_servers(landscape: &Landscape, servers: &[Server]) -> Vec<Probl
             && used >= maximum / 100 * MUCH_MEMORY_PERCENT
         {
             let (used, maximum) = (figures::bytes(used), figures::bytes(maximum));
-            let why = format!("uses {used} of its {maximum} maxmemory");
+            let why = format!(
+                "{} {used} of its {maximum} maxmemory",
+                ProblemKind::MemoryFull
+            );
             problems.push(Problem::new(&server.address, why));
         }
     }
@@ -112,7 +115,10 @@ fn of_itself(found: &Found) -> Vec<Problem> {
         && cluster.text("cluster_state") != Some("ok")
     {
         let state = cluster.text("cluster_state").unwrap_or("unknown");
-        whys.push(format!("is not serving keys: cluster_state is {state}"));
+        whys.push(format!(
+            "{}: cluster_state is {state}",
+            ProblemKind::NotServing
+        ));
     }
     whys.extend(of_disk(&found.information));
     if let Some(view) = &found.view {

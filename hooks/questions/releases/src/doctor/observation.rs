@@ -354,7 +354,7 @@ impl Observation {
         let is_about_node = self.blockers.iter().any(|blocker| {
             blocker.reason == "Unschedulable"
                 && blocker.is_about_volume_node()
-                && !blocker.message.contains("were unschedulable")
+                && !blocker.is_about_cordon()
         });
         let pods = self
             .pods

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use midships_answers::ProblemKind;
 use midships_client_rabbitmq::Client;
 use midships_model::monitoring::rabbitmq::Thresholds;
 use midships_questions_rabbitmq::queues::Filter;
@@ -33,7 +34,7 @@ pub(super) fn examine(seen: &Observation, status: &Status, found: &mut Diagnosis
             .map(|(pod, _)| pod)
             .filter(|pod| seen.is_ready(pod));
         match pod {
-            Some(_) if problem.why.contains("rejected the login") => {
+            Some(_) if problem.kind() == Some(ProblemKind::LoginRejected) => {
                 let remedy = seen.reconcile("Restore the internal user of the hook.");
                 // The applications have users of their own.
                 found
@@ -48,8 +49,10 @@ pub(super) fn examine(seen: &Observation, status: &Status, found: &mut Diagnosis
                 );
             }
             None if found.has(Kind::OperationRunning) => {}
-            None if problem.why.starts_with("is split")
-                || problem.why.starts_with("is partitioned") =>
+            None if matches!(
+                problem.kind(),
+                Some(ProblemKind::Split | ProblemKind::Partitioned)
+            ) =>
             {
                 found.add(
                     Kind::Partition,
@@ -173,7 +176,7 @@ pub(super) fn examine_queues(seen: &Observation, queues: &Queues, found: &mut Di
         .iter()
         .filter(|problem| problem.object.starts_with("queue "))
     {
-        if !problem.why.starts_with("has offline replicas") {
+        if problem.kind() != Some(ProblemKind::OfflineReplicas) {
             found.add(
                 Kind::QueueUnavailable,
                 problem,

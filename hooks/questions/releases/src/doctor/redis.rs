@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use futures::{StreamExt, stream};
-use midships_answers::Problem;
+use midships_answers::{Problem, ProblemKind};
 use midships_client_redis::{CallError, Information, SLOTS};
 use midships_model::monitoring::redis::Thresholds;
 use midships_questions_redis::topology::{Part, Server};
@@ -132,7 +132,7 @@ pub(super) fn examine(seen: &Observation, reports: &Reports, found: &mut Diagnos
         && !found.has(Kind::PersistenceFailing)
     {
         // Memory is judged above, together with the eviction policy.
-        let is_other = |problem: &&Problem| !problem.why.contains("maxmemory");
+        let is_other = |problem: &&Problem| problem.kind() != Some(ProblemKind::MemoryFull);
         for problem in reports.topology.problems.iter().filter(is_other) {
             found.add(
                 Kind::TopologyProblem,
@@ -208,7 +208,7 @@ fn unresponsive(seen: &Observation, pod: &str, error: &CallError, found: &mut Di
             format!("pod {pod} answers every command with {refusal}"),
             remedy,
         );
-    } else if error.to_string().contains("max number of clients") {
+    } else if error.is_connection_limit() {
         let limit = seen.number("/tuning/maxClients").unwrap_or_default();
         found.add(
             Kind::ConnectionsFull,
@@ -386,7 +386,7 @@ fn masters(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
         }
         Some(_) => {
             for problem in reports.topology.problems.iter().filter(|problem| {
-                problem.why.contains("cluster_state") && seen.is_ready(&problem.object)
+                problem.kind() == Some(ProblemKind::NotServing) && seen.is_ready(&problem.object)
             }) {
                 found.add(
                     Kind::QuorumLost,

@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kube::ResourceExt;
+use midships_answers::ProblemKind;
+use midships_client_rocketmq::credentials::is_about_credentials;
 use midships_model::monitoring::rocketmq::Thresholds;
 use midships_questions_rocketmq::clusters::BrokerState;
 use midships_questions_rocketmq::groups::Group;
@@ -52,18 +54,14 @@ pub(super) fn examine(seen: &Observation, clusters: &Clusters, found: &mut Diagn
         .iter()
         .filter(|problem| seen.is_ready(&problem.object) && !is_operating)
     {
-        let why = problem.why.to_lowercase();
-        if ["accesskey", "signature", "authenticat", "password"]
-            .iter()
-            .any(|word| why.contains(word))
-        {
+        if is_about_credentials(&problem.why) {
             found.add(
                 Kind::CredentialsRejected,
                 problem,
                 seen.reconcile("Restore the keys in the Secret, then run the post-upgrade Job."),
             );
         } else {
-            let kind = if why.contains("does not list") {
+            let kind = if problem.kind() == Some(ProblemKind::BrokerUnlisted) {
                 Kind::TopologyProblem
             } else {
                 Kind::ServerUnresponsive

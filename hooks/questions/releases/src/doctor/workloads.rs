@@ -59,7 +59,7 @@ fn unblock(seen: &Observation, blocker: &diagnosis::Finding) -> Remedy {
         .last()
         .is_some_and(|(_, status)| status == "failed");
     let (kind, name) = blocker.object.split_once(' ').unwrap_or_default();
-    if blocker.message.contains("were unschedulable") && !cordoned.is_empty() {
+    if blocker.is_about_cordon() && !cordoned.is_empty() {
         Remedy::fix(
             "Nodes are cordoned. When their maintenance is over, uncordon them.",
             seen.kubectl(&format!("uncordon {}", cordoned.join(" "))),
@@ -72,7 +72,7 @@ fn unblock(seen: &Observation, blocker: &diagnosis::Finding) -> Remedy {
             &format!("{advice} Or return to the last revision that worked."),
             seen.deployed_revision(),
         )
-    } else if blocker.reason == "OOMKilled" && blocker.message.starts_with("container server ") {
+    } else if blocker.reason == "OOMKilled" && blocker.is_about_container("server") {
         seen.double(&advice, "server.resources.limits.memory")
     } else if ["CrashLoopBackOff", "Error"].contains(&blocker.reason.as_str())
         && !blocker.is_ordered_restart()

@@ -192,7 +192,7 @@ pub(super) fn failure(seen: &Observation, chain: &Chain) -> Option<Trouble> {
         .bases
         .first()
         .map(|base| offset_in(base, server.member.shard));
-    Some(if problem.remedy.contains("identitySecretName") {
+    Some(if midships_backup::codec::lacks_key(problem) {
         let why = format!("the recording is {}", problem.why);
         Trouble::new(
             Cause::Misconfigured,

@@ -1,0 +1,81 @@
+//! The kinds of problems that `doctor` tells apart.
+
+use std::fmt;
+
+use crate::Problem;
+
+/// What a [`Problem`] is about. It displays as the words that start the problem's message, which are written only here.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum ProblemKind {
+    /// A RabbitMQ node does not accept the credentials.
+    LoginRejected,
+    /// RabbitMQ nodes disagree about the members.
+    Split,
+    /// A RabbitMQ node cannot reach another.
+    Partitioned,
+    /// A queue has a quorum, but not all its replicas.
+    OfflineReplicas,
+    /// A name server lacks a broker that another one lists.
+    BrokerUnlisted,
+    /// A Redis Cluster node refuses commands.
+    NotServing,
+    /// A Redis server is close to `maxmemory`.
+    MemoryFull,
+}
+
+impl ProblemKind {
+    const ALL: [Self; 7] = [
+        Self::LoginRejected,
+        Self::Split,
+        Self::Partitioned,
+        Self::OfflineReplicas,
+        Self::BrokerUnlisted,
+        Self::NotServing,
+        Self::MemoryFull,
+    ];
+
+    fn words(self) -> &'static str {
+        match self {
+            Self::LoginRejected => "rejected the login",
+            Self::Split => "is split",
+            Self::Partitioned => "is partitioned",
+            Self::OfflineReplicas => "has offline replicas",
+            Self::BrokerUnlisted => "does not list broker",
+            Self::NotServing => "is not serving keys",
+            Self::MemoryFull => "uses",
+        }
+    }
+}
+
+impl fmt::Display for ProblemKind {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(self.words())
+    }
+}
+
+impl Problem {
+    /// The kind that its message was built from, if any. The kind is not a field, because the struct and its JSON are released.
+    #[must_use]
+    pub fn kind(&self) -> Option<ProblemKind> {
+        ProblemKind::ALL
+            .into_iter()
+            .find(|kind| self.why.starts_with(kind.words()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_kind_is_recovered_from_its_message_alone() {
+        for kind in ProblemKind::ALL {
+            assert_eq!(
+                Problem::new("a", format!("{kind}: details")).kind(),
+                Some(kind)
+            );
+            assert_eq!(Problem::new("a", format!("failed: {kind}")).kind(), None);
+        }
+    }
+}
