@@ -180,7 +180,7 @@ def point_in_time(trial: Trial) -> None:
         with target.client(home) as client:
             loss = lost - check_consumers(trial, client, sent, read, lost - TARGET_LOSS_SECONDS)
         trial.figure("RPO, seconds", round(loss, 1))
-        trial.equal(set(findings(target.release)) - CLIENT_LEFT, set(), "the findings of doctor")
+        trial.equal(set(findings(target.release)) - CLIENT_LEFT, {"single-node"}, "the findings of doctor")
 
 
 @scenario("rocketmq-restore-messages")

@@ -913,7 +913,11 @@ fn check_applies_set_flags_over_its_files_as_helm_does() {
             "--set-string brokers.groups=1 --set brokers.groups=1",
             "exit 1",
         ),
-        ("--set brokers.groups=01", "exit 1"),
+        ("--set brokers.groups=010", "pass --set brokers.groups=10"),
+        (
+            "--set hook.image.repository=1",
+            "pass --set-string hook.image.repository=1",
+        ),
         (
             r"--set commonAnnotations.example\.org/a=b\,c --set proxy=null",
             "exit 0",
@@ -947,8 +951,15 @@ fn every_command_with_json_output_takes_the_same_flag() {
 #[test]
 fn the_index_lists_one_directory_down_and_names_what_it_skips() {
     let stage = Stage::new();
-    for out in ["site/older", "site/second", "site/older/deeper"] {
-        stage.run(&format!("package --chart nfs-storage --out {out}"));
+    stage.run("package --chart nfs-storage --out site/older");
+    let name = format!("nfs-storage-{}.tgz", env!("CARGO_PKG_VERSION"));
+    for copy in ["site/second", "site/older/deeper"].map(|directory| stage.path().join(directory)) {
+        fs::create_dir(&copy).unwrap();
+        fs::copy(
+            stage.path().join("site/older").join(&name),
+            copy.join(&name),
+        )
+        .unwrap();
     }
     fs::write(stage.path().join("site/older/logs.tgz"), "no chart").unwrap();
     let text = stage.run("index site --url https://charts.example.org");

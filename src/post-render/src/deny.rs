@@ -148,7 +148,11 @@ fn check_fields(
             let Some(value) = value else { continue };
             if check.values.is_empty() {
                 found.push(format!("`{path}` is forbidden"));
-            } else if is_one_of(document, value, &check.values) {
+            } else if [value]
+                .into_iter()
+                .chain(document.items(value))
+                .any(|id| is_one_of(document, id, &check.values))
+            {
                 let value = document.value(value);
                 found.push(format!("`{path}` is `{value}`, which is forbidden"));
             }

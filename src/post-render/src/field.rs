@@ -3,6 +3,15 @@
 use crate::document::{Document, Id};
 use crate::object::{Object, joined};
 
+const POD_FIELDS: &str = "activeDeadlineSeconds affinity automountServiceAccountToken containers dnsConfig dnsPolicy enableServiceLinks
+    ephemeralContainers hostAliases hostIPC hostNetwork hostPID hostUsers hostname hostnameOverride imagePullSecrets initContainers nodeName
+    nodeSelector os overhead preemptionPolicy priority priorityClassName readinessGates resourceClaims resources restartPolicy
+    runtimeClassName schedulerName schedulingGates securityContext serviceAccount serviceAccountName setHostnameAsFQDN
+    shareProcessNamespace subdomain terminationGracePeriodSeconds tolerations topologySpreadConstraints volumes";
+const CONTAINER_FIELDS: &str = "args command env envFrom image imagePullPolicy lifecycle livenessProbe name ports readinessProbe
+    resizePolicy resources restartPolicy restartPolicyRules securityContext startupProbe stdin stdinOnce targetContainerName
+    terminationMessagePath terminationMessagePolicy tty volumeDevices volumeMounts workingDir";
+
 /// One part of a path.
 #[derive(Clone, Debug, Eq, PartialEq)]
 enum Part {
@@ -71,6 +80,33 @@ impl Field {
         Some(Self { start, parts })
     }
 
+    /// What to write instead of a path that no object has.
+    pub(crate) fn correction(&self) -> Option<String> {
+        let Part::Name(first) = self.parts.first()? else {
+            return None;
+        };
+        let (start, known) = match self.start {
+            Start::Pod => ("pod", POD_FIELDS),
+            Start::Container => ("container", CONTAINER_FIELDS),
+            Start::Object => {
+                let meant = ["pod", "container"]
+                    .into_iter()
+                    .find(|start| first.trim_end_matches('s').eq_ignore_ascii_case(start))?;
+                return Some(format!("start it with `{meant}`"));
+            }
+        };
+        match known
+            .split_whitespace()
+            .find(|name| name.eq_ignore_ascii_case(first))
+        {
+            Some(name) if name == first => None,
+            Some(name) => Some(format!("write `{start}.{name}`")),
+            None => Some(format!(
+                "`{start}` is followed by a field of the {start}'s spec, and `{first}` is not a known one"
+            )),
+        }
+    }
+
     /// Whether the path starts at `pod` or `container`.
     pub(crate) fn needs_pod(&self) -> bool {
         self.start != Start::Object
@@ -126,6 +162,16 @@ fn follow(
         return;
     };
     match part {
+        // A name cannot be in a list, so `[*]` is meant.
+        Part::Name(_) if id.is_some_and(|id| document.items(id).next().is_some()) => {
+            follow(
+                document,
+                path,
+                id,
+                &[&[Part::EveryItem], parts].concat(),
+                found,
+            );
+        }
         Part::Name(name) => {
             let child = id.and_then(|id| document.get(id, name));
             follow(document, joined(&path, name), child, rest, found);

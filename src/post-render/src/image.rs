@@ -74,7 +74,7 @@ impl Reference {
             return true;
         }
         if pattern.starts_with('*') {
-            return false;
+            return matches(pattern, &self.name);
         }
         let pattern = Self::read(pattern);
         let has_version = match (&pattern.digest, &self.digest) {
@@ -235,6 +235,7 @@ mod tests {
                 }
             }
         }
+        assert!(Reference::read("vendor/app:7").matches("*/app"));
         assert!(!Reference::read("quay.io/vendor/app").matches("vendor/*"));
         assert!(Reference::read("nginx:1@sha256:1").names_tag_of("nginx:1"));
         assert!(!Reference::read("nginx@sha256:1").names_tag_of("nginx:latest"));

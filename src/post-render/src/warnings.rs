@@ -59,20 +59,63 @@ pub(crate) fn of(policy: &Policy, has_namespace: bool, stream: &[u8]) -> Vec<Str
     for (entry, selector) in selectors {
         for pattern in &selector.kinds {
             if let Some(problem) = wrong_case(pattern, &kinds) {
-                warnings.push(format!("{entry}: the kind `{pattern}` selects nothing, because kinds are case-sensitive; {problem}"));
+                warnings.push(format!(
+                    "{entry}: the kind `{pattern}` selects nothing; {problem}"
+                ));
             }
+        }
+        for pattern in selector
+            .api_versions
+            .iter()
+            .filter(|pattern| *pattern != "v1" && !pattern.contains(['/', '*']))
+        {
+            warnings.push(format!("{entry}: the API version `{pattern}` selects nothing; write `{pattern}/*` for a group"));
         }
         if !selector.namespaces.is_empty() && !has_namespace {
             warnings.push(format!("{entry}: `namespaces` skips objects without a namespace; pass --namespace or set HELM_NAMESPACE"));
         }
     }
-    for rule in policy.deny.iter().filter(|rule| checks_absent_pods(rule)) {
-        warnings.push(format!(
-            "`deny`, rule `{}`: it checks pods, but the selected kinds have none; select workloads, or remove `match.kinds`",
-            rule.name
-        ));
+    for rule in &policy.deny {
+        warnings.extend(
+            of_checks(rule)
+                .into_iter()
+                .map(|problem| format!("`deny`, rule `{}`: {problem}", rule.name)),
+        );
     }
     warnings
+}
+
+/// The checks of a rule that find nothing.
+fn of_checks(rule: &Deny) -> Vec<String> {
+    let mut problems = Vec::new();
+    if checks_absent_pods(rule) {
+        problems.push("it checks pods, but the selected kinds have none; select workloads, or remove `match.kinds`".to_owned());
+    }
+    for check in rule.forbidden.iter().chain(&rule.required) {
+        let fix = Field::read(&check.path).and_then(|field| field.correction());
+        problems.extend(fix.map(|fix| format!("the path `{}` finds nothing; {fix}", check.path)));
+    }
+    for pattern in rule.images.allowed.iter().chain(&rule.images.forbidden) {
+        let fix = image_correction(pattern);
+        problems.extend(
+            fix.map(|fix| format!("the image pattern `{pattern}` matches nothing; write `{fix}`")),
+        );
+    }
+    problems
+}
+
+/// The pattern that is meant by a URL, a registry, a directory or a tag alone.
+fn image_correction(pattern: &str) -> Option<String> {
+    let mut fixed = pattern
+        .split_once("://")
+        .map_or(pattern, |(_, rest)| rest)
+        .to_owned();
+    if fixed.starts_with([':', '@']) {
+        fixed.insert(0, '*');
+    } else if fixed.ends_with('/') || fixed.contains('.') && !fixed.contains(['/', '*', ':', '@']) {
+        fixed = format!("{}/*", fixed.trim_end_matches('/'));
+    }
+    (fixed != pattern).then_some(fixed)
 }
 
 /// Each selector with the name of its entry.
@@ -114,20 +157,21 @@ fn kinds_in(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// The fix for a pattern that can match a kind only in another letter case.
+/// The fix for a pattern that can match a kind only in another letter case or in the plural.
 fn wrong_case(pattern: &str, kinds: &BTreeSet<&str>) -> Option<String> {
     if kinds.iter().any(|kind| matches(pattern, kind)) {
         return None;
     }
     let lower = pattern.to_lowercase();
-    match kinds
-        .iter()
-        .find(|kind| matches(&lower, &kind.to_lowercase()))
-    {
+    match kinds.iter().find(|kind| {
+        [kind.to_lowercase(), kind.to_lowercase() + "s"]
+            .iter()
+            .any(|kind| matches(&lower, kind))
+    }) {
         Some(kind) => Some(format!("write `{kind}`")),
         None => pattern
             .starts_with(char::is_lowercase)
-            .then(|| "write it as in the `kind` field of a manifest".to_owned()),
+            .then(|| "write it as in the `kind` field of a manifest, with its capitals".to_owned()),
     }
 }
 
@@ -186,6 +230,22 @@ mod tests {
     fn other_rules_that_cannot_apply_are_reported() {
         for (rule, count) in [
             ("match: {kinds: [rollout]}", 1),
+            (
+                "match: {kinds: [Deployments], apiVersions: [apps, v1, 'batch/*']}",
+                2,
+            ),
+            (
+                "images: {forbidden: [quay.io, quay.io/, 'https://quay.io/*', ':latest']}",
+                4,
+            ),
+            (
+                "images: {forbidden: ['quay.io/*', '*:latest', 'nginx:1.27', nginx]}",
+                0,
+            ),
+            (
+                "forbidden: [{path: pod.spec.hostPID}, {path: Pod.hostPID}, {path: containers.name}, {path: container.securitycontext}]",
+                4,
+            ),
             ("match: {kinds: [Rollout, '*Set']}", 0),
             ("match: {namespaces: [shop]}", 1),
             ("match: {kinds: [Service]}, images: {allowed: [a]}", 1),

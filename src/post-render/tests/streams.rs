@@ -348,3 +348,20 @@ fn deny_rules_cover_a_pod_template_at_any_depth_of_any_kind() {
     let names = "{apiVersion: example.org/v1, kind: Watch, spec: {containers: [a, b]}}";
     assert!(renderer(policy).render(names.into()).is_ok());
 }
+
+#[test]
+fn a_check_looks_into_a_list_without_an_index() {
+    let pod = "{apiVersion: v1, kind: Pod, spec: {volumes: [{name: a}, {hostPath: {path: /}}], containers: [{args: [a, b]}]}}";
+    for (check, is_denied) in [
+        ("{path: pod.volumes.hostPath}", true),
+        ("{path: container.args, values: [b]}", true),
+        ("{path: container.args, values: [c]}", false),
+    ] {
+        let policy = format!("deny: [{{name: a, forbidden: [{check}]}}]");
+        assert_eq!(
+            renderer(&policy).render(pod.into()).is_err(),
+            is_denied,
+            "{check}"
+        );
+    }
+}

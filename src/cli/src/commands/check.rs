@@ -9,6 +9,7 @@ use serde_json::Value;
 use snafu::{ResultExt, ensure};
 
 use super::offering::Target;
+use super::output::shell_word;
 use super::{
     BothInputSnafu, Error, JsonSnafu, OutputSnafu, RefusedBeforeSnafu, Verdict, counted,
     is_coloured, read_given, read_text,
@@ -16,6 +17,9 @@ use super::{
 use crate::arguments::{self, Format};
 use crate::printer::Printer;
 use crate::set_values::{self, Syntax};
+
+/// The name under which the values of the `--set` flags are reported.
+const FLAGS: &str = "--set";
 
 /// A values file and the findings located in it.
 struct File {
@@ -57,7 +61,12 @@ pub fn run(options: &arguments::Check, printer: &mut Printer<'_>) -> Result<Verd
     for (index, finding) in validate_files(&files, |text| {
         found(&target, text, before.as_deref(), release.as_ref())
     })? {
-        files[index].findings.push(finding);
+        let file = &mut files[index];
+        file.findings.push(if file.name == FLAGS {
+            with_flag_hint(finding)
+        } else {
+            finding
+        });
     }
     let advice: Vec<String> = files.iter_mut().filter_map(point_to_import).collect();
     match options.format {
@@ -140,10 +149,28 @@ fn from_flags(options: &arguments::Check, files: &[File]) -> Result<Option<File>
         .ok()
         .and_then(|(mut documents, _)| documents.pop());
     Ok(Some(File {
-        name: "--set".to_owned(),
+        name: FLAGS.to_owned(),
         bytes: write_yaml(&set_values::layer(&settings, &values.unwrap_or_default())).into_bytes(),
         findings: Vec::new(),
     }))
+}
+
+/// Words a suggested value as a flag, where quotes mean nothing.
+fn with_flag_hint(mut finding: Finding) -> Finding {
+    let suggestion = finding
+        .suggestion
+        .as_ref()
+        .filter(|_| finding.rule != "unknown-field");
+    if let Some(text) = suggestion.map(|suggestion| suggestion.text.as_str()) {
+        let flag = if text.starts_with('"') {
+            "--set-string"
+        } else {
+            "--set"
+        };
+        let setting = format!("{}={}", finding.path, text.trim_matches('"'));
+        finding.hint = format!("pass {flag} {}", shell_word(setting));
+    }
+    finding
 }
 
 /// Recognizes a file for another chart or an operator, whose fields should be translated instead of removed.

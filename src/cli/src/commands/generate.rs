@@ -26,14 +26,14 @@ pub fn run(options: &arguments::Generate, printer: &mut Printer<'_>) -> Result<V
     let chart = options.chart.as_deref();
     let selection = chart
         .map(|chart| format!(" --chart {chart}"))
-        .unwrap_or_default();
+        .unwrap_or_default()
+        + &options.portal.arguments();
     let plan =
         OutputPlan::for_portal(&root, chart, options.portal.form()).context(GenerateSnafu)?;
     if options.check {
         let command = format!(
-            "midships generate --out {}{selection}{}",
-            output::shell_word(&root),
-            options.portal.arguments()
+            "midships generate --out {}{selection}",
+            output::shell_word(&root)
         );
         return output::check(&plan, &command, printer);
     }

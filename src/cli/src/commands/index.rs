@@ -120,7 +120,7 @@ fn add_subdirectory(
         {
             skip(
                 &directory.join(&name),
-                &format!("`{first}` has the same name"),
+                &format!("`{first}` has the same name and is indexed instead"),
             );
         } else if let Err(error) =
             Index::build(&one, base, &[], Existing::replaced_if(false), created)

@@ -148,7 +148,11 @@ pub fn run(options: &arguments::Offering, printer: &mut Printer<'_>) -> Result<V
         ForeignChartSnafu { path: chart }
     );
     output::write(plan, &options.out, options.force, printer)?;
-    output::suggest_next(&chart, &format!(" --offering {file}"), printer);
+    output::suggest_next(
+        &chart,
+        &format!(" --offering {file}{}", options.portal.arguments()),
+        printer,
+    );
     Ok(Verdict::Done)
 }
 

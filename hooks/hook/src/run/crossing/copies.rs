@@ -1,18 +1,32 @@
 //! The queries and commands that seed RocketMQ replicas and register groups, on the simulated servers.
 
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 use midships_client_rocketmq::{ElectedBroker, Election};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
 use midships_operations_members::Lineage;
-use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::copies::CHECKPOINT;
 use midships_operations_rocketmq::copies::vocabulary::{self, Answer, Command, Log, Query};
+use midships_operations_rocketmq::{Broker, Desired};
+use serde_json::json;
 
-use super::job::BROKERS;
 use super::servers::{Pod, Server, Servers, declined};
 use super::world::{Vocabulary, server};
+
+/// Two groups with one replica each.
+pub static BROKERS: LazyLock<Desired> = LazyLock::new(|| {
+    let mut document = crate::input::desired::tests::document();
+    (
+        document["fullName"],
+        document["values"]["brokers"]["groups"],
+    ) = (json!("r"), json!(2));
+    Desired {
+        patience_seconds: 20,
+        ..Desired::of(&serde_json::from_value(document).unwrap(), None)
+    }
+});
 
 pub struct Copies;
 

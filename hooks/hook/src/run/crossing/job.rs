@@ -1,7 +1,6 @@
 //! Simulated Jobs, which run the real stage lists.
 
 use std::cell::{Cell, RefCell};
-use std::sync::LazyLock;
 
 use midships_actions::checks::{RESTARTS, doomed_volume, open_plan, upgrade_in_progress};
 use midships_engine::report::Outcome;
@@ -9,11 +8,11 @@ use midships_engine::runner;
 use midships_engine::step::{Problem, Step};
 use midships_engine::world::{Interrupted, LeaseRecord};
 use midships_operations_members::{Kind, MemberOperation, Request};
+use midships_operations_rocketmq::Phase as Hook;
 use midships_operations_rocketmq::copies::{CopyOperation, Task};
-use midships_operations_rocketmq::{Desired, Phase as Hook};
 use serde_json::{Value, json};
 
-use super::copies::Copies;
+use super::copies::{BROKERS, Copies};
 use super::release::{Ask, Ending, Other, Release};
 use super::servers::Pod;
 use super::world::{Members, Process, Stage as World, Stores, Vocabulary, master_pod};
@@ -29,19 +28,6 @@ use crate::run::stages::{self, Situation, Stage, State};
 
 /// The section of the families' own operations.
 const MAIN: &str = "";
-
-/// Two groups with one replica each.
-pub static BROKERS: LazyLock<Desired> = LazyLock::new(|| {
-    let mut document = crate::input::desired::tests::document();
-    (
-        document["fullName"],
-        document["values"]["brokers"]["groups"],
-    ) = (json!("r"), json!(2));
-    Desired {
-        patience_seconds: 20,
-        ..Desired::of(&serde_json::from_value(document).unwrap(), None)
-    }
-});
 
 struct Job<'a> {
     process: Process<'a>,

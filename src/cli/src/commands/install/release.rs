@@ -241,7 +241,14 @@ mod tests {
             release.reverted(&planned(&shards(3), "1"), &[]),
             ["shards.count"]
         );
-        let named: Vec<_> = keys(r"users[0].name=a,shards.count=3,labels.a\.b={x,y}").collect();
+        let named: Vec<_> = set_values::parse(
+            r"users[0].name=a,shards.count=3,labels.a\.b={x,y}",
+            Syntax::Text,
+        )
+        .unwrap()
+        .iter()
+        .map(set_values::Setting::field)
+        .collect();
         assert_eq!(named, ["users", "shards.count", "labels.a.b"]);
         for (count, named) in [(4, &[][..]), (5, &[]), (3, &named)] {
             let planned = planned(&shards(count), "1");
