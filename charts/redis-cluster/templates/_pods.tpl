@@ -240,3 +240,31 @@ spec:
         {{- end }}
       {{- end }}
 {{- end }}
+
+{{/* The volume with the ACL users and their passwords. */}}
+{{- define "redis-cluster.usersVolume" }}
+        {{- if or $.Values.authentication.users $.Values.authentication.usersSecretName }}
+        # Optional, so that one missing Secret does not stop the server for all users.
+        - name: midships-users
+          projected:
+            defaultMode: {{ $.security.secretMode }}
+            sources:
+              {{- with $.Values.authentication.usersSecretName }}
+              - secret:
+                  name: {{ quote . }}
+                  optional: true
+              {{- end }}
+              {{- range $.Values.authentication.users }}
+              {{- if ne .secretName $.Values.authentication.usersSecretName }}
+              - secret:
+                  name: {{ .secretName | quote }}
+                  optional: true
+                  items:
+                    - key: {{ .secretKey | default "password" | quote }}
+                      path: current/{{ .name }}
+                    - key: previous-{{ .secretKey | default "password" }}
+                      path: previous/{{ .name }}
+              {{- end }}
+              {{- end }}
+        {{- end }}
+{{- end }}

@@ -181,30 +181,7 @@
           configMap:
             name: {{ include "redis-sentinel.fullName" . }}-configuration
         {{- include "redis-sentinel.passwordVolume" (merge (dict "security" $security) $) }}
-        {{- if or $.Values.authentication.users $.Values.authentication.usersSecretName }}
-        # Optional, so that one missing Secret does not stop the server for all users.
-        - name: midships-users
-          projected:
-            defaultMode: {{ $security.secretMode }}
-            sources:
-              {{- with $.Values.authentication.usersSecretName }}
-              - secret:
-                  name: {{ quote . }}
-                  optional: true
-              {{- end }}
-              {{- range $.Values.authentication.users }}
-              {{- if ne .secretName $.Values.authentication.usersSecretName }}
-              - secret:
-                  name: {{ .secretName | quote }}
-                  optional: true
-                  items:
-                    - key: {{ .secretKey | default "password" | quote }}
-                      path: current/{{ .name }}
-                    - key: previous-{{ .secretKey | default "password" }}
-                      path: previous/{{ .name }}
-              {{- end }}
-              {{- end }}
-        {{- end }}
+        {{- include "redis-sentinel.usersVolume" (merge (dict "security" $security) $) }}
         {{- with .Values.tls.secretName }}
         - name: certificates
           secret:

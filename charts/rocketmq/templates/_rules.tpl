@@ -562,12 +562,6 @@ brokers.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.recording-has-brokers" -}}
-{{- if and $.Values.backup.enabled $.Values.backup.continuous.enabled (not $.Values.brokers.enabled) }}
-backup.continuous.enabled|true
-{{- end }}
-{{- end }}
-
 {{- define "rocketmq.rule.drill-has-recording" -}}
 {{- if and $.Values.backup.enabled $.Values.backup.drill.enabled (not $.Values.backup.continuous.enabled) }}
 backup.drill.enabled|true

@@ -335,7 +335,7 @@ pub struct Check {
     #[arg(long, value_name = "KEY=JSON")]
     pub set_json: Vec<String>,
     /// Output format
-    #[arg(short = 'o', long = "output", visible_alias = "format", value_enum, default_value_t = Format::Text)]
+    #[arg(short = 'o', long, visible_alias = "output", value_enum, default_value_t = Format::Text)]
     pub format: Format,
 }
 
@@ -350,7 +350,7 @@ pub struct Change {
     #[command(flatten)]
     pub target: Target,
     /// Output format
-    #[arg(short = 'o', long = "output", visible_alias = "format", value_enum, default_value_t = Format::Text)]
+    #[arg(short = 'o', long, visible_alias = "output", value_enum, default_value_t = Format::Text)]
     pub format: Format,
     /// Same as --output json
     #[arg(long, conflicts_with = "format")]
@@ -385,7 +385,7 @@ pub struct Import {
     #[arg(long)]
     pub sentinel: bool,
     /// Format of the report
-    #[arg(short = 'o', long = "output", visible_alias = "format", value_enum, default_value_t = Format::Text)]
+    #[arg(short = 'o', long, visible_alias = "output", value_enum, default_value_t = Format::Text)]
     pub format: Format,
 }
 

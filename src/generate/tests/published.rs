@@ -22,12 +22,12 @@ fn links_lead_to_the_hosted_pages() {
         assert!(!text(&chart, "README.md").contains("](."), "{}", chart.name);
         let has_alerts = chart.files.contains_key("templates/monitoring.yaml");
         // The console omits these defaults when it exports a release's values.
-        let mut content = chart
+        let mut inputs = chart
             .files
             .keys()
-            .flat_map(|file| text(&chart, file).lines());
+            .filter_map(|file| text(&chart, file).split_once("defaults.json:"));
         let is_recorded =
-            content.any(|line| line.contains("defaults.json:") && line.contains(RUNBOOK));
+            inputs.any(|(_, rest)| rest.split("{{- end").next().unwrap().contains(RUNBOOK));
         assert_eq!(is_recorded, has_alerts, "{}", chart.name);
         for file in ["values.yaml", "values.schema.json", "fields.json"] {
             let text = text(&chart, file);

@@ -196,11 +196,10 @@ fn restore(pod: &Pod, commands: &str) -> Output {
         .join("../../hooks/hook/src/families/rocketmq/store/store.sh");
     let script = fs::read_to_string(script)
         .unwrap()
-        .replace("data=/data", "data=$PWD/$volume")
         .replace("sleep 1", ":")
         .replace(" sync\n", "\n");
     fs::write(pod.0.path().join("store.sh"), script).unwrap();
-    let prelude = r#"replica() { volume=replica sh store.sh "$@"; }; master() { volume=master sh store.sh "$@"; }"#;
+    let prelude = r#"replica() { MIDSHIPS_STORE_VOLUME=$PWD/replica sh store.sh "$@"; }; master() { MIDSHIPS_STORE_VOLUME=$PWD/master sh store.sh "$@"; }"#;
     Command::new("sh")
         .args(["-euc", &format!("{prelude}\n{commands}")])
         .current_dir(pod.0.path())

@@ -40,7 +40,7 @@ fn errors(chart: &str, values: &Value, before: Option<&str>) -> Vec<String> {
 }
 
 #[test]
-fn a_short_form_is_a_valid_offering_that_opens_with_at_most_ten_inputs() {
+fn a_short_form_is_a_valid_offering_that_opens_with_at_most_ten_inputs_and_its_storage_classes() {
     for chart in SERVERS {
         if let Reading::Refused(findings) =
             Offering::read(text(chart, "short.offering.yaml"), None, &[]).unwrap()
@@ -54,7 +54,14 @@ fn a_short_form_is_a_valid_offering_that_opens_with_at_most_ten_inputs() {
             assert_eq!(questions.matches("- variable:").count(), fields.len());
         }
         fields.retain(|field| field.visible.holds(form.defaults()));
-        assert!((5..=10).contains(&fields.len()), "{chart}");
+        let classes = fields
+            .iter()
+            .filter(|field| field.schema["x-widget"] == "storage-class")
+            .count();
+        assert!(
+            (1..=2).contains(&classes) && (5..=10).contains(&(fields.len() - classes)),
+            "{chart}"
+        );
         let untouched = review(chart, &form.defaults().to_string(), None, None).unwrap();
         assert_eq!(untouched.findings, [], "{chart}");
         let full = file(chart, "json-forms.schema.json");

@@ -122,7 +122,10 @@ fn ranchers_registry_applies_unless_another_is_set() {
             )
         };
         let rancher = "global.cattle.systemDefaultRegistry=rancher.example";
-        assert_eq!(render(rancher), render("imageRegistry=rancher.example"));
+        assert_eq!(
+            render(rancher),
+            render("global.imageRegistry=rancher.example")
+        );
         assert!(
             !render(&format!("{rancher},global.imageRegistry=own.example"))
                 .contains("rancher.example")

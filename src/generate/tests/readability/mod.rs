@@ -8,7 +8,7 @@ const MAX_LINE: usize = 240;
 /// The shortest run of lines that counts as a repeated block.
 const BLOCK: usize = 8;
 /// The longest repeated run, and the largest share of a chart's lines in such runs.
-const MAX_RUN: usize = 36;
+const MAX_RUN: usize = 32;
 const MAX_PERCENT: usize = 7;
 
 /// Each line that is not blank, with its file.

@@ -88,27 +88,3 @@ pub(crate) const DRILL_HAS_RECORDING: Spec = Spec {
         ),
     ],
 };
-
-pub(crate) const RECORDING_HAS_BROKERS: Spec = Spec {
-    id: "recording-has-brokers",
-    allowed: "false in a release without brokers",
-    hint: "enable it in the release that has the brokers",
-    check: report("backup.continuous.enabled", literal("true"))
-        .when(&[
-            is_set("backup.enabled"),
-            is_set("backup.continuous.enabled"),
-            is_set("brokers.enabled").not(),
-        ])
-        .because(&["brokers.enabled"]),
-    sections: &[""],
-    examples: &[
-        accepted(with_destination!(r#""continuous":{"enabled":true}"#)),
-        refused(
-            with_destination!(
-                r#""continuous":{"enabled":true}"#,
-                r#","brokers":{"enabled":false}"#
-            ),
-            &["backup.continuous.enabled"],
-        ),
-    ],
-};

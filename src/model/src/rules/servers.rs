@@ -358,7 +358,6 @@ pub(crate) fn of_chart(chart: &str) -> Vec<Rule<Value>> {
             json_rule!(SERVICE_ROLE_IS_DEPLOYED),
             ROCKETMQ_ENV_FROM,
             json_rule!(recording::STORE_IS_RECORDABLE),
-            json_rule!(recording::RECORDING_HAS_BROKERS),
             json_rule!(recording::DRILL_HAS_RECORDING),
             json_rule!(DRILL_CAN_DECRYPT),
             schedules_ascend(),

@@ -78,7 +78,7 @@ pub(crate) fn examples_hold<V: ChartValues>() {
         for example in rule.examples {
             let mut values = serde_json::to_value(V::default()).unwrap();
             lay_over(&mut values, serde_json::from_str(example.values).unwrap());
-            let values: V = serde_json::from_value(values).unwrap();
+            let values: V = serde_json::from_value(crate::manifest::strip(&values)).unwrap();
             let release = Release {
                 name: example.release.to_owned(),
                 namespace: "shop".to_owned(),
