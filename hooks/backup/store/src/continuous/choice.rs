@@ -46,9 +46,13 @@ impl Timeline {
             return Ok(false);
         };
         control.begin("waiting for the recorder to store the last writes", 0);
+        // A write has the time of its arrival, which can be after the tick that confirms it. The window must reach that time too.
+        let mut arrival = None;
         poll(control, Instant::now() + STORED_WITHIN, &mut || {
-            let head = chain.read_head()?;
-            Ok(head.is_none_or(|head| head.through >= goal || !head.ended.is_empty()))
+            let Some(head) = chain.read_head()?.filter(|head| head.ended.is_empty()) else {
+                return Ok(true);
+            };
+            Ok(head.through >= goal && head.until >= *arrival.get_or_insert(head.last_frame))
         })?;
         Ok(true)
     }
