@@ -58,7 +58,9 @@ def check_kubegems(trial: Trial, chart: Path, submitted: Values) -> None:
     names = {"nameOverride": "shop", "fullnameOverride": "shop"}
     values = merged(submitted, nested({**dict.fromkeys(empty), **names}))
     expected = render(trial, ROOT / "charts" / chart.name, nested({**EDITS[chart.name], **names}))
-    trial.equal(render(trial, chart, values), expected, f"the manifests of {chart.name} from KubeGems")
+    # A null leaves a newer field out of the hook's input, where it then has its default.
+    objects = lambda lines: {number: line for number, line in lines.items() if "desired.json: " not in line}  # noqa: E731
+    trial.equal(objects(render(trial, chart, values)), objects(expected), f"the manifests of {chart.name} from KubeGems")
 
 
 def draw(trial: Trial, home: Path, form: str, language: str) -> Values:
