@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from functools import reduce
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
 from .bed import CI, ROOT, merged, output, program, values_file
 from .redis_release import RedisRelease
+from .representative import nested
 from .trial import Trial, scenario
 
 Values = dict[str, Any]
@@ -21,12 +21,6 @@ EDITS = {
     "rocketmq": {"brokers.image.tag": "4.9.7", "brokers.resources.limits.memory": "4Gi", "brokers.storage.size": "10Gi"},
 }
 VARIANTS = [("short", "en"), ("full", "zh-CN")]
-
-
-def nested(edits: Values) -> Values:
-    """Dotted paths as values."""
-    trees = (reduce(lambda value, key: {key: value}, reversed(path.split(".")), value) for path, value in edits.items())
-    return dict(reduce(merged, trees, {}))
 
 
 def inputs(schema: Values, prefix: str = "") -> Iterator[tuple[str, Values]]:
