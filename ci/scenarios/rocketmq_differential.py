@@ -95,6 +95,8 @@ def prepare(client: JavaProgram, name_server: Process, master: Process, replica:
     for topic, count in {"orders": 4, "ledger": 1, "idle": 1, "recycled": 4, "gone": 1, "filler": 1}.items():
         master.put_topic(topic, count)
     time.sleep(1)
+    # RocketMQ 4 returns other bytes for an expired message at commit log offset 0.
+    client("send", "filler", "filler", 1, 10)
     client("send", "idle", "idle", 7, 10)
     client("send", "filler", "filler", 25, 100_000)
     for topic in ("recycled", "gone"):

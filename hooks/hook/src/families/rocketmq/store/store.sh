@@ -111,8 +111,8 @@ set_end() {
   done
   [ "$offset" -lt "$3" ] || return 0
   if [ "$offset" = 0 ]; then
-    # One byte at the start of the commit log, which has expired.
-    printf '\0\0\0\0\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\0' >"$padding"
+    # The second byte of the commit log, which has expired. For offset 0, a broker reads the oldest file that it still has.
+    printf '\0\0\0\0\0\0\0\1\0\0\0\1\0\0\0\0\0\0\0\0' >"$padding"
     offset=$((($3 - 1) / entries * entries))
   else
     # Commit log offsets must not decrease within a queue, so its last entry is repeated.
