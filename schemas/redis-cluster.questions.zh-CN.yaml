@@ -231,13 +231,13 @@ questions:
     options: ["EmptyDir", "HostPath", "StorageClass"]
   - variable: persistence.storage.size
     label: "存储：卷容量"
-    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC。卷不能缩小。当 persistence.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    description: "每个卷的大小，存储类允许时可扩容，缩小需启用 replaceVolumes；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC。缩小需要启用 replaceVolumes。当 persistence.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
     group: "持久化"
     type: "string"
     if: "(persistence.storage.mode == \"EmptyDir\" || persistence.storage.mode == \"StorageClass\")"
   - variable: persistence.storage.className
     label: "存储：存储类"
-    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。安装后不能更改。"
+    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC（replace_volumes）。"
     group: "持久化"
     type: "storageclass"
     show_if: "persistence.storage.mode=StorageClass"
@@ -254,6 +254,12 @@ questions:
     group: "持久化 – 高级"
     type: "enum"
     options: ["Retain", "Delete"]
+    show_if: "persistence.storage.mode=StorageClass"
+  - variable: persistence.storage.replaceVolumes
+    label: "存储：更换存储卷"
+    description: "允许更改 className 或缩小 size。升级时逐个为 Pod 更换 PVC，并从其他成员恢复数据。更改随升级生效，不重启任何 Pod。"
+    group: "持久化 – 高级"
+    type: "boolean"
     show_if: "persistence.storage.mode=StorageClass"
   - variable: persistence.rewritePercent
     label: "AOF 重写百分比 (%)"
@@ -292,6 +298,18 @@ questions:
     group: "持久化 – 专家"
     type: "array[string]"
     show_if: "persistence.storage.mode=HostPath"
+  - variable: persistence.storage.labels
+    label: "存储：PVC 标签"
+    description: "PVC（包括已有 PVC）的标签，例如供扩容工具或备份工具选择。更改随升级生效，不重启任何 Pod。"
+    group: "持久化 – 专家"
+    type: "map[string]"
+    show_if: "persistence.storage.mode=StorageClass"
+  - variable: persistence.storage.annotations
+    label: "存储：PVC 注解"
+    description: "PVC（包括已有 PVC）的注解。更改随升级生效，不重启任何 Pod。"
+    group: "持久化 – 专家"
+    type: "map[string]"
+    show_if: "persistence.storage.mode=StorageClass"
   - variable: tuning.timeoutSeconds
     label: "空闲超时 (s)"
     description: "客户端空闲多久后关闭连接（timeout）。0 表示从不关闭。更改随升级生效，不重启任何 Pod。"

@@ -129,13 +129,13 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.storage.size
     label: "存储：卷容量"
-    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC。卷不能缩小。当 nameServers.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    description: "每个卷的大小，存储类允许时可扩容，缩小需启用 replaceVolumes；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC。缩小需要启用 replaceVolumes。当 nameServers.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
     group: "NameServer"
     type: "string"
     if: "nameServers.source == \"Own\" && (nameServers.storage.mode == \"EmptyDir\" || nameServers.storage.mode == \"StorageClass\")"
   - variable: nameServers.storage.className
     label: "存储：存储类"
-    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。安装后不能更改。"
+    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC（replace_volumes）。"
     group: "NameServer"
     type: "storageclass"
     show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
@@ -222,6 +222,12 @@ questions:
     type: "enum"
     options: ["Retain", "Delete"]
     show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
+  - variable: nameServers.storage.replaceVolumes
+    label: "存储：更换存储卷"
+    description: "允许更改 className 或缩小 size。升级时逐个为 Pod 更换 PVC，并从其他成员恢复数据。更改随升级生效，不重启任何 Pod。"
+    group: "NameServer – 高级"
+    type: "boolean"
+    show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
   - variable: nameServers.pod.labels
     label: "Pod 设置：Pod 标签"
     description: "Pod 的附加标签。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
@@ -293,6 +299,18 @@ questions:
     group: "NameServer – 专家"
     type: "array[string]"
     show_if: "nameServers.source=Own&&nameServers.storage.mode=HostPath"
+  - variable: nameServers.storage.labels
+    label: "存储：PVC 标签"
+    description: "PVC（包括已有 PVC）的标签，例如供扩容工具或备份工具选择。更改随升级生效，不重启任何 Pod。"
+    group: "NameServer – 专家"
+    type: "map[string]"
+    show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
+  - variable: nameServers.storage.annotations
+    label: "存储：PVC 注解"
+    description: "PVC（包括已有 PVC）的注解。更改随升级生效，不重启任何 Pod。"
+    group: "NameServer – 专家"
+    type: "map[string]"
+    show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
   - variable: nameServers.pod.terminationGracePeriodSeconds
     label: "Pod 设置：终止宽限期 (s)"
     description: "Pod 停止允许的时间（terminationGracePeriodSeconds）。0 表示按排空和关闭所需推算。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
@@ -395,13 +413,13 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.storage.size
     label: "存储：卷容量"
-    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC。卷不能缩小。当 brokers.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    description: "每个卷的大小，存储类允许时可扩容，缩小需启用 replaceVolumes；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC。缩小需要启用 replaceVolumes。当 brokers.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
     group: "Broker"
     type: "string"
     if: "brokers.enabled == true && (brokers.storage.mode == \"EmptyDir\" || brokers.storage.mode == \"StorageClass\")"
   - variable: brokers.storage.className
     label: "存储：存储类"
-    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。安装后不能更改。"
+    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC（replace_volumes）。"
     group: "Broker"
     type: "storageclass"
     show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
@@ -525,6 +543,12 @@ questions:
     type: "enum"
     options: ["Retain", "Delete"]
     show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
+  - variable: brokers.storage.replaceVolumes
+    label: "存储：更换存储卷"
+    description: "允许更改 className 或缩小 size。升级时逐个为 Pod 更换 PVC，并从其他成员恢复数据。更改随升级生效，不重启任何 Pod。"
+    group: "Broker – 高级"
+    type: "boolean"
+    show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
   - variable: brokers.pod.labels
     label: "Pod 设置：Pod 标签"
     description: "Pod 的附加标签。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
@@ -598,6 +622,18 @@ questions:
     group: "Broker – 专家"
     type: "array[string]"
     show_if: "brokers.enabled=true&&brokers.storage.mode=HostPath"
+  - variable: brokers.storage.labels
+    label: "存储：PVC 标签"
+    description: "PVC（包括已有 PVC）的标签，例如供扩容工具或备份工具选择。更改随升级生效，不重启任何 Pod。"
+    group: "Broker – 专家"
+    type: "map[string]"
+    show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
+  - variable: brokers.storage.annotations
+    label: "存储：PVC 注解"
+    description: "PVC（包括已有 PVC）的注解。更改随升级生效，不重启任何 Pod。"
+    group: "Broker – 专家"
+    type: "map[string]"
+    show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
   - variable: brokers.pod.terminationGracePeriodSeconds
     label: "Pod 设置：终止宽限期 (s)"
     description: "Pod 停止允许的时间（terminationGracePeriodSeconds）。0 表示按排空和关闭所需推算。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
@@ -672,13 +708,13 @@ questions:
     show_if: "controllers.enabled=true"
   - variable: controllers.storage.size
     label: "存储：卷容量"
-    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC。卷不能缩小。当 controllers.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    description: "每个卷的大小，存储类允许时可扩容，缩小需启用 replaceVolumes；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC。缩小需要启用 replaceVolumes。当 controllers.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
     group: "Controller"
     type: "string"
     if: "controllers.enabled == true && (controllers.storage.mode == \"EmptyDir\" || controllers.storage.mode == \"StorageClass\")"
   - variable: controllers.storage.className
     label: "存储：存储类"
-    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。安装后不能更改。"
+    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC（replace_volumes）。"
     group: "Controller"
     type: "storageclass"
     show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
@@ -730,6 +766,12 @@ questions:
     group: "Controller – 高级"
     type: "enum"
     options: ["Retain", "Delete"]
+    show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
+  - variable: controllers.storage.replaceVolumes
+    label: "存储：更换存储卷"
+    description: "允许更改 className 或缩小 size。升级时逐个为 Pod 更换 PVC，并从其他成员恢复数据。更改随升级生效，不重启任何 Pod。"
+    group: "Controller – 高级"
+    type: "boolean"
     show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
   - variable: controllers.pod.labels
     label: "Pod 设置：Pod 标签"
@@ -796,6 +838,18 @@ questions:
     group: "Controller – 专家"
     type: "array[string]"
     show_if: "controllers.enabled=true&&controllers.storage.mode=HostPath"
+  - variable: controllers.storage.labels
+    label: "存储：PVC 标签"
+    description: "PVC（包括已有 PVC）的标签，例如供扩容工具或备份工具选择。更改随升级生效，不重启任何 Pod。"
+    group: "Controller – 专家"
+    type: "map[string]"
+    show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
+  - variable: controllers.storage.annotations
+    label: "存储：PVC 注解"
+    description: "PVC（包括已有 PVC）的注解。更改随升级生效，不重启任何 Pod。"
+    group: "Controller – 专家"
+    type: "map[string]"
+    show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
   - variable: controllers.pod.terminationGracePeriodSeconds
     label: "Pod 设置：终止宽限期 (s)"
     description: "Pod 停止允许的时间（terminationGracePeriodSeconds）。0 表示按排空和关闭所需推算。更改会以滚动更新的方式替换 Pod，其连接会断开。"

@@ -137,13 +137,13 @@ questions:
     options: ["EmptyDir", "HostPath", "StorageClass"]
   - variable: sentinels.storage.size
     label: "Storage: Volume size"
-    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. Volumes cannot shrink. When sentinels.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Size of each PVC; it can be expanded if the storage class allows it, and reduced with replaceVolumes. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. A smaller size needs replaceVolumes. When sentinels.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "Sentinels"
     type: "string"
     if: "(sentinels.storage.mode == \"EmptyDir\" || sentinels.storage.mode == \"StorageClass\")"
   - variable: sentinels.storage.className
     label: "Storage: Storage class"
-    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Cannot be changed after installation."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC (replace_volumes)."
     group: "Sentinels"
     type: "storageclass"
     show_if: "sentinels.storage.mode=StorageClass"
@@ -186,6 +186,12 @@ questions:
     group: "Sentinels – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
+    show_if: "sentinels.storage.mode=StorageClass"
+  - variable: sentinels.storage.replaceVolumes
+    label: "Storage: Replace volumes"
+    description: "Allow a change of className or a smaller size. The upgrade gives one pod at a time a new PVC, and refills it from its peers. Changes apply without a restart."
+    group: "Sentinels – Advanced"
+    type: "boolean"
     show_if: "sentinels.storage.mode=StorageClass"
   - variable: sentinels.pod.labels
     label: "Pod settings: Pod labels"
@@ -253,6 +259,18 @@ questions:
     group: "Sentinels – Expert"
     type: "array[string]"
     show_if: "sentinels.storage.mode=HostPath"
+  - variable: sentinels.storage.labels
+    label: "Storage: PVC labels"
+    description: "Labels of the PVCs, including existing ones, for example to select them for a resizer or a backup tool. Changes apply without a restart."
+    group: "Sentinels – Expert"
+    type: "map[string]"
+    show_if: "sentinels.storage.mode=StorageClass"
+  - variable: sentinels.storage.annotations
+    label: "Storage: PVC annotations"
+    description: "Annotations of the PVCs, including existing ones. Changes apply without a restart."
+    group: "Sentinels – Expert"
+    type: "map[string]"
+    show_if: "sentinels.storage.mode=StorageClass"
   - variable: sentinels.pod.hostNetwork
     label: "Pod settings: Host network"
     description: "Use the node's network. Needs one node per pod, the privileged Pod Security Standard and usually networkPolicy.enabled: false. Changing this triggers a rolling restart of the Sentinels only."
@@ -384,13 +402,13 @@ questions:
     options: ["EmptyDir", "HostPath", "StorageClass"]
   - variable: persistence.storage.size
     label: "Storage: Volume size"
-    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. Volumes cannot shrink. When persistence.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Size of each PVC; it can be expanded if the storage class allows it, and reduced with replaceVolumes. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. A smaller size needs replaceVolumes. When persistence.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "Persistence"
     type: "string"
     if: "(persistence.storage.mode == \"EmptyDir\" || persistence.storage.mode == \"StorageClass\")"
   - variable: persistence.storage.className
     label: "Storage: Storage class"
-    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Cannot be changed after installation."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC (replace_volumes)."
     group: "Persistence"
     type: "storageclass"
     show_if: "persistence.storage.mode=StorageClass"
@@ -407,6 +425,12 @@ questions:
     group: "Persistence – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
+    show_if: "persistence.storage.mode=StorageClass"
+  - variable: persistence.storage.replaceVolumes
+    label: "Storage: Replace volumes"
+    description: "Allow a change of className or a smaller size. The upgrade gives one pod at a time a new PVC, and refills it from its peers. Changes apply without a restart."
+    group: "Persistence – Advanced"
+    type: "boolean"
     show_if: "persistence.storage.mode=StorageClass"
   - variable: persistence.rewritePercent
     label: "AOF rewrite percentage (%)"
@@ -445,6 +469,18 @@ questions:
     group: "Persistence – Expert"
     type: "array[string]"
     show_if: "persistence.storage.mode=HostPath"
+  - variable: persistence.storage.labels
+    label: "Storage: PVC labels"
+    description: "Labels of the PVCs, including existing ones, for example to select them for a resizer or a backup tool. Changes apply without a restart."
+    group: "Persistence – Expert"
+    type: "map[string]"
+    show_if: "persistence.storage.mode=StorageClass"
+  - variable: persistence.storage.annotations
+    label: "Storage: PVC annotations"
+    description: "Annotations of the PVCs, including existing ones. Changes apply without a restart."
+    group: "Persistence – Expert"
+    type: "map[string]"
+    show_if: "persistence.storage.mode=StorageClass"
   - variable: tuning.timeoutSeconds
     label: "Idle timeout (s)"
     description: "Close client connections that are idle for this long (timeout). 0 disables the timeout. Changes apply without a restart."

@@ -130,8 +130,9 @@ persistence:
     # Type of the data volume: a PVC from a storage class (including NFS), a `hostPath` or an `emptyDir`.
     # Allowed: EmptyDir, HostPath, StorageClass.
     mode: StorageClass
-    # Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`,
-    # the `sizeLimit` above which the pod is evicted. Allowed: a quantity such as 512Mi, 1.5Gi or 2G.
+    # Size of each PVC; it can be expanded if the storage class allows it, and reduced with `replaceVolumes`.
+    # With `EmptyDir`, the `sizeLimit` above which the pod is evicted. Allowed: a quantity such as 512Mi,
+    # 1.5Gi or 2G.
     size: "8Gi"
     # `storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a
     # class. Allowed: a name in lower-case letters, digits, dashes and dots, "-", or empty.
@@ -148,6 +149,13 @@ persistence:
     onScaleIn: Retain
     # Whether to keep the PVCs when the release is uninstalled (`whenDeleted`). Allowed: Retain, Delete.
     onUninstall: Retain
+    # Allow a change of `className` or a smaller `size`. The upgrade gives one pod at a time a new PVC, and
+    # refills it from its peers. Allowed: true, false.
+    replaceVolumes: false
+    # Labels of the PVCs, including existing ones, for example to select them for a resizer or a backup tool.
+    labels: {}
+    # Annotations of the PVCs, including existing ones.
+    annotations: {}
 
 # Common `redis.conf` settings.
 tuning:

@@ -21,7 +21,7 @@ annotations:
   artifacthub.io/operator: "false"
   artifacthub.io/changes: |
     - kind: added
-      description: RocketMQ 4.5.0 to 5.5.0 name servers and brokers with volumes, PodDisruptionBudgets and stable addresses
+      description: RocketMQ 4.5.0 to 5.5.1 name servers and brokers with volumes, PodDisruptionBudgets and stable addresses
     - kind: added
       description: Online scaling and replacement of name servers
     - kind: added

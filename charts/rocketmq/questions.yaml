@@ -129,13 +129,13 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.storage.size
     label: "Storage: Volume size"
-    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. Volumes cannot shrink. When nameServers.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Size of each PVC; it can be expanded if the storage class allows it, and reduced with replaceVolumes. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. A smaller size needs replaceVolumes. When nameServers.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "Name servers"
     type: "string"
     if: "nameServers.source == \"Own\" && (nameServers.storage.mode == \"EmptyDir\" || nameServers.storage.mode == \"StorageClass\")"
   - variable: nameServers.storage.className
     label: "Storage: Storage class"
-    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Cannot be changed after installation."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC (replace_volumes)."
     group: "Name servers"
     type: "storageclass"
     show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
@@ -222,6 +222,12 @@ questions:
     type: "enum"
     options: ["Retain", "Delete"]
     show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
+  - variable: nameServers.storage.replaceVolumes
+    label: "Storage: Replace volumes"
+    description: "Allow a change of className or a smaller size. The upgrade gives one pod at a time a new PVC, and refills it from its peers. Changes apply without a restart."
+    group: "Name servers – Advanced"
+    type: "boolean"
+    show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
   - variable: nameServers.pod.labels
     label: "Pod settings: Pod labels"
     description: "Additional pod labels. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
@@ -293,6 +299,18 @@ questions:
     group: "Name servers – Expert"
     type: "array[string]"
     show_if: "nameServers.source=Own&&nameServers.storage.mode=HostPath"
+  - variable: nameServers.storage.labels
+    label: "Storage: PVC labels"
+    description: "Labels of the PVCs, including existing ones, for example to select them for a resizer or a backup tool. Changes apply without a restart."
+    group: "Name servers – Expert"
+    type: "map[string]"
+    show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
+  - variable: nameServers.storage.annotations
+    label: "Storage: PVC annotations"
+    description: "Annotations of the PVCs, including existing ones. Changes apply without a restart."
+    group: "Name servers – Expert"
+    type: "map[string]"
+    show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
   - variable: nameServers.pod.terminationGracePeriodSeconds
     label: "Pod settings: Termination grace period (s)"
     description: "Time allowed for a pod to stop (terminationGracePeriodSeconds). 0 derives it from the drain and shutdown times. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
@@ -395,13 +413,13 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.storage.size
     label: "Storage: Volume size"
-    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. Volumes cannot shrink. When brokers.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Size of each PVC; it can be expanded if the storage class allows it, and reduced with replaceVolumes. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. A smaller size needs replaceVolumes. When brokers.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "Brokers"
     type: "string"
     if: "brokers.enabled == true && (brokers.storage.mode == \"EmptyDir\" || brokers.storage.mode == \"StorageClass\")"
   - variable: brokers.storage.className
     label: "Storage: Storage class"
-    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Cannot be changed after installation."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC (replace_volumes)."
     group: "Brokers"
     type: "storageclass"
     show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
@@ -525,6 +543,12 @@ questions:
     type: "enum"
     options: ["Retain", "Delete"]
     show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
+  - variable: brokers.storage.replaceVolumes
+    label: "Storage: Replace volumes"
+    description: "Allow a change of className or a smaller size. The upgrade gives one pod at a time a new PVC, and refills it from its peers. Changes apply without a restart."
+    group: "Brokers – Advanced"
+    type: "boolean"
+    show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
   - variable: brokers.pod.labels
     label: "Pod settings: Pod labels"
     description: "Additional pod labels. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
@@ -598,6 +622,18 @@ questions:
     group: "Brokers – Expert"
     type: "array[string]"
     show_if: "brokers.enabled=true&&brokers.storage.mode=HostPath"
+  - variable: brokers.storage.labels
+    label: "Storage: PVC labels"
+    description: "Labels of the PVCs, including existing ones, for example to select them for a resizer or a backup tool. Changes apply without a restart."
+    group: "Brokers – Expert"
+    type: "map[string]"
+    show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
+  - variable: brokers.storage.annotations
+    label: "Storage: PVC annotations"
+    description: "Annotations of the PVCs, including existing ones. Changes apply without a restart."
+    group: "Brokers – Expert"
+    type: "map[string]"
+    show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
   - variable: brokers.pod.terminationGracePeriodSeconds
     label: "Pod settings: Termination grace period (s)"
     description: "Time allowed for a pod to stop (terminationGracePeriodSeconds). 0 derives it from the drain and shutdown times. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
@@ -672,13 +708,13 @@ questions:
     show_if: "controllers.enabled=true"
   - variable: controllers.storage.size
     label: "Storage: Volume size"
-    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. Volumes cannot shrink. When controllers.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Size of each PVC; it can be expanded if the storage class allows it, and reduced with replaceVolumes. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. A smaller size needs replaceVolumes. When controllers.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "Controllers"
     type: "string"
     if: "controllers.enabled == true && (controllers.storage.mode == \"EmptyDir\" || controllers.storage.mode == \"StorageClass\")"
   - variable: controllers.storage.className
     label: "Storage: Storage class"
-    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Cannot be changed after installation."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC (replace_volumes)."
     group: "Controllers"
     type: "storageclass"
     show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
@@ -730,6 +766,12 @@ questions:
     group: "Controllers – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
+    show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
+  - variable: controllers.storage.replaceVolumes
+    label: "Storage: Replace volumes"
+    description: "Allow a change of className or a smaller size. The upgrade gives one pod at a time a new PVC, and refills it from its peers. Changes apply without a restart."
+    group: "Controllers – Advanced"
+    type: "boolean"
     show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
   - variable: controllers.pod.labels
     label: "Pod settings: Pod labels"
@@ -796,6 +838,18 @@ questions:
     group: "Controllers – Expert"
     type: "array[string]"
     show_if: "controllers.enabled=true&&controllers.storage.mode=HostPath"
+  - variable: controllers.storage.labels
+    label: "Storage: PVC labels"
+    description: "Labels of the PVCs, including existing ones, for example to select them for a resizer or a backup tool. Changes apply without a restart."
+    group: "Controllers – Expert"
+    type: "map[string]"
+    show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
+  - variable: controllers.storage.annotations
+    label: "Storage: PVC annotations"
+    description: "Annotations of the PVCs, including existing ones. Changes apply without a restart."
+    group: "Controllers – Expert"
+    type: "map[string]"
+    show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
   - variable: controllers.pod.terminationGracePeriodSeconds
     label: "Pod settings: Termination grace period (s)"
     description: "Time allowed for a pod to stop (terminationGracePeriodSeconds). 0 derives it from the drain and shutdown times. Changing this replaces the pods in a rolling update, closing their connections."

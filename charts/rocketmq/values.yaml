@@ -98,8 +98,9 @@ nameServers:
     # Type of the data volume: a PVC from a storage class (including NFS), a `hostPath` or an `emptyDir`.
     # Allowed: EmptyDir, HostPath, StorageClass.
     mode: StorageClass
-    # Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`,
-    # the `sizeLimit` above which the pod is evicted. Allowed: a quantity such as 512Mi, 1.5Gi or 2G.
+    # Size of each PVC; it can be expanded if the storage class allows it, and reduced with `replaceVolumes`.
+    # With `EmptyDir`, the `sizeLimit` above which the pod is evicted. Allowed: a quantity such as 512Mi,
+    # 1.5Gi or 2G.
     size: "1Gi"
     # `storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a
     # class. Allowed: a name in lower-case letters, digits, dashes and dots, "-", or empty.
@@ -116,6 +117,13 @@ nameServers:
     onScaleIn: Retain
     # Whether to keep the PVCs when the release is uninstalled (`whenDeleted`). Allowed: Retain, Delete.
     onUninstall: Retain
+    # Allow a change of `className` or a smaller `size`. The upgrade gives one pod at a time a new PVC, and
+    # refills it from its peers. Allowed: true, false.
+    replaceVolumes: false
+    # Labels of the PVCs, including existing ones, for example to select them for a resizer or a backup tool.
+    labels: {}
+    # Annotations of the PVCs, including existing ones.
+    annotations: {}
   # Scheduling, metadata and other pod settings.
   pod:
     # Additional pod labels.
@@ -265,8 +273,9 @@ brokers:
     # Type of the data volume: a PVC from a storage class (including NFS), a `hostPath` or an `emptyDir`.
     # Allowed: EmptyDir, HostPath, StorageClass.
     mode: StorageClass
-    # Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`,
-    # the `sizeLimit` above which the pod is evicted. Allowed: a quantity such as 512Mi, 1.5Gi or 2G.
+    # Size of each PVC; it can be expanded if the storage class allows it, and reduced with `replaceVolumes`.
+    # With `EmptyDir`, the `sizeLimit` above which the pod is evicted. Allowed: a quantity such as 512Mi,
+    # 1.5Gi or 2G.
     size: "20Gi"
     # `storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a
     # class. Allowed: a name in lower-case letters, digits, dashes and dots, "-", or empty.
@@ -283,6 +292,13 @@ brokers:
     onScaleIn: Retain
     # Whether to keep the PVCs when the release is uninstalled (`whenDeleted`). Allowed: Retain, Delete.
     onUninstall: Retain
+    # Allow a change of `className` or a smaller `size`. The upgrade gives one pod at a time a new PVC, and
+    # refills it from its peers. Allowed: true, false.
+    replaceVolumes: false
+    # Labels of the PVCs, including existing ones, for example to select them for a resizer or a backup tool.
+    labels: {}
+    # Annotations of the PVCs, including existing ones.
+    annotations: {}
   # Scheduling, metadata and other pod settings.
   pod:
     # Additional pod labels.
@@ -391,8 +407,9 @@ controllers:
     # Type of the data volume: a PVC from a storage class (including NFS), a `hostPath` or an `emptyDir`.
     # Allowed: EmptyDir, HostPath, StorageClass.
     mode: StorageClass
-    # Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`,
-    # the `sizeLimit` above which the pod is evicted. Allowed: a quantity such as 512Mi, 1.5Gi or 2G.
+    # Size of each PVC; it can be expanded if the storage class allows it, and reduced with `replaceVolumes`.
+    # With `EmptyDir`, the `sizeLimit` above which the pod is evicted. Allowed: a quantity such as 512Mi,
+    # 1.5Gi or 2G.
     size: "2Gi"
     # `storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a
     # class. Allowed: a name in lower-case letters, digits, dashes and dots, "-", or empty.
@@ -409,6 +426,13 @@ controllers:
     onScaleIn: Retain
     # Whether to keep the PVCs when the release is uninstalled (`whenDeleted`). Allowed: Retain, Delete.
     onUninstall: Retain
+    # Allow a change of `className` or a smaller `size`. The upgrade gives one pod at a time a new PVC, and
+    # refills it from its peers. Allowed: true, false.
+    replaceVolumes: false
+    # Labels of the PVCs, including existing ones, for example to select them for a resizer or a backup tool.
+    labels: {}
+    # Annotations of the PVCs, including existing ones.
+    annotations: {}
   # Scheduling, metadata and other pod settings.
   pod:
     # Additional pod labels.

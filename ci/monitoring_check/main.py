@@ -17,7 +17,7 @@ from scenarios.bed import CACHE, ROOT, TESTBED, command_result, merged, output
 from scenarios.definitions import PROMETHEUS_DEFINITIONS
 from scenarios.trial import Failed
 
-from . import cases, robots
+from . import cases, forecast, robots
 from .cases import Document
 from .rule_tests import NAMESPACE, RELEASE, fault_test, inputs, release_tests, scale_out_test
 
@@ -100,6 +100,7 @@ class Check:
             rule = by_name[topology.product + name]
             self.add_tests([record, rule], fault_test(topology, rule, change))
         self.add_tests(rules, *release_tests(topology))
+        self.add_tests([record], *forecast.tests(topology, by_name[topology.product + forecast.ALERT]))
 
     def add_scale_out(self, topology: cases.Topology, larger: Document) -> None:
         """Queues a test of the rules of a larger size against the pods of the current one."""
@@ -201,7 +202,7 @@ def check_catalogs() -> int:
     """Every alert has a fault case, and a complete runbook entry with its defaults and its source. Returns the number of alerts."""
     files = ROOT.glob("charts/*/monitoring/alert-templates.json")
     alerts = {alert["name"]: alert for file in files for alert in json.loads(file.read_text())["alerts"]}
-    tested = {topology.product + name for topology in cases.TOPOLOGIES for name, _ in topology.faults}
+    tested = {topology.product + name for topology in cases.TOPOLOGIES for name, _ in [*topology.faults, (forecast.ALERT, {})]}
     require(tested == set(alerts), f"alerts and fault cases differ: {sorted(tested ^ set(alerts))}")
     sections = re.findall(r"^### (\w+)\n\n(.*?)(?=^##|\Z)", (ROOT / "docs/runbook.md").read_text(), re.M | re.S)
     entries = {name.lower(): text for name, text in sections}

@@ -22,10 +22,10 @@ def helm_test_4(trial: Trial) -> None:
     helm_test(trial, "4.9.3")
 
 
-@scenario("helm-test-5-5-0")
-def helm_test_5_5_0(trial: Trial) -> None:
-    """5.5.0, the newest: `helm test` passes, fails with a closed master and with one that is away, and leaves no topic."""
-    helm_test(trial, "5.5.0")
+@scenario("helm-test-5-5-1")
+def helm_test_5_5_1(trial: Trial) -> None:
+    """5.5.1, the newest: `helm test` passes, fails with a closed master and with one that is away, and leaves no topic."""
+    helm_test(trial, "5.5.1")
 
 
 @scenario("helm-test-4-5-0")

@@ -17,7 +17,7 @@ import recipes_redis_conda
 from places import CACHE, PARTS, REGISTRY, REGISTRY_ADDRESS, BedError, fingerprint, lock, run, say
 
 BASE = ["pause:1", "busybox:1"]
-ROCKETMQ = ["4.5.0", "4.9.3", "4.9.7", "5.4.0", "5.5.0"]
+ROCKETMQ = ["4.5.0", "4.9.3", "4.9.7", "5.4.0", "5.5.0", "5.5.1"]
 NAMES = [
     *BASE,
     *(f"rocketmq:{version}" for version in ROCKETMQ),

@@ -148,6 +148,8 @@ data:
     {{- .Files.Get "scripts/start.sh" | trim | replace "\n\n" "\n" | nindent 4 }}
   drain.sh: |
     {{- .Files.Get "scripts/drain.sh" | trim | replace "\n\n" "\n" | nindent 4 }}
+  volume.sh: |
+    {{- .Files.Get "scripts/volume.sh" | trim | replace "\n\n" "\n" | nindent 4 }}
 ---
 # The agent rereads these files, so changing them restarts nothing.
 apiVersion: v1

@@ -85,6 +85,35 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-agent"]
     verbs: [patch]
+  {{- $replaces := false }}
+  {{- $labels := false }}
+  {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
+  {{- $replaces = or $replaces $.Values.persistence.storage.replaceVolumes }}
+  {{- $labels = or $labels $.Values.persistence.storage.labels $.Values.persistence.storage.annotations }}
+  {{- end }}
+  {{- if and (or $replaces $labels) (or $.midships.hasOlderHook (has $.midships.hookVersion (list "0.3" "0.4"))) }}
+  {{- fail (print
+        "storage: the hook image is too old for replaceVolumes, labels and annotations. Upgrade with --reset-then-reuse-values "
+        "instead of --reuse-values, and remove hook.image.tag if you set it.") }}
+  {{- end }}
+  {{- if and $replaces $.Values.checkReplacements }}
+  # To find out whether the new StorageClass exists.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch, delete]
+  {{- end }}
+  {{- if $replaces }}
+  # To check that the pods can be evicted.
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    resourceNames:
+      {{- range until 7 }}
+      - {{ $name }}-server-{{ . }}
+      {{- end }}
+    verbs: [create]
+  {{- end }}
+
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") false | empty | not) }}
@@ -232,14 +261,14 @@ rules:
       {{- end }}
     verbs: [create]
   {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
-  # To replace the volumes on a node that is gone.
+  # To replace the volumes on a node that is gone, and to expand the new ones to the size of the old.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
       {{- range until 7 }}
       - data-{{ $name }}-server-{{ . }}
       {{- end }}
-    verbs: [delete]
+    verbs: [delete, patch]
   {{- end }}
   {{- if and (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
@@ -263,6 +292,23 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-agent"]
     verbs: [patch]
+  {{- $replaces := false }}
+  {{- $labels := false }}
+  {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
+  {{- $replaces = or $replaces $.Values.persistence.storage.replaceVolumes }}
+  {{- $labels = or $labels $.Values.persistence.storage.labels $.Values.persistence.storage.annotations }}
+  {{- end }}
+  {{- with compact (list (and $labels "patch") (and $replaces "delete")) }}
+  # To set the labels and annotations of PVCs, and to replace them.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- range until 7 }}
+      - data-{{ $name }}-server-{{ . }}
+      {{- end }}
+    verbs: {{ toJson . }}
+  {{- end }}
+
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") true | empty | not) }}

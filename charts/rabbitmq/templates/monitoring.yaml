@@ -7,6 +7,7 @@ features:
   shovels: {{ has "rabbitmq_shovel_prometheus" .Values.plugins }}
 sizes:
   serverCount: {{ $nodes }}
+  reservedMebibytes: {{ include "rabbitmq.mebibytes" .Values.tuning.diskFreeLimit }}
   podCount: {{ $nodes }}
   memoryLimitMebibytes: {{ include "rabbitmq.mebibytes" .Values.server.resources.limits.memory }}
 {{- end }}
@@ -31,7 +32,7 @@ sizes:
 {{- $_ := set $features "guards" (not .midships.hasOldValues) }}
 {{- $_ := set $features "certificate" (include "rabbitmq.watchesCertificate" .) }}
 {{- $text := .Files.Get "monitoring/alert-templates.json" | replace "@namespace@" .Release.Namespace | replace "@fullName@" $name }}
-{{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds }}
+{{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds (dict "reservedPercent" 0 "reservedMebibytes" 0) }}
 {{- $text = replace (print "@" $key "@") (int64 $number | toString) $text }}
 {{- end }}
 {{- $catalog := fromJson $text }}

@@ -36,6 +36,9 @@ case "$answer" in
     if [ -e /data/midships-awaiting-restore ]; then
       (. /scripts/users.sh && . /scripts/gate.sh && follow_gate) || true
     fi
+    if [ "$1" = alive ] && [ "${MIDSHIPS_KEEPS:-}" = append-only ]; then
+      (. /scripts/aof.sh && cd /data && rewrite_deleted_files) || true
+    fi
     if [ "$1" = alive ] && [ -e "$exporter_password" ]; then
       # Whatever becomes of metrics, the server lives.
       sh /scripts/exporter.sh || true
@@ -47,6 +50,7 @@ case "$answer" in
     touch "$run/answered" || true
     # A standby serves no clients. Its feeder reports whether it is up to date.
     [ ! -e /data/midships-standby ] || exit 0
+    copy_nodes_file || true
     if [ "$1" = alive ]; then
       refresh_time_series || true
       refresh_master_address || true

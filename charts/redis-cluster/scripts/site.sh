@@ -28,16 +28,16 @@ take_site_role() {
         remove_append_only_file
       fi
       : >"$standby_marker"
-      rm -f "${nodes:?}" "${forgotten:?}"
+      rm -f "${nodes_copy:?}" "${nodes:?}" "${forgotten:?}"
       ;;
     promote)
       echo 'starting as a master of the promoted cluster'
-      rm -f "$nodes" "$standby_marker"
+      rm -f "$nodes_copy" "$nodes" "$standby_marker"
       ;;
     join)
       echo 'deleting the data of the standby, to replicate from the promoted master'
       remove_append_only_file
-      rm -f "$snapshot" "$nodes" "$standby_marker"
+      rm -f "$snapshot" "$nodes_copy" "$nodes" "$standby_marker"
       ;;
     *)
       if [ -e /config/server/standby ] && [ ! -s "$configuration" ] && [ ! -s "$nodes" ] && [ ! -s "$snapshot" ] && ! has_append_only_file; then

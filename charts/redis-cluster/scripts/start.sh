@@ -2,6 +2,8 @@
 set -eu
 . /scripts/server.sh
 . /scripts/namespace.sh
+. /scripts/volume.sh
+. /scripts/aof.sh
 . /scripts/repair.sh
 . /scripts/data.sh
 . /scripts/modules.sh
@@ -30,8 +32,11 @@ is gone for good, add it to persistence.storage.lostNodes"
   fi
 done
 
+check_volume /data
+record_usage /data "$run/volume-usage"
 kept="$(kept_passwords)"
 cd /data
+restore_nodes_file
 take_site_role
 (umask 077 && : >"$configuration")
 cat /config/server/redis.conf >"$configuration"

@@ -115,6 +115,8 @@ metadata:
   {{- include "redis-cluster.metadata" (merge (dict "name" (print (include "redis-cluster.fullName" $) "-scripts")) $) | nindent 2 }}
 data:
   namespace: {{ .Release.Namespace | quote }}
+  aof.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/aof.sh" | trimSuffix "\n") "    ${1}" }}
   cli.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/cli.sh" | trimSuffix "\n") "    ${1}" }}
   logs.sh: |
@@ -127,6 +129,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/site.sh" | trimSuffix "\n") "    ${1}" }}
   users.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/users.sh" | trimSuffix "\n") "    ${1}" }}
+  volume.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/volume.sh" | trimSuffix "\n") "    ${1}" }}
   certificates.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/certificates.sh" | trimSuffix "\n") "    ${1}" }}
   cluster.sh: |

@@ -113,6 +113,33 @@ rules:
       {{- include "redis-cluster.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
+  {{- $replaces := false }}
+  {{- $labels := false }}
+  {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
+  {{- $replaces = or $replaces $.Values.persistence.storage.replaceVolumes }}
+  {{- $labels = or $labels $.Values.persistence.storage.labels $.Values.persistence.storage.annotations }}
+  {{- end }}
+  {{- if and (or $replaces $labels) (or $.midships.hasOlderHook (has $.midships.hookVersion (list "0.3" "0.4"))) }}
+  {{- fail (print
+        "storage: the hook image is too old for replaceVolumes, labels and annotations. Upgrade with --reset-then-reuse-values "
+        "instead of --reuse-values, and remove hook.image.tag if you set it.") }}
+  {{- end }}
+  {{- if and $replaces $.Values.checkReplacements }}
+  # To find out whether the new StorageClass exists.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch, delete]
+  {{- end }}
+  {{- if $replaces }}
+  # To measure whether the data fits in a smaller volume.
+  - apiGroups: [""]
+    resources: [pods/exec]
+    resourceNames:
+      {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
+    verbs: [get, create]
+  {{- end }}
+
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods"
@@ -309,12 +336,12 @@ rules:
     verbs: [patch]
   {{- end }}
   {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
-  # To replace the volumes on a node that is gone.
+  # To replace the volumes on a node that is gone, and to expand the new ones to the size of the old.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
       {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
-    verbs: [delete]
+    verbs: [delete, patch]
   {{- end }}
   {{- if and (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
@@ -323,6 +350,29 @@ rules:
       {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
     verbs: [delete]
   {{- end }}
+  {{- $replaces := false }}
+  {{- $labels := false }}
+  {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
+  {{- $replaces = or $replaces $.Values.persistence.storage.replaceVolumes }}
+  {{- $labels = or $labels $.Values.persistence.storage.labels $.Values.persistence.storage.annotations }}
+  {{- end }}
+  {{- with compact (list (and $labels "patch") (and $replaces "delete")) }}
+  # To set the labels and annotations of PVCs, and to replace them.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
+    verbs: {{ toJson . }}
+  {{- end }}
+  {{- if $replaces }}
+  # To measure whether the data fits in a smaller volume.
+  - apiGroups: [""]
+    resources: [pods/exec]
+    resourceNames:
+      {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
+    verbs: [get, create]
+  {{- end }}
+
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods"

@@ -38,6 +38,9 @@ case "$answer" in
     if [ -e /data/midships-awaiting-restore ]; then
       (. /scripts/users.sh && . /scripts/gate.sh && follow_gate) || true
     fi
+    if [ "$1" = alive ] && [ "${MIDSHIPS_KEEPS:-}" = append-only ]; then
+      (. /scripts/aof.sh && cd /data && rewrite_deleted_files) || true
+    fi
     if [ "$1" = alive ] && [ -e "$exporter_password" ]; then
       # Whatever becomes of metrics, the server lives.
       sh /scripts/exporter.sh || true
@@ -55,8 +58,9 @@ case "$answer" in
     if [ "$1" = ready ]; then
       state="$(ask info replication)"
       record "$state"
-      if lacks_data "$state"; then
-        echo 'this server has not finished syncing, or a majority of Sentinels has not confirmed it as the master' >&2
+      reason="$(why_unready "$state")"
+      if [ -n "$reason" ]; then
+        echo "$reason" >&2
         exit 1
       fi
     fi

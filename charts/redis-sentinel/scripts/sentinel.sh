@@ -5,10 +5,12 @@
 set -eu
 . /scripts/server.sh
 . /scripts/namespace.sh
+. /scripts/volume.sh
 . /scripts/sentinels.sh
 
 trap 'exit 143' TERM
 refuse_copy "$MIDSHIPS_DOMAIN"
+check_volume /data
 
 configuration=/data/sentinel.conf
 places=/data/midships-places
@@ -33,7 +35,9 @@ if [ "$(cat /data/midships-domain 2>/dev/null || echo "$MIDSHIPS_DOMAIN")" != "$
 fi
 echo "$MIDSHIPS_DOMAIN" >/data/midships-domain.part && mv /data/midships-domain.part /data/midships-domain
 if [ -s "$configuration" ]; then
-  grep -E "^sentinel (current-epoch |(monitor|config-epoch|leader-epoch|known-replica|known-slave) $master_name )" "$configuration" >"$remembered" || true
+  # `read` drops a last line that was cut off.
+  while IFS= read -r line; do printf '%s\n' "$line"; done <"$configuration" |
+    grep -E "^sentinel (current-epoch |(monitor|config-epoch|leader-epoch|known-replica|known-slave) $master_name )" >"$remembered" || true
 fi
 if [ -s "$places" ]; then
   while read -r pod before; do

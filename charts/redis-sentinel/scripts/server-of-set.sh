@@ -43,12 +43,17 @@ record() {
   fi
 }
 
-# Whether a server has not been in step with a master since it was started, or is getting its data: takes the same.
-lacks_data() {
+# Prints why the server is not ready, given its replication state. It starts with both settings below, until join.sh resets them.
+why_unready() {
   case "$1" in
-    *role:slave*slave_priority:0* | *master_sync_in_progress:1*) return 0 ;;
-    *role:master*) [ "$(ask config get min-replicas-to-write | sed -n 2p | tr -d '\r')" = "$closed" ] ;;
-    *) return 1 ;;
+    *master_sync_in_progress:1*) echo 'this server has not finished syncing with its master' ;;
+    *master_link_status:up*slave_priority:0*) echo 'replica-priority is 0, so no failover can choose this replica' ;;
+    *role:slave*slave_priority:0*) echo 'this server has no link to a master, and replica-priority is 0' ;;
+    *role:master*)
+      if [ "$(ask config get min-replicas-to-write | sed -n 2p | tr -d '\r')" = "$closed" ]; then
+        echo "min-replicas-to-write is $closed, as it is until a majority of Sentinels has confirmed the master"
+      fi
+      ;;
   esac
 }
 

@@ -37,7 +37,7 @@ sizes:
 {{- $_ := set $features "guards" (not .midships.hasOldValues) }}
 {{- $_ := set $features "certificate" (include "redis-sentinel.watchesCertificate" .) }}
 {{- $text := .Files.Get "monitoring/alert-templates.json" | replace "@namespace@" .Release.Namespace | replace "@fullName@" $name }}
-{{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds }}
+{{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds (dict "reservedPercent" 0 "reservedMebibytes" 0) }}
 {{- $text = replace (print "@" $key "@") (int64 $number | toString) $text }}
 {{- end }}
 {{- $catalog := fromJson $text }}

@@ -3,8 +3,6 @@
 # Only an end is cut off, and the file as it was stays beside. Damage before sound writes is for people to judge: the program of the
 # product would cut off all that follows, however much that is.
 
-manifest=appendonlydir/appendonly.aof.manifest
-single=appendonly.aof
 # There while a server has been started and has not served yet. Probes take it away.
 starting=/data/midships-starting
 # The most copies of damaged files that are kept beside each other.
@@ -113,6 +111,10 @@ repair() {
   file="$(last_file)"
   if [ ! -e "$starting" ] || [ ! -s "$file" ]; then
     return 0
+  fi
+  # The checker opens the file for writing, and reports a failure to do so like damage.
+  if ! refusal="$( (exec 3<>"$file") 2>&1)"; then
+    stop "cannot open /data/$file: $refusal"
   fi
   echo "the previous start failed: checking /data/$file"
   if is_sound "$file"; then

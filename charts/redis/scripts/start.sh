@@ -2,6 +2,8 @@
 set -eu
 . /scripts/server.sh
 . /scripts/namespace.sh
+. /scripts/volume.sh
+. /scripts/aof.sh
 . /scripts/repair.sh
 . /scripts/data.sh
 . /scripts/modules.sh
@@ -29,6 +31,8 @@ is gone for good, add it to persistence.storage.lostNodes"
   fi
 done
 
+check_volume /data
+record_usage /data "$run/volume-usage"
 kept="$(kept_passwords)"
 upstream="$(standby_upstream)"
 (umask 077 && : >"$configuration")

@@ -89,6 +89,8 @@ metadata:
   {{- include "redis.metadata" (merge (dict "name" (print (include "redis.fullName" $) "-scripts")) $) | nindent 2 }}
 data:
   namespace: {{ .Release.Namespace | quote }}
+  aof.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/aof.sh" | trimSuffix "\n") "    ${1}" }}
   cli.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/cli.sh" | trimSuffix "\n") "    ${1}" }}
   logs.sh: |
@@ -101,6 +103,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/standby.sh" | trimSuffix "\n") "    ${1}" }}
   users.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/users.sh" | trimSuffix "\n") "    ${1}" }}
+  volume.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/volume.sh" | trimSuffix "\n") "    ${1}" }}
   certificates.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/certificates.sh" | trimSuffix "\n") "    ${1}" }}
   data.sh: |

@@ -104,6 +104,33 @@ rules:
       - {{ $name }}-server-0
     verbs: [patch]
   {{- end }}
+  {{- $replaces := false }}
+  {{- $labels := false }}
+  {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
+  {{- $replaces = or $replaces $.Values.persistence.storage.replaceVolumes }}
+  {{- $labels = or $labels $.Values.persistence.storage.labels $.Values.persistence.storage.annotations }}
+  {{- end }}
+  {{- if and (or $replaces $labels) (or $.midships.hasOlderHook (has $.midships.hookVersion (list "0.3" "0.4"))) }}
+  {{- fail (print
+        "storage: the hook image is too old for replaceVolumes, labels and annotations. Upgrade with --reset-then-reuse-values "
+        "instead of --reuse-values, and remove hook.image.tag if you set it.") }}
+  {{- end }}
+  {{- if and $replaces $.Values.checkReplacements }}
+  # To find out whether the new StorageClass exists.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch, delete]
+  {{- end }}
+  {{- if $replaces }}
+  # To measure whether the data fits in a smaller volume.
+  - apiGroups: [""]
+    resources: [pods/exec]
+    resourceNames:
+      - {{ $name }}-server-0
+    verbs: [get, create]
+  {{- end }}
+
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods"
@@ -263,13 +290,36 @@ rules:
     verbs: [patch]
   {{- end }}
   {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
-  # To replace the volumes on a node that is gone.
+  # To replace the volumes on a node that is gone, and to expand the new ones to the size of the old.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
       - data-{{ $name }}-server-0
-    verbs: [delete]
+    verbs: [delete, patch]
   {{- end }}
+  {{- $replaces := false }}
+  {{- $labels := false }}
+  {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
+  {{- $replaces = or $replaces $.Values.persistence.storage.replaceVolumes }}
+  {{- $labels = or $labels $.Values.persistence.storage.labels $.Values.persistence.storage.annotations }}
+  {{- end }}
+  {{- with compact (list (and $labels "patch") (and $replaces "delete")) }}
+  # To set the labels and annotations of PVCs, and to replace them.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      - data-{{ $name }}-server-0
+    verbs: {{ toJson . }}
+  {{- end }}
+  {{- if $replaces }}
+  # To measure whether the data fits in a smaller volume.
+  - apiGroups: [""]
+    resources: [pods/exec]
+    resourceNames:
+      - {{ $name }}-server-0
+    verbs: [get, create]
+  {{- end }}
+
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods"

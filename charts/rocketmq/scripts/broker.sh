@@ -3,12 +3,15 @@
 . /scripts/credentials.sh
 . /scripts/asking.sh
 . /scripts/store.sh
+. /scripts/damage.sh
 . /scripts/empty-master.sh
 . /scripts/epoch.sh
 . /scripts/orders.sh
 # As process 1, the shell would ignore the signal while it waits.
 trap 'exit 143' TERM
 require_data_node brokers
+check_volume /data
+record_usage /data /var/rocketmq/volume-usage
 load_replacement
 await_restored_peers
 hold_empty_member
@@ -16,6 +19,8 @@ await_registration
 discard_marked_store
 mark_new_replica
 merge_seed
+await_sound_files commit_log_fault
+rebuild_damaged_queues
 await_restore
 # Controllers know a broker by its address, and shared name servers would route the original's clients to the copy.
 if [ -z "${MIDSHIPS_BROKER_ID:-}" ] || ! grep -q -F "${MIDSHIPS_HOST%-broker-*}-name-server" /config/brokers/name-servers; then

@@ -2,6 +2,7 @@
 . /scripts/java.sh
 . /scripts/store.sh
 require_data_node controllers
+check_volume /data
 require_own_volume
 record_namespace
 

@@ -1,6 +1,7 @@
 # Finds RocketMQ and Java in the image and starts Java with flags that it takes. Read by the other scripts.
 set -eu
 . /scripts/namespace.sh
+. /scripts/volume.sh
 # With outside.advertise, MIDSHIPS_HOST is not a name in the cluster.
 refuse_copy "${MIDSHIPS_SERVICE_HOST:-${MIDSHIPS_HOST:-${MIDSHIPS_DOMAIN:-}}}"
 

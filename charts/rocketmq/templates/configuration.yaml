@@ -72,6 +72,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/controller.sh" | trimSuffix "\n") "    ${1}" }}
   credentials.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/credentials.sh" | trimSuffix "\n") "    ${1}" }}
+  damage.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/damage.sh" | trimSuffix "\n") "    ${1}" }}
   drain.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/drain.sh" | trimSuffix "\n") "    ${1}" }}
   empty-master.sh: |
@@ -98,6 +100,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/remoting.sh" | trimSuffix "\n") "    ${1}" }}
   store.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/store.sh" | trimSuffix "\n") "    ${1}" }}
+  volume.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/volume.sh" | trimSuffix "\n") "    ${1}" }}
 {{- if .Values.brokers.enabled }}
 ---
 apiVersion: v1

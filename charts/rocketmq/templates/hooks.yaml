@@ -136,6 +136,43 @@ rules:
       {{- include "rocketmq.brokerNames" (merge (dict "isElected" true "name" $name) $) }}
       {{- include "rocketmq.brokerNames" (merge (dict "isElected" false "name" $name) $) }}
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- $replaces := false }}
+  {{- $labels := false }}
+  {{- if and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "StorageClass") }}
+  {{- $replaces = or $replaces $.Values.brokers.storage.replaceVolumes }}
+  {{- $labels = or $labels $.Values.brokers.storage.labels $.Values.brokers.storage.annotations }}
+  {{- end }}
+  {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "StorageClass") }}
+  {{- $replaces = or $replaces $.Values.nameServers.storage.replaceVolumes }}
+  {{- $labels = or $labels $.Values.nameServers.storage.labels $.Values.nameServers.storage.annotations }}
+  {{- end }}
+  {{- if and $.Values.brokers.enabled $.Values.controllers.enabled (eq $.Values.controllers.storage.mode "StorageClass") }}
+  {{- $replaces = or $replaces $.Values.controllers.storage.replaceVolumes }}
+  {{- $labels = or $labels $.Values.controllers.storage.labels $.Values.controllers.storage.annotations }}
+  {{- end }}
+  {{- if and (or $replaces $labels) (or $.midships.hasOlderHook (has $.midships.hookVersion (list "0.3" "0.4"))) }}
+  {{- fail (print
+        "storage: the hook image is too old for replaceVolumes, labels and annotations. Upgrade with --reset-then-reuse-values "
+        "instead of --reuse-values, and remove hook.image.tag if you set it.") }}
+  {{- end }}
+  {{- if and $replaces $.Values.checkReplacements }}
+  # To find out whether the new StorageClass exists.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch, delete]
+  {{- end }}
+  {{- if $replaces }}
+  # To measure whether the data fits in a smaller volume.
+  - apiGroups: [""]
+    resources: [pods/exec]
+    resourceNames:
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 7 "stem" (print $name "-controller")) $) }}
+    verbs: [get, create]
+  {{- end }}
+
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.brokers.storage.mode "EmptyDir") false | empty | not) }}
@@ -339,14 +376,14 @@ rules:
   {{- end }}
   {{- end }}
   {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
-  # To replace the volumes on a node that is gone.
+  # To replace the volumes on a node that is gone, and to expand the new ones to the size of the old.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
       {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "prefix" "data-" "suffix" "-0" "name" $name) $) }}
       {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
       {{- include "rocketmq.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
-    verbs: [delete]
+    verbs: [delete, patch]
   {{- end }}
   {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "StorageClass") (eq $.Values.nameServers.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
@@ -373,6 +410,41 @@ rules:
       {{- include "rocketmq.brokerNames" (merge (dict "isElected" true "name" $name) $) }}
       {{- include "rocketmq.brokerNames" (merge (dict "isElected" false "name" $name) $) }}
     verbs: [patch, delete]
+  {{- $replaces := false }}
+  {{- $labels := false }}
+  {{- if and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "StorageClass") }}
+  {{- $replaces = or $replaces $.Values.brokers.storage.replaceVolumes }}
+  {{- $labels = or $labels $.Values.brokers.storage.labels $.Values.brokers.storage.annotations }}
+  {{- end }}
+  {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "StorageClass") }}
+  {{- $replaces = or $replaces $.Values.nameServers.storage.replaceVolumes }}
+  {{- $labels = or $labels $.Values.nameServers.storage.labels $.Values.nameServers.storage.annotations }}
+  {{- end }}
+  {{- if and $.Values.brokers.enabled $.Values.controllers.enabled (eq $.Values.controllers.storage.mode "StorageClass") }}
+  {{- $replaces = or $replaces $.Values.controllers.storage.replaceVolumes }}
+  {{- $labels = or $labels $.Values.controllers.storage.labels $.Values.controllers.storage.annotations }}
+  {{- end }}
+  {{- with compact (list (and $labels "patch") (and $replaces "delete")) }}
+  # To set the labels and annotations of PVCs, and to replace them.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "prefix" "data-" "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
+    verbs: {{ toJson . }}
+  {{- end }}
+  {{- if $replaces }}
+  # To measure whether the data fits in a smaller volume.
+  - apiGroups: [""]
+    resources: [pods/exec]
+    resourceNames:
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
+      {{- include "rocketmq.podNames" (merge (dict "count" 7 "stem" (print $name "-controller")) $) }}
+    verbs: [get, create]
+  {{- end }}
+
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.brokers.storage.mode "EmptyDir")

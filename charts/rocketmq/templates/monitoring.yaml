@@ -18,6 +18,8 @@ sizes:
   nameServerCount: {{ $nameServers }}
   controllerCount: {{ $controllers }}
   proxyCount: {{ $proxies }}
+  {{- $full := ternary (get .Values.brokers.configuration "diskSpaceWarningLevelRatio") "" .Values.brokers.enabled }}
+  reservedPercent: {{ sub 100 (int $full | default 90 | min 90) }}
   podCount: {{ add $brokers $nameServers $controllers $proxies }}
   memoryLimitMebibytes: {{ ternary (include "rocketmq.mebibytes" .Values.brokers.resources.limits.memory) 0 .Values.brokers.enabled }}
 {{- end }}
@@ -42,7 +44,7 @@ sizes:
 {{- $_ := set $features "guards" (not .midships.hasOldValues) }}
 {{- $_ := set $features "certificate" (include "rocketmq.watchesCertificate" .) }}
 {{- $text := .Files.Get "monitoring/alert-templates.json" | replace "@namespace@" .Release.Namespace | replace "@fullName@" $name }}
-{{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds }}
+{{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds (dict "reservedPercent" 0 "reservedMebibytes" 0) }}
 {{- $text = replace (print "@" $key "@") (int64 $number | toString) $text }}
 {{- end }}
 {{- $catalog := fromJson $text }}

@@ -17,7 +17,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::checks::{UPGRADE_STARTED, conflict, upgrade_in_progress};
-use crate::restart;
+use crate::{deleted_files, restart};
 
 const FLAG: &str = "--action=";
 
@@ -84,6 +84,9 @@ async fn launch(
         .map(|name| find(&pods, place, name).map(ResourceExt::name_any))
         .collect::<Result<BTreeSet<_>>>()?;
     require_no_upgrade(&client, place).await?;
+    if matches!(action, Action::Reconcile | Action::Restart) && release.chart.starts_with("redis") {
+        deleted_files::save_redis(&client, &pods).await?;
+    }
     let (mut arguments, mut rules): (Vec<_>, _) = (
         targets.iter().map(|pod| format!("--pod={pod}")).collect(),
         None,
@@ -157,7 +160,7 @@ type Rules = (&'static str, Value);
 fn rebuild_rules(pods: &BTreeSet<String>) -> Rules {
     let claims: Vec<_> = pods.iter().map(|pod| format!("data-{pod}")).collect();
     let rules = json!([
-        {"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": claims, "verbs": ["delete"]},
+        {"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": claims, "verbs": ["delete", "patch"]},
         {"apiGroups": [""], "resources": ["pods/eviction"], "resourceNames": pods, "verbs": ["create"]}
     ]);
     ("a rebuild needs permission to delete the PVC", rules)
@@ -296,12 +299,16 @@ async fn lend(client: &Client, job: &Job, account: &str, rules: Value) -> Result
         format!("{group}/v1"),
         json!({"name": name, "ownerReferences": [job.owner_ref(&())]}),
     );
-    let role = json!({"apiVersion": version, "kind": "Role", "metadata": metadata, "rules": rules});
-    client
-        .resources::<Role>()
-        .cast::<Value>()
-        .apply(role, Apply::Normal)
-        .await?;
+    let mut role =
+        json!({"apiVersion": version, "kind": "Role", "metadata": metadata, "rules": rules});
+    let roles = || client.resources::<Role>().cast::<Value>();
+    if roles().apply(role.clone(), Apply::Normal).await.is_err() {
+        // A rebuild needs `patch` only to expand a new PVC to the size of a grown one, and works without that.
+        if let Some(verbs) = role["rules"][0]["verbs"].as_array_mut() {
+            verbs.retain(|verb| verb != "patch");
+        }
+        roles().apply(role, Apply::Normal).await?;
+    }
     let binding = json!({
         "apiVersion": version, "kind": "RoleBinding", "metadata": metadata,
         "roleRef": {"apiGroup": group, "kind": "Role", "name": name},

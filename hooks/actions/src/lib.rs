@@ -2,6 +2,7 @@
 //! with more arguments.
 
 pub mod checks;
+pub mod deleted_files;
 mod launch;
 pub mod probe;
 pub mod rabbitmq;

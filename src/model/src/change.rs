@@ -21,6 +21,8 @@ use crate::manifest::restarting_users;
 
 /// The operation of that name, whose field only grows.
 pub const GROW_VOLUMES: &str = "grow_volumes";
+/// The operation that gives pods new PVCs. It needs `replaceVolumes` beside the changed field.
+const REPLACE_VOLUMES: &str = "replace_volumes";
 
 /// The effect of changing a field.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
@@ -79,10 +81,16 @@ pub fn changes(description: &Description, old: &Value, new: &Value) -> Vec<Chang
                 }
                 _ => field.schema["x-mutability"].as_str().unwrap_or_default(),
             };
-            let effect = if matters {
-                effect(mutability, before, after)
-            } else {
-                Effect::Nothing
+            let (mutability, effect) = match effect(mutability, before, after) {
+                _ if !matters => (mutability, Effect::Nothing),
+                Effect::Refused
+                    if [GROW_VOLUMES, REPLACE_VOLUMES].contains(&mutability)
+                        && replaces_volumes(field.path, new) =>
+                {
+                    let operation = Effect::Operation(REPLACE_VOLUMES.to_owned());
+                    (REPLACE_VOLUMES, operation)
+                }
+                effect => (mutability, effect),
             };
             let (text, text_zh) = match effect {
                 Effect::Nothing => NOTHING,
@@ -104,6 +112,13 @@ pub fn changes(description: &Description, old: &Value, new: &Value) -> Vec<Chang
         })
     });
     fields.collect()
+}
+
+/// Whether the values allow new PVCs in the `storage` group of a field.
+fn replaces_volumes(path: &str, values: &Value) -> bool {
+    path.rsplit_once('.').is_some_and(|(group, _)| {
+        at(values, &format!("{group}.replaceVolumes")) == Some(&Value::Bool(true))
+    })
 }
 
 /// Whether two maps differ only in keys of a list.
@@ -128,7 +143,7 @@ fn effect(mutability: &str, before: &Value, after: &Value) -> Effect {
         return effect(one, before, after);
     }
     match mutability {
-        "create-only" => Effect::Refused,
+        "create-only" | REPLACE_VOLUMES => Effect::Refused,
         "increase-only" if is_less(after, before) => Effect::Refused,
         "increase-only" | "online" => Effect::Online,
         "restart" => Effect::Restart,
@@ -292,8 +307,13 @@ pub fn words(mutability: &str) -> (&'static str, &'static str) {
             "更改会重新规划迁移。未完成的迁移会先完成或回滚。",
         ),
         GROW_VOLUMES => (
-            "Increasing this expands the PVCs online (grow_volumes). Volumes cannot shrink.",
-            "增大会在线扩容 PVC（grow_volumes）。卷不能缩小。",
+            "Increasing this expands the PVCs online (grow_volumes). A smaller size needs replaceVolumes.",
+            "增大会在线扩容 PVC（grow_volumes）。缩小需要启用 replaceVolumes。",
+        ),
+        REPLACE_VOLUMES => (
+            "Changing this needs replaceVolumes and a second copy of the data: one pod at a time \
+             gets a new PVC (replace_volumes).",
+            "更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC（replace_volumes）。",
         ),
         _ => ("", ""),
     }

@@ -27,3 +27,12 @@ pub fn condition<'a>(pod: &'a Pod, kind: &str) -> Option<&'a PodCondition> {
     let conditions = pod.status.as_ref()?.conditions.as_ref()?;
     conditions.iter().find(|condition| condition.type_ == kind)
 }
+
+/// The main container of a pod, and the path at which it mounts the data volume.
+#[must_use]
+pub fn data_mount(pod: &Pod) -> Option<(&str, &str)> {
+    let container = pod.spec.as_ref()?.containers.first()?;
+    let mut mounts = container.volume_mounts.iter().flatten();
+    let mount = mounts.find(|mount| mount.name == "data")?;
+    Some((&container.name, &mount.mount_path))
+}

@@ -8,6 +8,9 @@ use crate::objects::{Claim, Command, ConfigMap, Pod, StatefulSet};
 
 const MEBIBYTE: u64 = 1 << 20;
 
+/// Marks a PVC that the post-upgrade Job replaces. Its value names the StorageClass and the size of the replacement.
+pub const REPLACE_ANNOTATION: &str = "midships/replace-with";
+
 /// A claim that shall have at least so much.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct GrownClaim {
@@ -193,7 +196,8 @@ impl Resized<'_> {
                 set.name
             ),
             remedy: format!(
-                "set `{field}` to at least {before}Mi; for smaller volumes, install a new release and migrate the data"
+                "set `{field}` to at least {before}Mi, or set `{}` to true to move the data to smaller volumes",
+                field.replace(".size", ".replaceVolumes")
             ),
         })
     }

@@ -31,6 +31,7 @@ fn preview(
         is_run: false,
         scope: Scope::Usual,
         skips_restarts: false,
+        has_deleted_claim: false,
         given_up: Some(&std::collections::BTreeSet::new()),
     })?;
     Ok(session.plan(

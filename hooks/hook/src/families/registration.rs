@@ -9,6 +9,7 @@ use midships_engine::step::{Problem, Step};
 use midships_model::manifest::values::ManifestValues;
 use midships_model::model::ChartValues;
 use midships_operations_guards::Workload;
+use midships_operations_redis::readiness::RESTORE_READINESS;
 use serde_json::Value;
 
 use crate::backup::subject::Subject;
@@ -90,6 +91,8 @@ pub struct Context<'a> {
     pub scope: Scope,
     /// Whether rolling restarts are left out, because a switchover could choose a pod whose PVC is being deleted.
     pub skips_restarts: bool,
+    /// Whether a PVC is being deleted, so that its server may be kept from failovers on purpose.
+    pub has_deleted_claim: bool,
     /// If a `discard…` field also covers data that no scale-in removes: the pods that were down when it was turned on.
     pub given_up: Option<&'a std::collections::BTreeSet<String>>,
 }
@@ -147,11 +150,19 @@ impl Context<'_> {
         let store = |client| Store::new(client, full_name);
         let mut world = RealWorld::connect(self.clock, namespace, store, adapter)?;
         world.log_saver = Some(LogSaver::new(full_name, self.access.credentials.as_deref()));
-        let (scope, skips_restarts) = (self.scope, self.skips_restarts);
+        let scope = self.scope;
+        let skipped = [
+            self.skips_restarts.then_some(RESTARTS),
+            self.has_deleted_claim.then_some(RESTORE_READINESS),
+        ];
         Ok(Box::new((world, move |phase| {
             let mut work = work(phase);
-            work.operations
-                .retain(|operation| !(skips_restarts && operation.name().starts_with(RESTARTS)));
+            work.operations.retain(|operation| {
+                !skipped
+                    .iter()
+                    .flatten()
+                    .any(|name| operation.name().starts_with(name))
+            });
             scope.apply(work)
         })))
     }

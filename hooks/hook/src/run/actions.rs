@@ -51,11 +51,8 @@ impl Actions<'_> {
     }
 
     fn operation(&self, request: &Request) -> MemberOperation {
-        MemberOperation::new(
-            request.clone(),
-            self.servers.groups(),
-            &job_name().unwrap_or_default(),
-        )
+        let job = fingerprint(&job_name().unwrap_or_default(), request);
+        MemberOperation::new(request.clone(), self.servers.groups(), &job)
     }
 
     /// Carries out a request.
@@ -97,22 +94,30 @@ impl Actions<'_> {
         Ok(())
     }
 
-    /// Whether a pod's server replicates from a master, or tries to.
-    pub fn is_replica(&self, pod: &str) -> Result<bool, Failure> {
-        let groups = self
-            .servers
-            .groups()
-            .into_iter()
-            .filter(|group| group.member(pod).is_some());
-        let names: Vec<_> = groups.map(|group| group.name).collect();
+    /// Compares the data of a pod's group, for a preview that depends on it.
+    pub fn compare(&self, pod: &str) -> Result<(), Failure> {
+        with_client(&self.desired.namespace, async |client| {
+            self.servers.compare(client, pod).await;
+            Ok(())
+        })
+    }
+
+    /// The state of the groups of these pods, as far as they respond.
+    pub fn observe(&self, pods: &[&str]) -> Result<Vec<Group>, Failure> {
+        let mut groups = self.servers.groups();
+        groups.retain(|group| pods.iter().any(|pod| group.member(pod).is_some()));
+        let names: Vec<_> = groups.into_iter().map(|group| group.name).collect();
         let observed = self
             .world(&Request::Reopen)?
             .ask(&names)
             .map_err(|interrupted| Failure::Crash(interrupted.why))?;
-        let mut members = observed
-            .iter()
-            .flatten()
-            .filter_map(|group| group.member(pod));
+        Ok(observed.into_iter().flatten().collect())
+    }
+
+    /// Whether a pod's server replicates from a master, or tries to.
+    pub fn is_replica(&self, pod: &str) -> Result<bool, Failure> {
+        let groups = self.observe(&[pod])?;
+        let mut members = groups.iter().filter_map(|group| group.member(pod));
         Ok(members.any(|member| matches!(member.role, Role::Replica { .. })))
     }
 
@@ -128,6 +133,14 @@ impl Actions<'_> {
                 .map(|member| member.pod)
                 .collect())
         })
+    }
+}
+
+/// Identifies a Job's request. One Job replaces several volumes, and must not resume the plan for one as that for another.
+pub fn fingerprint(job: &str, request: &Request) -> String {
+    match request {
+        Request::Discard(_, claim) => format!("{job}/{claim}"),
+        _ => job.to_owned(),
     }
 }
 

@@ -326,6 +326,9 @@ impl Adapter for Guards {
             Command::Resize(target) => resize(client, target).await,
             Command::Edit(target) => {
                 let mut metadata = json!({"uid": target.uid, "labels": target.labels, "annotations": target.annotations});
+                for key in &target.removed_labels {
+                    metadata["labels"][key] = Value::Null;
+                }
                 if let Some(owners) = &target.owners {
                     metadata["ownerReferences"] = replacing_owners(owners);
                 }

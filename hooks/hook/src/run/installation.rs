@@ -19,7 +19,7 @@ use midships_model::description::Description;
 use midships_model::desired::Desired;
 use midships_model::model::Model;
 use midships_operations_guards::objects::Object;
-use midships_operations_guards::{Applied, Rollout, Snapshot, assume_relabeled};
+use midships_operations_guards::{Applied, Rollout, Snapshot, assume_relabeled, volumes};
 use serde_json::{Value, json};
 
 use super::consent::Origin;
@@ -43,8 +43,6 @@ pub struct Installation {
     pub succession: Option<Succession>,
     /// Whether the journal or the lease is missing before the apply.
     pub lacks_store: bool,
-    /// The number of the revision that was rendered; a rollback repeats an old one.
-    revision: Option<u64>,
     /// Before the apply, the number of the revision whose manifests are in the cluster.
     applied_revision: Option<u64>,
     /// Whether the revision has the values that the applied one replaced.
@@ -96,6 +94,7 @@ impl Installation {
                     (Some(file.desired), file.rendering, file.revision);
             }
         }
+        rollout.is_rollback = revision.is_some() && revision < applied_revision;
         let Desired {
             release,
             namespace,
@@ -142,13 +141,13 @@ impl Installation {
             live,
             succession,
             lacks_store,
-            revision,
             applied_revision,
             is_return,
         })
     }
 
-    /// Adjusts the desired state, so that the pre-upgrade operations do not mistake a new chart for new values.
+    /// Adjusts the desired state, so that the pre-upgrade operations do not mistake a new chart for new values, and do not see the
+    /// claim templates that the guards replace.
     pub fn hide_chart_update(&self, file: &mut File) {
         if self.rollout.rendering.has_guards {
             file.desired
@@ -162,6 +161,14 @@ impl Installation {
             .filter_map(|set| self.rollout.new_class_field(set))
         {
             file.set(&pointer, json!(""));
+        }
+        for template in volumes::new_templates(&self.rollout, &self.live).unwrap_or_default() {
+            let pointer = |field| format!("/{}/storage/{field}", template.section);
+            file.set(&pointer("className"), json!(template.old.class));
+            file.set(
+                &pointer("size"),
+                json!(format!("{}Mi", template.old.mebibytes)),
+            );
         }
     }
 
@@ -286,7 +293,7 @@ impl Installation {
 
     /// Whether the pre-upgrade phase runs for an older revision than the applied one.
     pub fn is_rollback(&self) -> bool {
-        self.revision.is_some() && self.revision < self.applied_revision
+        self.rollout.is_rollback
     }
 
     /// Calls `compare` with the applied and the desired values, if the applied ones are known.

@@ -8,6 +8,7 @@ use midships_client_kubernetes::{Client, Reason, Store, degradation};
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::report::Outcome;
 use midships_engine::step::Problem;
+use midships_operations_guards::volumes::{moves, new_templates};
 use midships_operations_guards::{Rollout, Snapshot, Stage as Guard, undrained};
 use midships_operations_members::Request;
 use midships_questions_releases::long_stop;
@@ -17,7 +18,10 @@ use super::connection_secret::{self, Stage as Secret};
 use super::consent::{self, Circumstances, Consent};
 use super::installation::Installation;
 use super::stages::{self, Situation, Stage, State};
-use super::{components, guards, new_pods, probe, rebuild, stop, turn, zones};
+use super::{
+    components, grown_claims, guards, new_pods, probe, rebuild, stop, turn, volume_checks, volumes,
+    zones,
+};
 use crate::engine::execution::Execution;
 use crate::engine::reporter::Reporter;
 use crate::engine::session::Session;
@@ -235,6 +239,7 @@ impl<'a> Run<'a> {
             Stage::CheckReplacements => check_replacements(self)?,
             Stage::CheckScaleIn => self.release.check_scale_in(self.access)?,
             Stage::CheckStoppedChanges => check_stopped_changes(self)?,
+            Stage::CheckVolumeChange => check_volume_change(self)?,
             Stage::CheckVolumes => check_volumes(self)?,
             Stage::CheckZones => check_zones(self)?,
             Stage::CleanUp => self.release.clean_up(self.access, self.phase)?,
@@ -249,7 +254,8 @@ impl<'a> Run<'a> {
                     .rebuild_after_node_loss =>
             {
                 self.act(|actions| {
-                    rebuild::discard_stranded(actions).map(|pods| drop(self.rebuilt.replace(pods)))
+                    self.note_rebuilt(actions, rebuild::discard_stranded(actions)?);
+                    Ok(())
                 })?;
             }
             Stage::Done(why) => log::note(&format!("Done: {why}")),
@@ -276,6 +282,7 @@ impl<'a> Run<'a> {
                 "set it to false and deploy it first",
             ))?,
             Stage::Reopen => self.reopen(self.execution()),
+            Stage::ReplaceVolumes => replace_volumes(self)?,
             Stage::RequireNoPlan => require_no_plan(self)?,
             Stage::RevokePasswordJob => self.request(
                 |_| true,
@@ -304,6 +311,28 @@ impl<'a> Run<'a> {
         if let Some(tenure) = &self.tenure {
             tenure.set_mark(key, value);
         }
+    }
+
+    /// Notes the pods whose volumes are discarded, and the sizes that their new PVCs need.
+    fn note_rebuilt(&self, actions: &Actions<'_>, pods: Vec<String>) {
+        if let Some(it) = &self.installation {
+            let mut sizes = grown_claims::sizes(&it.live, &actions.servers.groups(), &pods);
+            for (pod, noted) in self.grown_claims(&pods) {
+                let size = sizes.entry(pod).or_default();
+                *size = noted.max(*size);
+            }
+            if !sizes.is_empty() {
+                self.set_mark(grown_claims::MARK, &serde_json::json!(sizes).to_string());
+            }
+        }
+        self.rebuilt.replace(pods);
+    }
+
+    fn grown_claims(&self, pods: &[String]) -> grown_claims::Sizes {
+        let mark = self.mark(grown_claims::MARK).unwrap_or_default();
+        let mut sizes: grown_claims::Sizes = serde_json::from_str(&mark).unwrap_or_default();
+        sizes.retain(|pod, _| pods.contains(pod));
+        sizes
     }
 
     fn is_scheduled(&self) -> bool {
@@ -383,6 +412,14 @@ impl<'a> Run<'a> {
             scope,
             skips_restarts: phase == Phase::After
                 && self.when(|it| it.doomed_volume().is_some()).is_some(),
+            has_deleted_claim: self
+                .when(|it| {
+                    it.live
+                        .claims
+                        .iter()
+                        .any(|claim| claim.metadata.deletion_timestamp.is_some())
+                })
+                .is_some(),
             given_up: self.consent.given_up.as_ref(),
         })
     }
@@ -582,6 +619,12 @@ fn check_volumes(run: &Run<'_>) -> Result<(), Failure> {
     else {
         return Ok(());
     };
+    if moves(&it.rollout, &it.live).iter().any(|one| one.is_marked)
+        && !run.file.rendering.is_stopped()
+    {
+        // The interrupted replacement continues with that PVC.
+        return Ok(());
+    }
     let is_refused = match run.phase {
         Phase::After => it.has_pending_restart(),
         _ => {
@@ -603,8 +646,8 @@ fn discard(run: &Run<'_>) -> Result<(), Failure> {
         accept_data_loss,
         ..
     } = run.requested;
-    run.rebuilt.replace(pod.clone());
     run.act(|actions| {
+        run.note_rebuilt(actions, pod.clone());
         actions.run(&Request::DiscardAll {
             claims: pod.iter().cloned().zip(claim.iter().cloned()).collect(),
             accepts_loss: *accept_data_loss,
@@ -624,7 +667,67 @@ fn refill(run: &Run<'_>) -> Result<(), Failure> {
     if pods.is_empty() {
         return Ok(());
     }
+    let sizes = run.grown_claims(&pods);
+    run.request(
+        |_| !sizes.is_empty(),
+        async |client, rollout, _| {
+            grown_claims::expand(client, &rollout.desired.full_name, &sizes).await
+        },
+    )?;
+    run.set_mark(grown_claims::MARK, "");
     run.act(|actions| rebuild::refill(actions, &pods, || run.operate(), repair))
+}
+
+fn check_volume_change(run: &Run<'_>) -> Result<(), Failure> {
+    let Some(Installation { rollout, live, .. }) = &run.installation else {
+        return Ok(());
+    };
+    new_templates(rollout, live)?;
+    let moves = moves(rollout, live);
+    if moves.is_empty() {
+        return Ok(());
+    }
+    run.act(|actions| volume_checks::check(actions, &moves, rollout.rendering.pods.is_some()))
+}
+
+/// Replaces the marked PVCs. A retry finds the remaining ones, after [`Stage::Operate`] has refilled a member that was left empty.
+fn replace_volumes(run: &Run<'_>) -> Result<(), Failure> {
+    let Some(Installation { rollout, live, .. }) = &run.installation else {
+        return Ok(());
+    };
+    let (desired, moves) = (&rollout.desired, moves(rollout, live));
+    let mut due: Vec<_> = moves
+        .iter()
+        .map(|one| (one.pod.clone(), one.uid.clone()))
+        .collect();
+    while !due.is_empty() {
+        run.require_lease()?;
+        run.act(|actions| {
+            let pods: Vec<_> = due.iter().map(|(pod, _)| pod.as_str()).collect();
+            let groups = actions.observe(&pods)?;
+            let Some(volume) = volumes::next(&due, &groups).cloned() else {
+                return Ok(());
+            };
+            log::note(&format!(
+                "replacing the volume of pod {} ({} left)",
+                volume.0,
+                due.len()
+            ));
+            volumes::await_quorum(&volume, &groups, |request| actions.preview(request))?;
+            for one in moves.iter().filter(|one| one.uid == volume.1) {
+                with_client(&desired.namespace, async |client| {
+                    volume_checks::check_fit(client, desired, one).await
+                })?;
+            }
+            actions.run(&volumes::discard(&volume))?;
+            due.retain(|other| *other != volume);
+            run.rebuilt.replace(vec![volume.0]);
+            Ok(())
+        })?;
+        refill(run)?;
+        run.guard(Guard::Label)?;
+    }
+    Ok(())
 }
 
 fn warn_of_long_stop(run: &Run<'_>) {

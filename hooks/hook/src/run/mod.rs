@@ -6,6 +6,7 @@ mod connection_secret;
 mod consent;
 #[cfg(test)]
 mod crossing;
+mod grown_claims;
 mod guards;
 mod installation;
 mod job;
@@ -15,6 +16,8 @@ mod rebuild;
 mod stages;
 mod stop;
 mod turn;
+mod volume_checks;
+mod volumes;
 mod zones;
 
 pub use self::job::run;

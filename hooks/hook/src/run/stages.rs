@@ -23,6 +23,7 @@ pub enum Stage {
     CheckReplacements,
     CheckScaleIn,
     CheckStoppedChanges,
+    CheckVolumeChange,
     CheckVolumes,
     CheckZones,
     CleanUp,
@@ -42,6 +43,7 @@ pub enum Stage {
     Refill,
     RefuseStopped,
     Reopen,
+    ReplaceVolumes,
     RequireNoPlan,
     RevokePasswordJob,
     StopWrites,
@@ -79,6 +81,7 @@ const PRE_UPGRADE: &[Stage] = &[
     CheckZones,
     CheckReplacements,
     CheckVolumes,
+    CheckVolumeChange,
     CheckScaleIn,
     AnnounceReturn,
     Guards(Guard::Prepare),
@@ -87,6 +90,7 @@ const PRE_UPGRADE: &[Stage] = &[
     ConnectionSecret(Secret::Pending),
     CleanUp,
     KeepOpen,
+    Guards(Guard::Label),
     Guards(Guard::Finish),
     RevokePasswordJob,
 ];
@@ -117,6 +121,8 @@ const POST_UPGRADE: &[Stage] = &[
     Reopen,
     Operate,
     UseConsent,
+    Guards(Guard::Label),
+    ReplaceVolumes,
     CheckVolumes,
     ConnectionSecret(Secret::Applied),
     Warn,
@@ -171,6 +177,7 @@ const SCHEDULE: &[Stage] = &[
     Reopen,
     Operate,
     Refill,
+    Guards(Guard::Label),
     LoadCertificate,
     ConnectionSecret(Secret::Pending),
 ];
@@ -182,7 +189,7 @@ const SWITCHOVER: &[Stage] = &[CheckCredentials, RequireNoPlan, Switchover];
 const REBALANCE: &[Stage] = &[CheckCredentials, RequireNoPlan, Operate];
 
 /// `rebuild`. [`Discard`] decides per member whether an unfinished plan forbids it.
-const REBUILD: &[Stage] = &[CheckCredentials, Discard, Refill];
+const REBUILD: &[Stage] = &[CheckCredentials, Discard, Refill, Guards(Guard::Label)];
 
 /// `recover-controllers`. An unfinished plan does not forbid it, since that may be waiting for a master.
 const RECOVER_CONTROLLERS: &[Stage] = &[
@@ -255,7 +262,7 @@ pub fn run(
 ) -> Result<(), Failure> {
     let mut may_have_fenced = false;
     let result = stages.iter().try_for_each(|stage| {
-        may_have_fenced |= matches!(stage, StopWrites | Switchover | Discard);
+        may_have_fenced |= matches!(stage, StopWrites | Switchover | Discard | ReplaceVolumes);
         perform(*stage)
     });
     if result.is_err() && may_have_fenced {

@@ -11,6 +11,7 @@ mod resources;
 mod rollout;
 mod snapshot;
 pub mod steps;
+pub mod volumes;
 
 pub use operation::{Guard, Stage};
 pub use plans::protection::undrained;

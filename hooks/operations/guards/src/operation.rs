@@ -7,10 +7,11 @@ use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
 
 use crate::objects::Object;
-use crate::plans::{chart_update, claims, protection, resize, revisions};
+use crate::plans::{chart_update, claim_metadata, claims, protection, resize, revisions};
 use crate::rollout::Rollout;
 use crate::snapshot::{Scope, Snapshot};
 use crate::steps::{Goal, GuardStep, Kind, Target, observed};
+use crate::volumes;
 
 /// When a guard runs.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -26,6 +27,8 @@ pub enum Stage {
     Prepare,
     /// After the family's operations have succeeded.
     Finish,
+    /// When PVCs may be new, or their labels and annotations.
+    Label,
 }
 
 /// The operation of one stage.
@@ -73,6 +76,7 @@ impl<'a> Guard<'a> {
                 claims::of_workloads(rollout, live),
             )],
             Stage::Resize => vec![(Goal::PodsResized, resize::targets(rollout, live))],
+            Stage::Label => vec![(Goal::ClaimsLabeled, claim_metadata::targets(rollout, live))],
             Stage::Prepare => vec![
                 (Goal::PodsRelabeled, revisions::relabel(rollout, live)),
                 (
@@ -83,6 +87,7 @@ impl<'a> Guard<'a> {
                     Goal::PodsRelabeled,
                     chart_update::allow_revert(rollout, live),
                 ),
+                (Goal::ReplacedClaimsMarked, volumes::mark(rollout, live)),
             ],
             Stage::Finish if rollout.applied.is_some() => vec![
                 (
@@ -92,7 +97,15 @@ impl<'a> Guard<'a> {
                 (Goal::ProtectionLifted, protection::lift(rollout, live)),
                 (
                     Goal::StatefulSetsOrphaned,
-                    chart_update::replace_claim_templates(rollout, live),
+                    [
+                        chart_update::replace_claim_templates(rollout, live),
+                        volumes::outdated_sets(rollout, live),
+                    ]
+                    .concat(),
+                ),
+                (
+                    Goal::UnprovisionedClaimsDeleted,
+                    volumes::unprovisioned(rollout, live),
                 ),
                 (Goal::JobsDeleted, jobs()),
             ],
@@ -121,6 +134,7 @@ impl Operation for Guard<'_> {
             Stage::Install => "delete_blank_claims",
             Stage::Resize => "resize_pods",
             Stage::Prepare => "keep_pods",
+            Stage::Label => "label_claims",
             Stage::Finish if self.rollout.applied.is_some() => "prepare_apply",
             Stage::Finish => "delete_removed_objects",
         }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use midships_model::desired::Desired;
 use midships_model::input::Rendering;
+use midships_model::manifest::values::Claims;
 use serde_json::Value;
 
 use crate::objects::Object;
@@ -35,6 +36,11 @@ impl Workload {
             component => format!("{component}s"),
         }
     }
+
+    /// The newer fields of its `storage` in a revision.
+    pub(crate) fn claims(&self, rendering: &Rendering) -> Claims {
+        Claims::of(&rendering.manifest.values, &self.section())
+    }
 }
 
 /// The revision whose manifests are in the cluster.
@@ -59,6 +65,8 @@ pub struct Rollout {
     pub defaults: Value,
     /// The revision that it replaces. Present only before the apply.
     pub applied: Option<Applied>,
+    /// Whether it is older than the revision that it replaces.
+    pub is_rollback: bool,
     pub(crate) workloads: Vec<Workload>,
 }
 
@@ -71,6 +79,7 @@ impl Rollout {
             rendering,
             defaults: Value::Null,
             applied: None,
+            is_rollback: false,
             workloads,
         }
     }
@@ -103,6 +112,15 @@ impl Rollout {
     /// The `storage` values of a StatefulSet.
     pub(crate) fn storage(&self, workload: &Workload) -> &Value {
         &self.desired.values[workload.section()]["storage"]
+    }
+
+    /// The newer `storage` values of a StatefulSet, which apply only to PVCs.
+    pub(crate) fn claims(&self, workload: &Workload) -> Claims {
+        if self.storage(workload)["mode"] == "StorageClass" {
+            workload.claims(&self.rendering)
+        } else {
+            Claims::default()
+        }
     }
 
     /// The applied revision, if only the chart version differs from it: the values are the same, apart from the hook image and from

@@ -50,6 +50,9 @@ pub struct Target {
     pub uid: String,
     /// The labels to set.
     pub labels: BTreeMap<String, String>,
+    /// The labels to remove.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub removed_labels: Vec<String>,
     /// The annotations to set or remove.
     pub annotations: BTreeMap<String, Option<String>>,
     /// The complete list of owners, if it changes.
@@ -67,6 +70,7 @@ impl Target {
             name,
             uid,
             labels: BTreeMap::new(),
+            removed_labels: Vec::new(),
             annotations: BTreeMap::new(),
             owners: None,
             resources: Resources::new(),
@@ -96,9 +100,11 @@ impl Target {
     }
 
     fn differs_from(&self, object: &dyn Object) -> bool {
+        let label = |key| object.meta().labels.as_ref()?.get(key);
         self.labels
             .iter()
-            .any(|(key, value)| object.label(key) != value)
+            .any(|(key, value)| label(key) != Some(value))
+            || self.removed_labels.iter().any(|key| label(key).is_some())
             || self
                 .annotations
                 .iter()
@@ -144,6 +150,9 @@ pub(crate) enum Goal {
     BlankClaimsDeleted,
     ServicesDeleted,
     JobsDeleted,
+    ClaimsLabeled,
+    ReplacedClaimsMarked,
+    UnprovisionedClaimsDeleted,
 }
 
 impl Goal {
@@ -164,7 +173,7 @@ impl Goal {
                 "the members to remove are drained, so their StatefulSets may now be deleted"
             }
             Self::StatefulSetsOrphaned => {
-                "recreating StatefulSets around their pods; global.storageClass applies to new PVCs only"
+                "recreating StatefulSets around their pods, because their claim templates change"
             }
             Self::DrainedClaimsDeleted => "deleting PVCs, because onScaleIn is Delete",
             Self::BlankClaimsDeleted => {
@@ -172,6 +181,11 @@ impl Goal {
             }
             Self::ServicesDeleted => "deleting the Services of removed brokers",
             Self::JobsDeleted => "deleting Jobs that are no longer needed",
+            Self::ClaimsLabeled => "setting the labels and annotations of PVCs",
+            Self::ReplacedClaimsMarked => "recording which PVCs are replaced after the apply",
+            Self::UnprovisionedClaimsDeleted => {
+                "deleting the PVCs that the previous StorageClass never provisioned"
+            }
         }
     }
 }
@@ -217,15 +231,15 @@ impl GuardStep {
                 .iter()
                 .find(|claim| claim.uid() == target.uid)
         };
+        let blank = || claim().filter(|claim| Volume::from((*claim).clone()).is_blank);
         let delete = |claim: &PersistentVolumeClaim| Command::DeleteClaim(claim.clone().into());
         match self.goal {
             Goal::StatefulSetsOrphaned => Some(Command::Orphan(target.clone())),
             Goal::DrainedClaimsDeleted => claim()
                 .filter(|claim| claim.annotation(DRAINED) == "true" && !is_wanted(claim, snapshot))
                 .map(delete),
-            Goal::BlankClaimsDeleted => claim()
-                .filter(|claim| Volume::from((*claim).clone()).is_blank && snapshot.is_empty())
-                .map(delete),
+            Goal::BlankClaimsDeleted => blank().filter(|_| snapshot.is_empty()).map(delete),
+            Goal::UnprovisionedClaimsDeleted => blank().map(delete),
             Goal::ServicesDeleted => {
                 let has_broker = snapshot
                     .sets

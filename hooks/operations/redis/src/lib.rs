@@ -27,6 +27,7 @@ pub mod place_slots;
 mod planner;
 mod query;
 mod raise_memory;
+pub mod readiness;
 pub mod release;
 mod repair_members;
 pub mod repair_slots;

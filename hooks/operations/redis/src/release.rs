@@ -17,6 +17,7 @@ use crate::desired::{Desired, Kind};
 use crate::grow_volumes::GrowVolumes;
 use crate::place_slots::{PlaceSlots, Placing};
 use crate::raise_memory::RAISE_MEMORY;
+use crate::readiness;
 use crate::repair_members::REPAIR_MEMBERS;
 use crate::repair_slots::RepairSlots;
 use crate::replace_pods::REPLACE_PODS;
@@ -55,6 +56,10 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
         when(is_after, REPLACE_PODS.bind(own(), run)),
         // Others show servers the password, and have them show it to each other.
         when(true, RotatePasswords::new(own(), phase)),
+        when(
+            is_after && desired.watch().is_some(),
+            readiness::PLANNER.bind(own(), run),
+        ),
         when(desired.kind != Kind::Cluster, CHANGE_ROLE.bind(own(), run)),
         when(is_before && is_cluster, RAISE_MEMORY.bind(own(), run)),
         when(is_after && is_cluster, REPAIR_MEMBERS.bind(own(), run)),

@@ -17,6 +17,7 @@ mod drift_tests;
 mod finding;
 #[cfg(test)]
 mod fixtures;
+mod forecast;
 mod mounts;
 mod nodes;
 mod observation;
@@ -37,6 +38,7 @@ mod rollout;
 mod secrets;
 mod services;
 pub mod sites;
+mod start_failure;
 #[cfg(test)]
 mod tests;
 mod upkeep;
@@ -200,6 +202,7 @@ fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
     // Between an upgrade's hooks, the objects are those of two revisions.
     if !is_operating && !found.has(Kind::HelmPending) {
         drift::examine(seen, found);
+        disks::examine_claims(seen, found);
     }
     secrets::examine(seen, found);
     upkeep::examine(seen, found);

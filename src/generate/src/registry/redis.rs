@@ -21,7 +21,8 @@ macro_rules! family_sources {
     ($($own:tt)+) => {
         $crate::registry::entry::sources!(
             "shared":
-            "scripts/namespace.sh";
+            "scripts/namespace.sh",
+            "scripts/volume.sh";
             "servers":
             "templates/applied.yaml",
             "templates/certificate-expiry.yaml",
@@ -32,6 +33,7 @@ macro_rules! family_sources {
             "templates/recorder.yaml";
             "redis":
             "macros",
+            "scripts/aof.sh",
             "scripts/certificates.sh",
             "scripts/cli.sh",
             "scripts/data.sh",
@@ -112,7 +114,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": false,
         "scripts": [
-            "cli.sh", "logs.sh", "modules.sh", "namespace.sh", "standby.sh", "users.sh",
+            "aof.sh", "cli.sh", "logs.sh", "modules.sh", "namespace.sh", "standby.sh", "users.sh", "volume.sh",
             "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
     })))

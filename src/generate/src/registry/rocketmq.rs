@@ -28,7 +28,7 @@ pub(super) const ENTRY: Entry = Entry {
     ],
     icon: include_str!("../templates/rocketmq/icon.svg"),
     sources: sources!(
-        "shared": "scripts/namespace.sh";
+        "shared": "scripts/namespace.sh", "scripts/volume.sh";
         "servers":
         "templates/applied.yaml",
         "templates/certificate-expiry.yaml",
@@ -46,6 +46,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/cli.sh",
         "scripts/controller.sh",
         "scripts/credentials.sh",
+        "scripts/damage.sh",
         "scripts/drain.sh",
         "scripts/empty-master.sh",
         "scripts/epoch.sh",

@@ -5,6 +5,7 @@
 
 mod access;
 mod alerts;
+mod claims;
 mod cluster_replication;
 pub(crate) mod continuous;
 mod egress;
@@ -27,6 +28,7 @@ pub(crate) use self::access::restarting_users;
 pub use self::access::{CERTIFICATE_NAME_PATTERN, KIND_PATTERN, with_issued_secret};
 use self::access::{ConnectionAccount, ConnectionUser, Issuance, SharedUsers};
 use self::alerts::{CertificateThresholds, Robots};
+use self::claims::Claims;
 use self::cluster_replication::ClusterSites;
 use self::continuous::{ContinuousBackup, MessageBackup, MessageDrill};
 use self::egress::{OperationPolicy, Policy};
@@ -102,6 +104,7 @@ impl Extension {
             "server" => {
                 vec![Self::of::<Resize>("resources").only(|chart| chart.starts_with("redis"))]
             }
+            "storage" => vec![Self::of::<Claims>("className").only(has_servers)],
             "networkPolicy" => vec![Self::of::<Policy>("enabled")],
             "tls" => vec![Self::of::<Issuance>("enforced").only(has_servers)],
             "authentication" => vec![Self::of::<SharedUsers>("users")],

@@ -5,6 +5,7 @@ use std::mem::discriminant;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+pub use super::claims::Claims;
 pub use super::cluster_replication::{ClusterReplication, TIME_PATTERN};
 pub use super::continuous::{Continuous, ContinuousBackup};
 pub use super::moving::ExtraNameServers;

@@ -8,6 +8,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::forecast::Forecast;
+
 /// The series in which each release records its desired number of pods.
 pub const DESIRED_PODS: &str = "midships:desired_pods";
 
@@ -172,14 +174,16 @@ impl Catalog {
         let any = format!("({})", patterns.join("|"));
         pods.push(("pods", &any));
         let settled = format!("{DESIRED_PODS}{{@release@}} offset 15m == @podCount@");
-        let volumes = format!(r#"@scope@,persistentvolumeclaim=~"data-@fullName@-{any}""#);
+        let volumes = |pods| format!(r#"@scope@,persistentvolumeclaim=~"data-@fullName@-{pods}""#);
         let lines: Vec<&str> = query.lines().map(str::trim).collect();
         let mut query = lines
             .join(" ")
             .replace("( ", "(")
             .replace("@settled@", &settled)
             .replace("@release@", r#"@scope@,midships_cluster="@fullName@""#)
-            .replace("@volumes@", &volumes);
+            .replace("@secondsUntilFull@", &Forecast::of(self.product).query())
+            .replace("@serverVolumes@", &volumes(self.servers))
+            .replace("@volumes@", &volumes(&any));
         for (name, pattern) in pods {
             let matchers = format!(r#"@scope@,pod=~"@fullName@-{pattern}""#);
             query = query.replace(&format!("@{name}@"), &matchers);

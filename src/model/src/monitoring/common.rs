@@ -76,6 +76,16 @@ pub(super) const ALERTS: &[Alert] = &[
         description: "PVC {{ $labels.persistentvolumeclaim }} is {{ $value | humanize }}% full.",
     },
     Alert {
+        name: "VolumeFullSoon",
+        severity: Warning,
+        duration: "15m",
+        requires: "",
+        trigger: When("@secondsUntilFull@"),
+        summary: "A volume will stop writes soon",
+        description: "At the present rate, PVC {{ $labels.persistentvolumeclaim }} stops writes in \
+                      {{ $value | humanizeDuration }}. Expand it.",
+    },
+    Alert {
         name: "ContainerMemoryHigh",
         severity: Warning,
         duration: "10m",

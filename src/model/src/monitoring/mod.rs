@@ -4,6 +4,7 @@
 
 pub mod catalog;
 pub mod common;
+pub mod forecast;
 pub mod rabbitmq;
 pub mod redis;
 pub mod rocketmq;

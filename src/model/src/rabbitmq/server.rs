@@ -131,10 +131,10 @@ pub struct Volume {
     #[schemars(title = "Storage type", transform = without_host_path)]
     #[schemars(extend("x-title-zh" = "存储类型", "x-help-zh" = "数据卷的类型。EmptyDir 仅可用于单节点。", "x-level" = "basic", "x-mutability" = "create-only"))]
     pub mode: StorageMode,
-    /// Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`, the `sizeLimit`
-    /// above which the pod is evicted.
+    /// Size of each PVC; it can be expanded if the storage class allows it, and reduced with `replaceVolumes`. With `EmptyDir`, the
+    /// `sizeLimit` above which the pod is evicted.
     #[schemars(title = "Volume size")]
-    #[schemars(extend("x-title-zh" = "卷容量", "x-help-zh" = "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限。", "x-level" = "basic", "x-mutability" = "grow_volumes", "x-mutability-while" = { "condition": ".mode == EmptyDir", "mutability": "restart" }))]
+    #[schemars(extend("x-title-zh" = "卷容量", "x-help-zh" = "每个卷的大小，存储类允许时可扩容，缩小需启用 replaceVolumes；EmptyDir 时为超出后 Pod 被驱逐的上限。", "x-level" = "basic", "x-mutability" = "grow_volumes", "x-mutability-while" = { "condition": ".mode == EmptyDir", "mutability": "restart" }))]
     pub size: Bytes,
     /// `storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class.
     #[schemars(
@@ -142,7 +142,7 @@ pub struct Volume {
         regex(pattern = crate::fields::STORAGE_CLASS_PATTERN),
         length(max = 253)
     )]
-    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-widget" = "storage-class", "x-title-zh" = "存储类", "x-help-zh" = "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。", "x-level" = "basic", "x-mutability" = "create-only"))]
+    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-widget" = "storage-class", "x-title-zh" = "存储类", "x-help-zh" = "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。", "x-level" = "basic", "x-mutability" = "replace_volumes"))]
     pub class_name: String,
     /// Access mode of the PVCs (`accessModes`).
     #[schemars(title = "Access mode")]

@@ -155,6 +155,7 @@ pub const RULES: &[Rule<Values>] = &[
     rule!(Spec {
         sections: &[
             "commonLabels",
+            "persistence.storage.labels",
             "server.pod.labels",
             "haproxy.pod.labels",
             "metrics.serviceMonitor.labels",

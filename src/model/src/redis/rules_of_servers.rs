@@ -376,6 +376,7 @@ pub const fn labels_are_not_owned<V: Servers>() -> Rule<V> {
     server_rule!(Spec {
         sections: &[
             "commonLabels",
+            "persistence.storage.labels",
             "server.pod.labels",
             "metrics.serviceMonitor.labels",
             "hook.labels",

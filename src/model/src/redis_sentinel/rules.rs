@@ -243,6 +243,8 @@ pub const RULES: &[Rule<Values>] = &[
     rule!(Spec {
         sections: &[
             "commonLabels",
+            "persistence.storage.labels",
+            "sentinels.storage.labels",
             "server.pod.labels",
             "sentinels.pod.labels",
             "haproxy.pod.labels",

@@ -3,7 +3,7 @@
 /// The oldest supported release.
 pub const OLDEST: &str = "4.5.0";
 /// The newest supported release.
-pub const NEWEST: &str = "5.5.0";
+pub const NEWEST: &str = "5.5.1";
 
 #[cfg(test)]
 mod tests {

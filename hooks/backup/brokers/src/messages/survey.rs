@@ -227,3 +227,31 @@ impl Member {
             <= master.log.start
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_master_is_followed_that_would_count_the_recorder_as_its_replica() {
+        for (id, role, has_controllers, expected) in [
+            ("0", "SYNC_MASTER", "false", false),
+            ("0", "SYNC_MASTER", "true", true),
+            ("0", "ASYNC_MASTER", "false", true),
+            ("1", "SLAVE", "false", true),
+        ] {
+            let settings = [
+                (ID_SETTING, id),
+                ("brokerRole", role),
+                ("enableControllerMode", has_controllers),
+            ];
+            let member = Member {
+                settings: settings
+                    .map(|(key, value)| (key.to_owned(), value.to_owned()))
+                    .into(),
+                ..Member::default()
+            };
+            assert_eq!(member.may_be_followed(), expected, "{settings:?}");
+        }
+    }
+}

@@ -393,9 +393,7 @@ impl Agent {
 
     fn start(&self, record: &Record, status: &str) -> io::Result<()> {
         if !self.volume.is_started() {
-            if self.volume.cookie().is_err() {
-                self.volume.set_cookie(&secret(COOKIE)?)?;
-            }
+            self.volume.complete_cookie(&secret(COOKIE)?)?;
             self.volume.start(record, &secret(HOOK_PASSWORD)?)?;
         }
         self.announce(status);

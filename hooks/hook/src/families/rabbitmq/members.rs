@@ -67,6 +67,14 @@ impl Servers for RabbitmqMembers {
                     .map(|queue| format!("{:?} in vhost {:?}", queue.name, queue.vhost))
                     .collect();
             }
+            // A replica that is online may still be catching up, which only the node itself reports.
+            for (member, ordinal) in group.members.iter_mut().zip(0..) {
+                if member.is_ready && member.sole_copies.is_empty() {
+                    let address = self.names.address(ordinal, MANAGEMENT_PORT);
+                    let critical = self.client.quorum_critical(&address).await;
+                    member.sole_copies = critical.unwrap_or_default();
+                }
+            }
             Ok(())
         })
     }

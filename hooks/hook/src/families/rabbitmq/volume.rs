@@ -40,11 +40,14 @@ pub fn replace(path: &Path, text: &str) -> io::Result<()> {
 }
 
 impl Volume {
-    /// Reads the record, or creates one. Data without a record is treated as a member's, so that it is never replaced.
+    /// Reads the record, or creates one. Data without a record, or with one that was cut off, is treated as a member's, so that it is never replaced.
     pub fn load(&self) -> io::Result<Record> {
         match fs::read(self.data.join(RECORD)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            stored => return Ok(serde_json::from_slice(&stored?)?),
+            stored => match serde_json::from_slice(&stored?) {
+                Err(error) if error.is_eof() => {}
+                record => return Ok(record?),
+            },
         }
         let mut identifier = [0; 16];
         SystemRandom::new()
@@ -105,6 +108,20 @@ impl Volume {
 
     pub fn set_cookie(&self, cookie: &SecretString) -> io::Result<()> {
         replace(&self.data.join(COOKIE), cookie.expose_secret().trim_end())
+    }
+
+    /// Stores the Secret's cookie if the volume has none, or only its beginning.
+    pub fn complete_cookie(&self, secret: &SecretString) -> io::Result<()> {
+        let wanted = secret.expose_secret().trim_end();
+        match self.cookie() {
+            Ok(own)
+                if own.expose_secret().len() >= wanted.len()
+                    || !wanted.starts_with(own.expose_secret()) =>
+            {
+                Ok(())
+            }
+            _ => self.set_cookie(secret),
+        }
     }
 
     /// Moves the server's data aside, if there is any, and returns its new path.
@@ -200,5 +217,25 @@ mod tests {
         let kept = volume.set_aside().unwrap().unwrap();
         assert!(kept.join("rabbit@a-0.b/quorum").exists());
         assert!(volume.is_wiped(&record));
+    }
+
+    #[test]
+    fn a_record_or_a_cookie_that_was_cut_off_anywhere_is_restored() {
+        let root = tempfile::tempdir().unwrap();
+        let volume = Volume {
+            data: root.path().into(),
+            run: root.path().into(),
+        };
+        fs::create_dir_all(root.path().join(DATABASE).join("rabbit@a")).unwrap();
+        let record = serde_json::to_string(&volume.load().unwrap()).unwrap();
+        for length in 0..record.len() {
+            fs::write(root.path().join(RECORD), &record[..length]).unwrap();
+            assert_eq!(volume.load().unwrap().role, Role::Member);
+        }
+        for (own, expected) in [("", "secret"), ("sec", "secret"), ("old", "old")] {
+            fs::write(root.path().join(COOKIE), own).unwrap();
+            volume.complete_cookie(&"secret\n".into()).unwrap();
+            assert_eq!(volume.cookie().unwrap().expose_secret(), expected);
+        }
     }
 }

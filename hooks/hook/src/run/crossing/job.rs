@@ -5,9 +5,9 @@ use std::cell::{Cell, RefCell};
 use midships_actions::checks::{RESTARTS, doomed_volume, open_plan, upgrade_in_progress};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::step::{Problem, Step};
+use midships_engine::step::{Planning, Problem, Step};
 use midships_engine::world::{Interrupted, LeaseRecord};
-use midships_operations_members::{Kind, MemberOperation, Request};
+use midships_operations_members::{Kind, MemberOperation, MemberStep, Request};
 use midships_operations_rocketmq::Phase as Hook;
 use midships_operations_rocketmq::copies::{CopyOperation, Task};
 use serde_json::{Value, json};
@@ -22,12 +22,16 @@ use crate::families::registration::Scope;
 use crate::families::rocketmq::restore::{Restores, tasks};
 use crate::input::arguments::{Action, Phase};
 use crate::output::failure::Failure;
+use crate::run::actions::fingerprint;
 use crate::run::consent::{self, Circumstances, Consent, Origin};
 use crate::run::rebuild::dispensable;
 use crate::run::stages::{self, Situation, Stage, State};
+use crate::run::volumes::{self, Volume};
 
 /// The section of the families' own operations.
 const MAIN: &str = "";
+/// The mark that stands for the annotations of the PVCs to replace.
+const REPLACED: &str = "replaced";
 
 struct Job<'a> {
     process: Process<'a>,
@@ -50,7 +54,71 @@ fn result(ended: Result<Outcome, Interrupted>) -> Result<(), Failure> {
 
 impl Job<'_> {
     fn operation(&self, request: Request) -> MemberOperation {
-        MemberOperation::new(request, self.process.release.servers().groups(), self.name)
+        let job = fingerprint(self.name, &request);
+        MemberOperation::new(request, self.process.release.servers().groups(), &job)
+    }
+
+    fn preview(&self, request: &Request) -> Result<Planning<MemberStep>, Failure> {
+        let mut world = World::<Members>::new(&self.process);
+        runner::plan_once(&mut world, &self.operation(request.clone()))
+            .map_err(|interrupted| Failure::Crash(interrupted.why))
+    }
+
+    /// Checks and marks every volume, in the upgrade that sets the field.
+    fn mark_volumes(&self) -> Result<(), Failure> {
+        let release = self.process.release;
+        if self.values["replaceVolumes"] == release.values.borrow()["replaceVolumes"] {
+            return Ok(());
+        }
+        let all: Vec<Volume> = release
+            .servers()
+            .all
+            .iter()
+            .map(|it| (it.name.clone(), it.claim()))
+            .collect();
+        for volume in &all {
+            if let Some(problem) = volumes::obstacle(self.preview(&volumes::discard(volume))?) {
+                return Err(problem.into());
+            }
+        }
+        release
+            .marks
+            .borrow_mut()
+            .insert(REPLACED.to_owned(), json!(all).to_string());
+        Ok(())
+    }
+
+    /// The marked volumes that still exist.
+    fn due(&self) -> Vec<Volume> {
+        let release = self.process.release;
+        let marked = release
+            .marks
+            .borrow()
+            .get(REPLACED)
+            .cloned()
+            .unwrap_or_default();
+        let mut due: Vec<Volume> = serde_json::from_str(&marked).unwrap_or_default();
+        due.retain(|(pod, claim)| release.servers().get(pod).claim() == *claim);
+        due
+    }
+
+    fn replace_volumes(&self) -> Result<(), Failure> {
+        let release = self.process.release;
+        let groups = || {
+            let servers = release.servers();
+            Vec::from_iter(
+                servers
+                    .groups()
+                    .iter()
+                    .map(|group| servers.observe(&group.name)),
+            )
+        };
+        while let Some(volume) = volumes::next(&self.due(), &groups()).cloned() {
+            self.act(volumes::discard(&volume))?;
+            self.rebuilt.replace(vec![volume.0]);
+            self.perform(Stage::Refill)?;
+        }
+        Ok(())
     }
 
     fn run<V: Vocabulary, S>(
@@ -151,7 +219,9 @@ impl Job<'_> {
                 self.open_plan(own)
                     .map_or(Ok(()), |problem| Err(problem.into()))
             }
-            (Stage::CheckVolumes, _) => {
+            (Stage::CheckVolumeChange, _) => self.mark_volumes(),
+            (Stage::ReplaceVolumes, _) => self.replace_volumes(),
+            (Stage::CheckVolumes, _) if self.due().is_empty() => {
                 let servers = release.servers();
                 let doomed = servers
                     .all
@@ -173,14 +243,7 @@ impl Job<'_> {
             }
             (Stage::DiscardStranded, _) => {
                 let stranded = release.servers().stranded();
-                let preview = |request: &Request| {
-                    let planning = runner::plan_once(
-                        &mut World::<Members>::new(&self.process),
-                        &self.operation(request.clone()),
-                    );
-                    planning.map_err(|interrupted| Failure::Crash(interrupted.why))
-                };
-                let claims = dispensable(&stranded, preview, |_| {})?;
+                let claims = dispensable(&stranded, |request| self.preview(request), |_| {})?;
                 self.rebuilt.replace(claims.keys().cloned().collect());
                 if claims.is_empty() {
                     Ok(())

@@ -49,8 +49,12 @@ fn asks(family: &Family) -> Vec<Ask> {
         .into_iter()
         .chain(rebuilds)
         .chain((family.kind == Kind::Elected).then_some(Ask::Action(Action::RecoverControllers)))
-        .chain([Ask::Heal, Ask::Stop, Ask::Upgrade(None)])
+        .chain([Ask::Heal, Ask::Stop, Ask::Upgrade(None), replacement()])
         .collect()
+}
+
+fn replacement() -> Ask {
+    Ask::Upgrade(Some(("/replaceVolumes".to_owned(), json!(true))))
 }
 
 /// Does what a refusal advises, and returns what to ask for next, if anything.
@@ -244,6 +248,26 @@ fn an_action_and_an_upgrade_never_interleave_whichever_stage_the_other_has_reach
         }
     }
     cases.finish(2000);
+}
+
+#[test]
+fn a_replacement_of_all_volumes_resumes_wherever_its_job_is_killed() {
+    let mut cases = Cases::default();
+    for family in FAMILIES.iter().filter(|family| family.size > 1) {
+        for requests in (0..600).step_by(7) {
+            cases.run(&format!("{} {requests}", family.name), || {
+                let release = Release::new(family, State::Healthy, None, true).unwrap();
+                let claims =
+                    || Vec::from_iter(release.servers().all.iter().map(servers::Server::claim));
+                let old = claims();
+                release.kill_after(requests);
+                insist(&release, replacement());
+                assert!(claims().iter().zip(&old).all(|(new, old)| new != old));
+                assert!(release.servers().is_serving());
+            });
+        }
+    }
+    cases.finish(300);
 }
 
 #[test]

@@ -166,8 +166,7 @@ impl Release {
         leftover: Option<&str>,
         is_busy: bool,
     ) -> Option<Self> {
-        let mut values =
-            json!({"brokers": {}, "scaleIn": {}, "shards": {}, "recovery": {}, "stopped": false});
+        let mut values = json!({"brokers": {}, "scaleIn": {}, "shards": {}, "recovery": {}, "stopped": false, "replaceVolumes": false});
         for field in consent::fields(family.chart) {
             let (group, name) = field.path.split_once('.').unwrap();
             values[group][name] = json!(false);

@@ -5,23 +5,34 @@ use std::collections::BTreeSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 
 use crate::objects::Object;
-use crate::rollout::Rollout;
+use crate::rollout::{Rollout, Workload};
 use crate::snapshot::Snapshot;
 use crate::steps::{DRAINED, Kind, Target};
 
-/// The PVCs of the desired StatefulSets, each with whether the revision removes its pod and asks to delete it.
+/// The PVCs of the desired StatefulSets, each between its StatefulSet and its ordinal.
+pub fn of_members<'a>(
+    rollout: &'a Rollout,
+    live: &'a Snapshot,
+) -> impl Iterator<Item = (&'a Workload, &'a PersistentVolumeClaim, usize)> {
+    live.claims.iter().filter_map(|claim| {
+        rollout.workloads.iter().find_map(|workload| {
+            Some((
+                workload,
+                claim,
+                claim.ordinal(&format!("data-{}", workload.name))?,
+            ))
+        })
+    })
+}
+
+/// The same PVCs, each with whether the revision removes its pod and asks to delete it.
 fn own<'a>(
     rollout: &'a Rollout,
     live: &'a Snapshot,
 ) -> impl Iterator<Item = (&'a PersistentVolumeClaim, bool)> {
-    live.claims.iter().filter_map(|claim| {
-        rollout.workloads.iter().find_map(|workload| {
-            let ordinal = claim.ordinal(&format!("data-{}", workload.name))?;
-            Some((
-                claim,
-                rollout.storage(workload)["onScaleIn"] == "Delete" && ordinal >= workload.replicas,
-            ))
-        })
+    of_members(rollout, live).map(|(workload, claim, ordinal)| {
+        let is_deleted = rollout.storage(workload)["onScaleIn"] == "Delete";
+        (claim, is_deleted && ordinal >= workload.replicas)
     })
 }
 

@@ -21,7 +21,7 @@ const DRAINED: &str = "midships/drained";
 const HOOK_KINDS: [&str; 5] = ["ConfigMap", "ServiceAccount", "Role", "Job", "Secret"];
 
 /// A revision with these shards of `replicas` pods each, whose PVCs are deleted at a scale-in.
-fn revision(shards: usize, replicas: usize, rendering: &Value) -> Rollout {
+pub fn revision(shards: usize, replicas: usize, rendering: &Value) -> Rollout {
     let desired = parse(json!({
         "format": 1, "chart": "redis-cluster", "chartVersion": "0.3.0", "release": "r", "namespace": "shop", "fullName": "r",
         "templates": {"server": "new"}, "values": {"hook": {"image": 1}, "persistence": {"storage": {"onScaleIn": "Delete"}}},
@@ -37,13 +37,13 @@ fn revision(shards: usize, replicas: usize, rendering: &Value) -> Rollout {
     )
 }
 
-fn before(mut rollout: Rollout) -> Rollout {
+pub fn before(mut rollout: Rollout) -> Rollout {
     rollout.applied.insert(Applied::default()).desired = Some(rollout.desired.clone());
     rollout
 }
 
 /// Shards that Helm has installed, each with a Service, and with running pods on bound PVCs. All must survive.
-fn running(shards: usize, replicas: usize) -> Cluster {
+pub fn running(shards: usize, replicas: usize) -> Cluster {
     let mut cluster = Cluster::default();
     let live = &mut cluster.live;
     live.owners = vec![
@@ -77,7 +77,7 @@ fn running(shards: usize, replicas: usize) -> Cluster {
 }
 
 /// Runs a stage through the crash harness, and then once without faults. It must have these steps and delete these objects.
-fn run(
+pub fn run(
     stage: Stage,
     rollout: &Rollout,
     mut start: Cluster,

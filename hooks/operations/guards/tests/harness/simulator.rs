@@ -155,10 +155,9 @@ impl Simulation for Cluster {
             }
             Command::Edit(target) => {
                 if let Some(metadata) = self.metadata(&target.uid) {
-                    metadata
-                        .labels
-                        .get_or_insert_default()
-                        .extend(target.labels.clone());
+                    let labels = metadata.labels.get_or_insert_default();
+                    labels.retain(|key, _| !target.removed_labels.contains(key));
+                    labels.extend(target.labels.clone());
                     let annotations = metadata.annotations.get_or_insert_default();
                     annotations.retain(|key, _| !target.annotations.contains_key(key));
                     annotations.extend(

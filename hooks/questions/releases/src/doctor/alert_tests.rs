@@ -63,6 +63,7 @@ const FINDINGS: &[(&[&str], Kind)] = &[
     (&["MemoryAlarm"], Kind::MemoryFull),
     (&["MemoryHigh"], Kind::MemoryHigh),
     (&["DiskAlarm"], Kind::DiskFull),
+    (&["VolumeFullSoon"], Kind::DiskFullSoon),
     (&["VolumeFillingUp"], Kind::DiskFilling),
     (
         &["ConnectionsHigh", "FileDescriptorsHigh"],

@@ -71,6 +71,10 @@ kinds! {
     SecretMissing,       "secret-missing",       Warning,  Drift,   "A Secret is missing",                  "缺少 Secret";
     CertificateInvalid,  "certificate-invalid",  Critical, Other,   "The TLS certificate is not valid",     "TLS 证书无效";
     DiskFull,            "disk-full",            Critical, Other,   "A disk is full",                       "磁盘已满";
+    VolumeReadOnly,      "volume-read-only",     Warning,  Cause,   "A volume is read-only",                "存储卷为只读";
+    VolumePermissions,   "volume-permissions",   Warning,  Cause,   "A server may not access its files",    "服务器无权访问其文件";
+    MetadataDamaged,     "metadata-damaged",     Warning,  Cause,   "A server's metadata is damaged",       "服务器的元数据已损坏";
+    FilesDeleted,        "files-deleted",        Warning,  Other,   "A server's data files were deleted",   "服务器的数据文件已被删除";
     DataDamaged,         "data-damaged",         Warning,  Cause,   "A server's data is damaged",           "服务器的数据已损坏";
     PodNotStarting,      "pod-not-starting",     Warning,  Cause,   "A pod cannot start",                   "Pod 无法启动";
     VolumeLost,          "volume-lost",          Warning,  Cause,   "A server has lost its volume",         "服务器丢失了存储卷";
@@ -115,6 +119,7 @@ kinds! {
     QueueFull,           "queue-full",           Warning,  Other,   "A queue is full",                      "队列已满";
     MessagesUnroutable,  "messages-unroutable",  Warning,  Other,   "Unroutable messages are dropped",      "无法路由的消息被丢弃";
     ShovelStopped,       "shovel-stopped",       Warning,  Other,   "A shovel is not running",              "Shovel 未在运行";
+    DiskFullSoon,        "disk-full-soon",       Warning,  Other,   "A disk will stop writes soon",         "磁盘即将导致写入停止";
     DiskFilling,         "disk-filling",         Warning,  Other,   "A disk is filling up",                 "磁盘即将写满";
     MemoryHigh,          "memory-high",          Warning,  Other,   "Memory use is high",                   "内存使用率高";
     ConnectionsHigh,     "connections-high",     Warning,  Other,   "Connections are near their limit",     "连接数接近上限";
@@ -139,6 +144,7 @@ kinds! {
     LongStop,            "long-stop",            Warning,  Other,   "A start will drop messages",           "启动时将丢弃部分消息";
     Stopped,             "stopped",              Notice,   Other,   "The release is stopped",               "Release 已停止";
     OperationRunning,    "operation-running",    Notice,   Other,   "An operation is running",              "有操作正在运行";
+    VolumeOutdated,      "volume-outdated",      Notice,   Other,   "A PVC differs from the values",        "PVC 与配置值不一致";
     AgentOutdated,       "agent-outdated",       Notice,   Pending, "Pods run an older agent image",        "Pod 使用旧的 Agent 镜像";
     VersionUnmaintained, "version-unmaintained", Notice,   Other,   "The version is not maintained",        "该版本已不再维护";
 }

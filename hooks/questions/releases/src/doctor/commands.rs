@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use kube::ResourceExt;
-use midships_client_kubernetes::Selection;
+use midships_client_kubernetes::nodes::data_claim;
+use midships_client_kubernetes::{Claim, Selection};
 use midships_model::fields::quantity::thousandths;
 use midships_model::model::release_reference;
 
@@ -246,8 +247,14 @@ impl Observation {
 
     /// Doubles a quantity in the values.
     pub fn double(&self, advice: &str, field: &str) -> Remedy {
+        self.double_from(advice, field, None)
+    }
+
+    /// Doubles the larger of a quantity in the values and the `actual` one.
+    fn double_from(&self, advice: &str, field: &str, actual: Option<u64>) -> Remedy {
         let bytes = thousandths(self.text(&format!("/{}", field.replace('.', "/"))))
-            .map(|amount| amount / 1000);
+            .map(|amount| amount / 1000)
+            .max(actual.map(u128::from));
         match bytes.map(|bytes| (2 * bytes).div_ceil(1 << 20)) {
             Some(mebibytes) if mebibytes % 1024 == 0 => {
                 self.set_value(advice, field, &format!("{}Gi", mebibytes / 1024))
@@ -257,10 +264,17 @@ impl Observation {
         }
     }
 
-    /// Makes room on the data volume of a pod. `section` has its `storage` values.
-    pub fn expand(&self, section: &str, pod: &str) -> Remedy {
+    /// Makes room on the data volume of a pod, which a resizer may have grown already.
+    pub fn expand(&self, pod: &str) -> Remedy {
+        let section = self.section(pod);
         if self.text(&format!("/{section}/storage/mode")) == "StorageClass" {
-            self.double("Expand the volumes.", &format!("{section}.storage.size"))
+            let actual =
+                data_claim(pod, &self.claims).and_then(|it| Claim::from(it.clone()).requested);
+            self.double_from(
+                "Expand the volumes.",
+                &format!("{section}.storage.size"),
+                actual,
+            )
         } else {
             Remedy::inspect(
                 "The data is on the node's own disk. Free space there.",

@@ -1,14 +1,15 @@
-//! Findings about containers that have crashed, and about damaged data files.
+//! Findings about containers that have crashed, and about volumes that keep a server from starting.
 
 use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use midships_client_kubernetes::fields::data_mount;
 
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::{Observation, set_of};
-use crate::api::labelled;
-use crate::details::has_condition;
+use super::observation::Observation;
+use super::start_failure::Cause;
+use crate::details::{has_condition, running_containers};
 
 /// How long a crash remains a finding.
 const MEMORY: SignedDuration = SignedDuration::from_hours(1);
@@ -20,7 +21,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> 
     let mut explained = Vec::new();
     for pod in &seen.pods {
         let name = pod.name_any();
-        if let Some(line) = seen.unready.get(&name).and_then(|it| it.damage.as_ref()) {
+        if let Some((cause, line)) = seen.unready.get(&name).and_then(|it| it.failure.as_ref()) {
             let said: String = line
                 .split(". ")
                 .next()
@@ -28,11 +29,8 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> 
                 .chars()
                 .take(300)
                 .collect();
-            found.add(
-                Kind::DataDamaged,
-                format!("pod {name}: {said}"),
-                repair(seen, pod, line),
-            );
+            let (kind, remedy) = repair(seen, pod, *cause, line);
+            found.add(kind, format!("pod {name}: {said}"), remedy);
             explained.push(name);
         } else if has_condition(pod, "Ready") {
             recent_crashes(seen, pod, found);
@@ -80,35 +78,112 @@ fn recent_crashes(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
     }
 }
 
-fn repair(seen: &Observation, pod: &Pod, line: &str) -> Remedy {
+fn repair(seen: &Observation, pod: &Pod, cause: Cause, line: &str) -> (Kind, Remedy) {
     let name = pod.name_any();
-    let group = |pod: &Pod| {
-        labelled(&pod.metadata, "midships/group")
-            .unwrap_or(set_of(pod))
-            .to_owned()
+    let rebuild = || {
+        seen.has_ready_peer(&name).then(|| {
+            Remedy::fix(
+                "Replace its volume from its peers. The Job refuses, and names the data, if that would lose any.",
+                seen.cli("rebuild", &name),
+            )
+        })
     };
-    let has_peer = seen
-        .pods
-        .iter()
-        .any(|peer| group(peer) == group(pod) && has_condition(peer, "Ready"));
-    if has_peer {
-        return Remedy::fix(
-            "Replace its volume from its peers. The Job refuses, and names the data, if that would lose any.",
-            seen.cli("rebuild", &name),
-        );
-    }
-    // The name comes from a log, so it must be harmless in a shell.
-    let is_plain = |file: &&str| {
-        file.starts_with("/data/")
-            && file
-                .chars()
-                .all(|it| it.is_ascii_alphanumeric() || "/.-".contains(it))
-    };
-    match line.split_once(" is corrupt at byte ").map(|(file, _)| file).filter(is_plain) {
-        Some(file) => Remedy::fix(
-            "No other pod has the data. Restore a backup, or run this to keep a copy of the file and DISCARD all writes after the damage.",
-            seen.exec(&name, "server", &format!("sh -c '. /scripts/server.sh && cp {file} {file}.before && echo y | \"$check\" --fix {file}'")),
+    match cause {
+        Cause::Full => (Kind::DiskFull, seen.expand(&name)),
+        Cause::ReadOnly => (
+            Kind::VolumeReadOnly,
+            Remedy::fix(
+                "Keep the volume. A file system becomes read-only after I/O errors, so check the storage, then mount it again.",
+                seen.kubectl(&format!("delete pod {name}")),
+            ),
         ),
-        None => seen.read_log("No other pod has the data. Repair or remove the file that its log names, or restore a backup.", &name),
+        Cause::Permissions => (Kind::VolumePermissions, permissions(seen, pod)),
+        Cause::Metadata => {
+            let advice = "The data may be intact, so keep the volume. Restore the file that the log names from a snapshot of the volume.";
+            (
+                Kind::MetadataDamaged,
+                rebuild().unwrap_or_else(|| seen.read_log(advice, &name)),
+            )
+        }
+        Cause::Data => (
+            Kind::DataDamaged,
+            rebuild().unwrap_or_else(|| salvage(seen, &name, line)),
+        ),
     }
+}
+
+fn permissions(seen: &Observation, pod: &Pod) -> Remedy {
+    let (name, running) = (pod.name_any(), running_containers(pod));
+    let context = pod
+        .spec
+        .as_ref()
+        .and_then(|spec| spec.security_context.as_ref());
+    let user = context
+        .and_then(|it| it.run_as_user)
+        .map(|id| format!(" ({id})"));
+    let advice = format!(
+        "The data is intact, so keep the volume. Give the pod's user{} access to all files; change a wrong owner on the storage server.",
+        user.unwrap_or_default()
+    );
+    match data_mount(pod).filter(|(container, _)| running.iter().any(|it| it == container)) {
+        Some((container, path)) => Remedy::fix(
+            advice,
+            seen.exec(&name, container, &format!("chmod -R u+rwX {path}")),
+        ),
+        None => Remedy::inspect(advice, seen.kubectl(&format!("describe pvc data-{name}"))),
+    }
+}
+
+/// The repair of the only copy, which keeps what can still be read.
+fn salvage(seen: &Observation, pod: &str, line: &str) -> Remedy {
+    // The words come from a log, so they must be harmless in a shell.
+    let is_plain = |word: &&str| {
+        word.chars()
+            .all(|it| it.is_ascii_alphanumeric() || "/.-".contains(it))
+    };
+    let words: Vec<_> = line.split(' ').collect();
+    let file = words
+        .iter()
+        .copied()
+        .find(|word| word.starts_with("/data/"))
+        .filter(is_plain);
+    let size = words
+        .iter()
+        .rev()
+        .nth(1)
+        .and_then(|word| word.parse::<u64>().ok());
+    let (container, loss, script) = match (file, size) {
+        (Some(file), _) if line.contains(" is corrupt at byte ") => (
+            "server",
+            "keep a copy of the file and DISCARD all writes after the damage",
+            format!(
+                ". /scripts/server.sh && cp {file} {file}.before && echo y | \"$check\" --fix {file}"
+            ),
+        ),
+        (Some(file), _) if file.starts_with("/data/appendonlydir/") => (
+            "server",
+            "start WITHOUT the writes in that file",
+            format!(
+                "mv {file} {file}.before 2>/dev/null; rm /data/appendonlydir/appendonly.aof.manifest"
+            ),
+        ),
+        (Some(file), Some(size)) if line.contains(" is truncated to ") => (
+            "broker",
+            "start WITHOUT the messages that were cut off and those in later files",
+            format!("truncate -s {size} {file}"),
+        ),
+        (Some(file), _) if line.contains("the commit log file before ") => (
+            "broker",
+            "start WITHOUT the messages of the missing file",
+            format!("rm {file}"),
+        ),
+        _ => {
+            let advice = "No other pod has the data. Repair or remove the file that its log names, or restore a backup.";
+            return seen.read_log(advice, pod);
+        }
+    };
+    Remedy::fix(
+        format!("No other pod has the data. Restore a backup, or run this to {loss}."),
+        seen.exec(pod, container, &format!("sh -c '{script}'")),
+    )
 }

@@ -1,15 +1,23 @@
-//! Measures the data volumes of servers that do not report their size.
+//! Findings about the data volumes, from what only the pods can tell.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use midships_actions::deleted_files;
 use midships_client_kubernetes::Client;
+use midships_client_kubernetes::fields::data_mount;
+use midships_client_kubernetes::growth::REPLACE_ANNOTATION;
+use midships_client_kubernetes::nodes::data_claim;
+use midships_model::fields::Bytes;
 use midships_model::monitoring::common::CommonThresholds;
+use midships_model::monitoring::forecast::Forecast;
 
 use super::catalog::Kind;
-use super::finding::Diagnosis;
+use super::finding::{Diagnosis, Remedy};
+use super::forecast;
 use super::observation::Observation;
 use crate::api::{Refusal, Result};
 use crate::details::running_containers;
@@ -18,109 +26,218 @@ const AT_ONCE: usize = 16;
 const TIMEOUT: Duration = Duration::from_secs(8);
 /// With less free space than this, in KiB, writes fail.
 const FULL: u64 = 1024;
+/// Above this usage, in percent, a broker rejects messages whatever its configuration says.
+const BROKER_FULL: u32 = 90;
+/// The files in which the start scripts record the usage.
+const HISTORIES: &str =
+    "/run/redis/volume-usage /run/midships/volume-usage /var/rocketmq/volume-usage";
 
-/// The used and the available KiB of a pod's data volume.
-pub(super) type Usage = (String, Result<(u64, u64)>);
+/// A pod's data volume. Sizes are in KiB.
+#[derive(Debug, Default)]
+pub(super) struct Disk {
+    pub used: u64,
+    pub available: u64,
+    /// Times in seconds with the usage, up to the present.
+    pub history: Vec<(u64, u64)>,
+    /// The deleted data files that the server has open.
+    pub deleted: BTreeSet<String>,
+}
 
-/// Runs `df` in each running server and Sentinel.
+/// A pod and its volume.
+pub(super) type Usage = (String, Result<Disk>);
+
+/// Reads the volume of each running server and Sentinel.
 pub(super) async fn measure(client: Option<Client>, seen: &Observation) -> Vec<Usage> {
     let Some(client) = client else {
         return Vec::new();
     };
-    let pods = seen
-        .pods_of("server")
-        .chain(seen.pods_of("sentinel"))
-        .filter(|pod| seen.dead_node(pod).is_none());
-    let measures = pods
-        .filter_map(data_mount)
-        .map(async |(pod, container, path)| {
-            let output = client
-                .exec(
-                    &pod,
-                    container,
-                    &["df", "-Pk", path].map(str::to_owned),
-                    TIMEOUT,
-                )
-                .await;
-            let unreadable = || Refusal::unusable(format!("pod {pod}: df gave no result"));
-            let usage = output
-                .map_err(Refusal::from)
-                .and_then(|output| parse(&output.stdout).ok_or_else(unreadable));
-            (pod, usage)
-        });
+    let pods = ["server", "sentinel", "broker"]
+        .into_iter()
+        .flat_map(|it| seen.pods_of(it));
+    let pods = pods.filter(|pod| seen.dead_node(pod).is_none());
+    let mounts = pods.filter_map(|pod| {
+        let (container, path) = data_mount(pod)?;
+        running_containers(pod)
+            .iter()
+            .any(|it| it == container)
+            .then_some((pod, container, path))
+    });
+    let measures = mounts.map(async |(pod, container, path)| {
+        (pod.name_any(), read(&client, pod, container, path).await)
+    });
     stream::iter(measures).buffered(AT_ONCE).collect().await
 }
 
-fn data_mount(pod: &Pod) -> Option<(String, &str, &str)> {
-    let running = running_containers(pod);
-    let container = pod
-        .spec
-        .as_ref()?
-        .containers
-        .first()
-        .filter(|container| running.contains(&container.name))?;
-    let mount = container
-        .volume_mounts
-        .as_ref()?
-        .iter()
-        .find(|mount| mount.name == "data")?;
-    Some((pod.name_any(), &container.name, &mount.mount_path))
+async fn read(client: &Client, pod: &Pod, container: &str, path: &str) -> Result<Disk> {
+    let script = format!(
+        "df -Pk {path} | tail -n 1; date +%s; cat {HISTORIES} 2>/dev/null; {}",
+        deleted_files::LIST
+    );
+    let (name, command) = (pod.name_any(), ["sh", "-c", &script].map(str::to_owned));
+    let output = client.exec(&name, container, &command, TIMEOUT).await?;
+    let mut disk = parse(&output.stdout, path)
+        .ok_or_else(|| Refusal::unusable(format!("pod {name}: df gave no result")))?;
+    if !disk.deleted.is_empty() {
+        // A server may delete a file just before it closes it.
+        let again = deleted_files::find(client, pod).await.unwrap_or_default();
+        disk.deleted.retain(|file| again.contains(file));
+    }
+    Ok(disk)
 }
 
 /// The name of the file system may contain blanks, so the columns are counted from the end.
-fn parse(output: &str) -> Option<(u64, u64)> {
-    let mut columns = output.lines().last()?.split_whitespace().rev().skip(2);
-    let available = columns.next()?.parse().ok()?;
-    Some((columns.next()?.parse().ok()?, available))
+fn parse(output: &str, path: &str) -> Option<Disk> {
+    let mut lines = output.lines();
+    let mut columns = lines.next()?.split_whitespace().rev().skip(2);
+    let (available, used) = (columns.next()?.parse().ok()?, columns.next()?.parse().ok()?);
+    let now = lines.next().and_then(|line| line.parse().ok());
+    let samples = lines.filter_map(|line| {
+        let (time, used) = line.split_once(' ')?;
+        time.parse().ok().zip(used.parse().ok())
+    });
+    Some(Disk {
+        used,
+        available,
+        history: samples.chain(now.map(|now| (now, used))).collect(),
+        deleted: deleted_files::parse(output, path),
+    })
+}
+
+/// The usage in percent above which a broker rejects messages.
+pub(super) fn broker_limit(seen: &Observation) -> u32 {
+    let configured = &seen.desired.values["brokers"]["configuration"]["diskSpaceWarningLevelRatio"];
+    let text = configured
+        .as_str()
+        .map_or_else(|| configured.to_string(), str::to_owned);
+    text.parse().unwrap_or(BROKER_FULL).min(BROKER_FULL)
 }
 
 pub(super) fn examine(seen: &Observation, usages: Vec<Usage>, found: &mut Diagnosis) {
-    let limit = seen.threshold("volumePercent", CommonThresholds::default().volume_percent);
     let mut failure = None;
     for (pod, usage) in usages {
         match usage {
-            Ok((used, available))
-                if available < FULL || used * 100 > limit * (used + available) =>
-            {
-                let is_sentinel = seen
-                    .pods_of("sentinel")
-                    .any(|sentinel| sentinel.name_any() == pod);
-                let remedy = seen.expand(
-                    if is_sentinel {
-                        "sentinels"
-                    } else {
-                        "persistence"
-                    },
-                    &pod,
-                );
-                let evidence = format!(
-                    "the volume of pod {pod} is {}% full, with {} MiB free",
-                    used * 100 / (used + available).max(1),
-                    available >> 10
-                );
-                found.add(
-                    if available < FULL {
-                        Kind::DiskFull
-                    } else {
-                        Kind::DiskFilling
-                    },
-                    evidence,
-                    remedy,
-                );
+            Ok(disk) => {
+                // A broker reports its own usage, with which it decides.
+                if seen.section(&pod) != "brokers" {
+                    usage_now(seen, &pod, &disk, found);
+                }
+                usage_soon(seen, &pod, &disk, found);
+                deleted(seen, &pod, &disk, found);
             }
-            Ok(_) => {}
             Err(refusal) => failure = failure.or(Some(refusal)),
         }
     }
     found.known("disk space", failure.map_or(Ok(()), Err));
 }
 
+fn usage_now(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis) {
+    let limit = seen.threshold("volumePercent", CommonThresholds::default().volume_percent);
+    let (used, available) = (disk.used, disk.available);
+    let kind = match available {
+        ..FULL => Kind::DiskFull,
+        _ if used * 100 > limit * (used + available) => Kind::DiskFilling,
+        _ => return,
+    };
+    let percent = used * 100 / (used + available).max(1);
+    let evidence = format!(
+        "the volume of pod {pod} is {percent}% full, with {} MiB free",
+        available >> 10
+    );
+    found.add(kind, evidence, seen.expand(pod));
+}
+
+fn usage_soon(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis) {
+    let capacity = disk.used + disk.available;
+    let limit = if seen.section(pod) == "brokers" {
+        capacity * u64::from(broker_limit(seen)) / 100
+    } else {
+        let reserve = Bytes(seen.text("/tuning/diskFreeLimit").to_owned()).mebibytes();
+        capacity.saturating_sub(reserve.unwrap_or(0) << 10)
+    };
+    let product = Forecast::of(&seen.desired.chart);
+    if let Some(seconds) = forecast::seconds_left(&disk.history, capacity, limit, product)
+        && disk.used + FULL < limit
+    {
+        let time = match seconds.div_ceil(60) {
+            minutes @ ..120 => format!("{minutes} min"),
+            minutes => format!("{} h", minutes / 60),
+        };
+        let evidence = format!(
+            "at the present rate, pod {pod} stops accepting writes in about {time}: it uses {} of at most {} MiB",
+            disk.used >> 10,
+            limit >> 10
+        );
+        found.add(Kind::DiskFullSoon, evidence, seen.expand(pod));
+    }
+}
+
+fn deleted(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis) {
+    for file in &disk.deleted {
+        let remedy = if seen.desired.chart.starts_with("redis") {
+            seen.reconcile(
+                "Do not restart it: its data is only in memory. Have it write its AOF again.",
+            )
+        } else if seen.has_ready_peer(pod) {
+            Remedy::fix(
+                "Do not restart it. Replace its volume from its peers.",
+                seen.cli("rebuild", pod),
+            )
+        } else {
+            seen.read_log(
+                "Do not restart it before its messages are consumed: no other pod has them.",
+                pod,
+            )
+        };
+        found.add(
+            Kind::FilesDeleted,
+            format!("pod {pod} still uses {file}, which was deleted"),
+            remedy,
+        );
+    }
+}
+
+/// Finds the PVCs that a replacement has not reached, or that a rollback has left in another StorageClass.
+pub(super) fn examine_claims(seen: &Observation, found: &mut Diagnosis) {
+    for pod in seen.pods.iter().map(ResourceExt::name_any) {
+        let Some(claim) = data_claim(&pod, &seen.claims) else {
+            continue;
+        };
+        let (name, section) = (claim.name_any(), seen.section(&pod));
+        let class = claim
+            .spec
+            .as_ref()
+            .and_then(|spec| spec.storage_class_name.as_deref());
+        let (class, wanted) = (
+            class.unwrap_or_default(),
+            seen.text(&format!("/{section}/storage/className")),
+        );
+        let (evidence, advice) = if !wanted.is_empty() && wanted.trim_start_matches('-') != class {
+            (
+                format!("PVC {name} has StorageClass {class:?} instead of {wanted:?}"),
+                "It works as it is. To move it, allow new PVCs.",
+            )
+        } else if claim.annotations().contains_key(REPLACE_ANNOTATION) {
+            (
+                format!("PVC {name} has not been replaced yet"),
+                "It works as it is. To replace it, deploy the values again.",
+            )
+        } else {
+            continue;
+        };
+        let remedy = seen.set_value(advice, &format!("{section}.storage.replaceVolumes"), "true");
+        found.add(Kind::VolumeOutdated, evidence, remedy);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     #[test]
-    fn the_columns_of_df_are_read() {
-        let output = "Filesystem 1024-blocks Used Available Capacity Mounted on\nnas:/a share 100 70 25 74% /data\n";
-        assert_eq!(super::parse(output), Some((70, 25)));
-        assert_eq!(super::parse(""), None);
+    fn the_columns_of_df_and_the_history_are_read() {
+        let output = "nas:/a share 100 70 25 74% /data\n500\n380 50\n440 \nl-wx 1 a a 64 7 -> /data/a.aof (deleted)\n";
+        let disk = super::parse(output, "/data").unwrap();
+        assert_eq!((disk.used, disk.available), (70, 25));
+        assert_eq!(disk.history, [(380, 50), (500, 70)]);
+        assert!(disk.deleted.contains("/data/a.aof"));
+        assert!(super::parse("", "/data").is_none());
     }
 }

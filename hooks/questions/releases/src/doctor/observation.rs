@@ -10,6 +10,7 @@ use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Secret};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::ResourceExt;
+use midships_client_kubernetes::fields::data_mount;
 use midships_client_kubernetes::logs::ContainerLog;
 use midships_client_kubernetes::nodes::{self, Stranded};
 use midships_client_kubernetes::place::input_of;
@@ -24,6 +25,7 @@ use serde_json::{Value, json};
 use super::finding::Diagnosis;
 use super::mounts::{self, Mount};
 use super::rendered::{self, Object};
+use super::start_failure::{self, Cause};
 use crate::access::{TLS_SECRET, items, text};
 use crate::api::{DynApi, Place, Refusal, Result, labelled, resources};
 use crate::details::{component_of, has_condition, running_containers};
@@ -32,6 +34,7 @@ use crate::details::{component_of, has_condition, running_containers};
 const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 /// How many unready pods are examined closely. The others usually have the same reason.
 const MAX_UNREADY: usize = 4;
+const PROBE_TIMEOUT: Duration = Duration::from_secs(6);
 /// What a pod's probe or log says while it waits for a hook to replace its lost data.
 const LOST_VOLUME: [&str; 3] = [
     "has not joined the cluster yet",
@@ -39,17 +42,6 @@ const LOST_VOLUME: [&str; 3] = [
     "has lost its data",
 ];
 
-/// What a server logs when it cannot load its files: the start script of Redis, Redis itself, and RocketMQ.
-const DAMAGED: [&str; 8] = [
-    " is corrupt at byte ",
-    "Bad file format reading the append only file",
-    "Short read or OOM loading DB",
-    "Wrong RDB checksum",
-    "Internal error in RDB reading",
-    "RDB CRC error",
-    "length not matched message store config",
-    "checkSelf error",
-];
 /// How many Secrets of declared users are read.
 const MAX_USERS: usize = 32;
 
@@ -71,14 +63,14 @@ pub(super) struct Helm {
 /// Why a pod that has started is not ready.
 #[derive(Debug, Default)]
 pub(super) struct Unready {
-    /// The output of its last failed probe.
+    /// The output of its failing probe.
     pub probe: Option<String>,
     /// Whether it waits for a hook to replace its lost data.
     pub has_lost_volume: bool,
     /// Whether it is a RocketMQ broker that waits for `recover-controllers`.
     pub is_held: bool,
-    /// The line of its log which says that its files are damaged.
-    pub damage: Option<String>,
+    /// Why it cannot use its volume, and the line of its log that says so.
+    pub failure: Option<(Cause, String)>,
 }
 
 /// The Kubernetes objects of a release. What could not be read is empty.
@@ -321,6 +313,35 @@ impl Observation {
             })
     }
 
+    /// The top-level section of the values that has a pod's `storage`.
+    pub fn section(&self, name: &str) -> &'static str {
+        let pod = self.pods.iter().find(|pod| pod.name_any() == name);
+        match pod.and_then(|pod| component_of(&pod.metadata)).as_deref() {
+            Some("sentinel") => "sentinels",
+            Some("broker") => "brokers",
+            Some("name-server") => "nameServers",
+            Some("controller") => "controllers",
+            _ => "persistence",
+        }
+    }
+
+    /// Whether another pod of its group is ready, and so may hold its data.
+    pub fn has_ready_peer(&self, name: &str) -> bool {
+        let group = |pod: &Pod| {
+            labelled(&pod.metadata, "midships/group")
+                .unwrap_or(set_of(pod))
+                .to_owned()
+        };
+        let own = self
+            .pods
+            .iter()
+            .find(|pod| pod.name_any() == name)
+            .map(group);
+        self.pods.iter().any(|peer| {
+            peer.name_any() != name && Some(group(peer)) == own && has_condition(peer, "Ready")
+        })
+    }
+
     /// Whether every pod exists and is ready.
     pub fn is_complete(&self) -> bool {
         let wanted = self
@@ -495,22 +516,59 @@ async fn applied_map_from_helm(api: &dyn DynApi, place: &Place, pods: &[Pod]) ->
     .ok()
 }
 
-/// The line in which the main container says that its files are damaged.
-async fn damage(client: &Client, pod: &Pod) -> Option<String> {
-    let main = &pod.spec.as_ref()?.containers.first()?.name;
+/// The lines of a container's last two logs, without their timestamps.
+async fn log_lines(client: &Client, pod: &Pod, container: &str) -> Vec<String> {
     let mut logs = ContainerLog::of(pod);
-    logs.retain(|log| log.container == *main);
+    logs.retain(|log| log.container == container);
     let texts = logs
         .iter()
-        .map(|log| client.log(log, 200, 1 << 18, Duration::from_secs(3)));
+        .map(|log| client.log(log, 1000, 1 << 20, Duration::from_secs(3)));
     let texts: Vec<_> = join_all(texts).await.into_iter().flatten().collect();
-    // The current log comes last, and a later line says more.
-    let mut lines = texts.iter().flat_map(|text| text.lines()).rev();
-    let line = lines.find(|line| {
-        line.ends_with(" is valid now") || DAMAGED.iter().any(|phrase| line.contains(phrase))
-    })?;
-    let (_timestamp, line) = line.split_once(' ')?;
-    (!line.ends_with(" is valid now")).then(|| line.to_owned())
+    let lines = texts.iter().flat_map(|text| text.lines());
+    lines
+        .filter_map(|line| Some(line.split_once(' ')?.1.to_owned()))
+        .collect()
+}
+
+/// Why the main container, or the agent of a RabbitMQ node, cannot use the data volume.
+async fn failure(client: &Client, pod: &Pod) -> Option<(Cause, String)> {
+    let (main, _) = data_mount(pod)?;
+    let logs = join_all([main, "agent"].map(|container| log_lines(client, pod, container))).await;
+    let causes = logs
+        .iter()
+        .filter_map(|lines| start_failure::of_log(lines.iter().map(String::as_str)));
+    causes.min()
+}
+
+/// Why a running container is not ready now. An Event may be minutes old, and lacks the response of an HTTP probe.
+async fn present_reason(client: &Client, pod: &Pod) -> Option<String> {
+    let mut statuses = pod.status.as_ref()?.container_statuses.iter().flatten();
+    let name = &statuses
+        .find(|it| {
+            !it.ready
+                && it
+                    .state
+                    .as_ref()
+                    .is_some_and(|state| state.running.is_some())
+        })?
+        .name;
+    let containers = &pod.spec.as_ref()?.containers;
+    // The agent logs each change of its status, which also explains why the server does not listen.
+    if containers.iter().any(|container| container.name == "agent") {
+        return log_lines(client, pod, "agent").await.pop();
+    }
+    let probe = containers
+        .iter()
+        .find(|it| it.name == *name)?
+        .readiness_probe
+        .as_ref()?;
+    let command = probe.exec.as_ref()?.command.as_ref()?;
+    let output = client
+        .exec(&pod.name_any(), name, command, PROBE_TIMEOUT)
+        .await
+        .ok()?;
+    let reason = format!("{} {}", output.stderr.trim(), output.stdout.trim());
+    (output.failure.is_some() && !reason.trim().is_empty()).then_some(reason)
 }
 
 async fn unready(client: &Client, pod: &Pod) -> Unready {
@@ -520,24 +578,24 @@ async fn unready(client: &Client, pod: &Pod) -> Unready {
             .iter()
             .map(|container| client.log_mentions(&name, container, &LOST_VOLUME)),
     );
-    let (events, logs, damage) = futures::join!(
+    let (events, logs, failure, reason) = futures::join!(
         client.events(pod.metadata.uid.as_deref().unwrap_or_default()),
         logs,
-        damage(client, pod)
+        failure(client, pod),
+        present_reason(client, pod)
     );
     let failed = events
         .unwrap_or_default()
         .into_iter()
         .filter(|event| event.reason.as_deref() == Some("Unhealthy"));
-    let probe = failed
-        .max_by_key(|event| event.last_timestamp.as_ref().map(|time| time.0))
-        .and_then(|event| event.message);
+    let last = failed.max_by_key(|event| event.last_timestamp.as_ref().map(|time| time.0));
+    let probe = reason.or_else(|| last?.message);
     let broker_logs = async |phrase| {
         component_of(&pod.metadata).as_deref() == Some("broker")
             && client.log_mentions(&name, "broker", &[phrase]).await
     };
     Unready {
-        damage,
+        failure,
         is_held: broker_logs("waiting to be registered with the controllers").await
             && !broker_logs("registering with the controllers").await,
         has_lost_volume: logs.contains(&true)

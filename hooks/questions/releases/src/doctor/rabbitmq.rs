@@ -119,7 +119,7 @@ fn member(seen: &Observation, node: &Member, found: &mut Diagnosis) {
             "pod {pod} has {} MiB free; its disk alarm blocks all publishers",
             mebibytes(node.free_disk_bytes)
         );
-        found.add(Kind::DiskFull, evidence, seen.expand("persistence", pod));
+        found.add(Kind::DiskFull, evidence, seen.expand(pod));
     }
     if node.state == "maintenance"
         && !found.has(Kind::OperationRunning)

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use midships_client_kubernetes::nodes::data_claim;
 use midships_engine::journal::hash;
 use midships_model::redis::replication::Role;
 use midships_model::redis::settings::field;
 use midships_model::{redis, redis_cluster};
 use midships_operations_redis::configure_servers::enforced_settings;
-use midships_operations_redis::{Desired, spelling};
+use midships_operations_redis::{Desired, readiness, spelling};
 use serde_json::Value;
 
 use super::catalog::Kind;
@@ -21,9 +22,11 @@ use crate::api::Result;
 
 /// Operations also use this setting to stop writes, so no Job resets it without knowing why it is set.
 const MIN_REPLICAS: &str = "min-replicas-to-write";
+const PRIORITY: &str = "replica-priority";
 
 /// The settings that servers should have.
 pub(super) struct Wanted {
+    desired: Desired,
     /// Those that `reconcile` restores.
     enforced: BTreeMap<String, String>,
     /// Those that only a start or a person sets.
@@ -59,7 +62,11 @@ impl Wanted {
                 .entry(MIN_REPLICAS.to_owned())
                 .or_insert_with(|| "0".to_owned());
         }
-        Ok(Self { enforced, others })
+        Ok(Self {
+            desired,
+            enforced,
+            others,
+        })
     }
 
     pub fn names(&self) -> Vec<String> {
@@ -67,7 +74,33 @@ impl Wanted {
             .keys()
             .chain(self.others.keys())
             .cloned()
+            .chain([PRIORITY.to_owned()])
             .collect()
+    }
+}
+
+/// Finds the settings that keep a server from being ready.
+fn unready(seen: &Observation, wanted: &Wanted, reports: &Reports, found: &mut Diagnosis) {
+    for (pod, inspection) in &reports.servers {
+        let is_leaving = data_claim(pod, &seen.claims)
+            .is_some_and(|it| it.metadata.deletion_timestamp.is_some());
+        let Some(inspection) = inspection
+            .as_ref()
+            .ok()
+            .filter(|_| !seen.is_ready(pod) && !is_leaving)
+        else {
+            continue;
+        };
+        for (name, value) in readiness::settings(&wanted.desired, &inspection.information) {
+            if let Some(live) = inspection.settings.get(&name)
+                && readiness::is_obstacle(&name, &value, live)
+            {
+                let evidence = format!(
+                    "pod {pod} is not ready, because it has {name} {live:?} instead of {value:?}"
+                );
+                found.add_fix(Kind::ServerDrift, evidence, seen.reconcile(UNDO));
+            }
+        }
     }
 }
 
@@ -106,6 +139,7 @@ pub(super) fn examine(
             found.add_fix(Kind::ServerDrift, evidence, remedy);
         }
     }
+    unready(seen, wanted, reports, found);
     quorum(seen, reports, found);
 }
 

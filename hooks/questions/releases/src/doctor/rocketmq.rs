@@ -15,14 +15,13 @@ use midships_questions_rocketmq::{Clusters, Groups, Offsets, Scope};
 
 use super::catalog::Kind;
 use super::commands::quote;
+use super::disks;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use crate::access::Access;
 use crate::api::{Result, labelled};
 use crate::families::rocketmq::{cluster_name, connect};
 
-/// The default of `diskSpaceWarningLevelRatio`, above which a broker rejects messages.
-const FULL_PERCENT: f64 = 90.0;
 /// Master and replica are sampled at different times, so a busy replica always shows a small lag.
 const LAG_BYTES: i64 = 64 << 20;
 /// Consumers commit their offsets every five seconds.
@@ -119,16 +118,11 @@ fn disk(seen: &Observation, broker: &BrokerState, found: &mut Diagnosis) {
     let Some(percent) = broker.disk_used.map(|ratio| 100.0 * ratio) else {
         return;
     };
-    let configured = &seen.desired.values["brokers"]["configuration"]["diskSpaceWarningLevelRatio"];
-    let full = configured
-        .as_f64()
-        .or_else(|| configured.as_str()?.parse().ok())
-        .unwrap_or(FULL_PERCENT)
-        .min(FULL_PERCENT);
+    let full = f64::from(disks::broker_limit(seen));
     let filling =
         u32::try_from(seen.threshold("volumePercent", Thresholds::default().common.volume_percent))
             .unwrap_or(100);
-    let (pod, remedy) = (&broker.address, seen.expand("brokers", &broker.address));
+    let (pod, remedy) = (&broker.address, seen.expand(&broker.address));
     if percent > full + 0.5 {
         found.add(Kind::DiskFull, format!("the disk of pod {pod} is {percent:.0}% full, and it rejects messages above {full:.0}%"), remedy);
     } else if percent > f64::from(filling) {

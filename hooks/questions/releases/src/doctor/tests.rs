@@ -14,6 +14,7 @@ use super::catalog::Kind;
 use super::fixtures::{healthy, ids, sentinel, typed};
 use super::observation::{Helm, Observation, Unready};
 use super::redis_inspection::Inspection;
+use super::start_failure::Cause;
 use super::*;
 
 fn judged(seen: &Observation, servers: impl FnOnce(&mut Diagnosis)) -> Diagnosis {
@@ -532,8 +533,11 @@ fn damaged_data_leads_to_a_rebuild_or_to_the_repair_of_the_only_copy() {
     let damaged = |mut seen: Observation, file: &str| {
         set_conditions(&mut seen, 0, "False");
         let unready = Unready {
-            damage: Some(format!(
-                "{file} is corrupt at byte 9 of 99, and valid writes follow. The file is unchanged."
+            failure: Some((
+                Cause::Data,
+                format!(
+                    "{file} is corrupt at byte 9 of 99, and valid writes follow. The file is unchanged."
+                ),
             )),
             ..Unready::default()
         };
@@ -547,6 +551,41 @@ fn damaged_data_leads_to_a_rebuild_or_to_the_repair_of_the_only_copy() {
     assert!(damaged(sentinel(), "/data/a.aof").contains("rebuild r r-redis-sentinel-server-0"));
     assert!(damaged(single(), "/data/a.aof").contains("--fix /data/a.aof"));
     assert!(damaged(single(), "/data/';reboot;'").contains(" logs "));
+}
+
+#[test]
+fn only_damaged_data_leads_to_giving_up_anything_of_the_only_copy() {
+    for (cause, id) in [
+        (Cause::Full, "disk-full"),
+        (Cause::ReadOnly, "volume-read-only"),
+        (Cause::Permissions, "volume-permissions"),
+        (Cause::Metadata, "metadata-damaged"),
+    ] {
+        let storage = json!({"persistence": {"storage": {"mode": "StorageClass", "size": "1Gi"}}});
+        let mut seen = healthy("redis", storage, &[("server", "server", 1)]);
+        set_conditions(&mut seen, 0, "False");
+        let pod = seen.pods[0].metadata.name.clone().unwrap();
+        let request = json!({"resources": {"requests": {"storage": "3Gi"}}});
+        seen.claims.push(typed(
+            json!({"metadata": {"name": format!("data-{pod}")}, "spec": request}),
+        ));
+        let failure = Some((cause, "/data/a.aof".to_owned()));
+        seen.unready.insert(
+            pod,
+            Unready {
+                failure,
+                ..Unready::default()
+            },
+        );
+        let finding = judged(&seen, |_| ()).findings.remove(0);
+        assert_eq!(finding.id, id);
+        let text = finding.to_string().to_lowercase();
+        assert!(
+            !text.contains("rebuild") && !text.contains("discard"),
+            "{text}"
+        );
+        assert_eq!(text.contains("storage.size=6gi"), cause == Cause::Full);
+    }
 }
 
 #[test]

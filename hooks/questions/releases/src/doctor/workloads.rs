@@ -77,7 +77,12 @@ fn unblock(seen: &Observation, blocker: &diagnosis::Finding) -> Remedy {
     } else if ["CrashLoopBackOff", "Error"].contains(&blocker.reason.as_str())
         && !blocker.is_ordered_restart()
     {
-        seen.read_log("Its log gives the cause. Undo the last change of the values, or if its volume is damaged, use `rebuild`.", name)
+        let volume = if seen.has_ready_peer(name) {
+            "If it points to the volume, `rebuild` refills that from the other pods, and refuses to lose data."
+        } else {
+            "Keep its volume: no other ready pod has the data."
+        };
+        seen.read_log(&format!("The cause is unknown. Read its log, and undo the last change of the values. {volume}"), name)
     } else {
         Remedy::inspect(
             advice,

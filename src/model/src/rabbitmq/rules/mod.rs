@@ -117,6 +117,7 @@ pub(super) const RULES: &[Rule<Values>] = &[
     rule!(Spec {
         sections: &[
             "commonLabels",
+            "persistence.storage.labels",
             "server.pod.labels",
             "metrics.serviceMonitor.labels",
             "hook.labels",

@@ -8,7 +8,9 @@ use crate::rules::shared::{accepted, refused};
 use crate::rules::{Rule, Violation};
 
 /// Tag prefixes of the releases that the lists cover. Later releases can have more properties.
-const COVERED: [&str; 7] = ["4.", "5.0.", "5.1.", "5.2.", "5.3.", "5.4.0", "5.5.0"];
+const COVERED: [&str; 8] = [
+    "4.", "5.0.", "5.1.", "5.2.", "5.3.", "5.4.0", "5.5.0", "5.5.1",
+];
 
 /// The ID of the rule about misspelled keys.
 pub const KEY_IS_KNOWN: &str = "configuration-key-is-known";

@@ -40,6 +40,9 @@ pub const OWNED_VOLUMES: [&str; 10] = [
 pub(super) const LABELS_ARE_NOT_OWNED: Spec = Spec {
     sections: &[
         "commonLabels",
+        "nameServers.storage.labels",
+        "brokers.storage.labels",
+        "controllers.storage.labels",
         "nameServers.pod.labels",
         "brokers.pod.labels",
         "controllers.pod.labels",

@@ -27,6 +27,10 @@ raise_file_limit() {
 }
 
 raise_file_limit 2>/dev/null
+# shellcheck disable=SC1091
+. /etc/rabbitmq/volume.sh
+check_volume /var/lib/rabbitmq
+record_usage /var/lib/rabbitmq "$run/volume-usage"
 # The agent compares this with the version that wrote the data.
 printf %s "${RABBITMQ_VERSION:-}" >"$run/version"
 trap 'terminating=1' TERM INT

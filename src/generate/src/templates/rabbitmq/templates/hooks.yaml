@@ -1,6 +1,6 @@
 {{/* The hook Jobs that run operations before and after an install, upgrade or rollback, with their RBAC objects. */}}
 <% from "shared/macros" import hook_job %>
-<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods %>
+<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, volume_rules %>
 <% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, removals %>
 <# Every pod that a release can have. The values alone do not name the pods that a scale-in removes. #>
 <% macro pods(prefix="") %>
@@ -62,6 +62,7 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-agent"]
     verbs: [patch]
+<< volume_rules(phase, [("persistence", "true")], pods(), pods("data-")) >>
 << guard_rules(phase, pods(), "true") >>
 << bound(phase, needs) >>
 ---

@@ -6,6 +6,7 @@ features:
   shovels: {{ has "rabbitmq_shovel_prometheus" .Values.plugins }}
 sizes:
   serverCount: {{ $nodes }}
+  reservedMebibytes: {{ include "rabbitmq.mebibytes" .Values.tuning.diskFreeLimit }}
   podCount: {{ $nodes }}
   memoryLimitMebibytes: {{ include "rabbitmq.mebibytes" .Values.server.resources.limits.memory }}
 {{- end }}

@@ -4,6 +4,8 @@
 # anew at once, no server has an address of another one that is right.
 
 nodes=/data/nodes.conf
+# Its last complete version.
+nodes_copy=/data/midships-nodes.conf
 # There when the others had forgotten the server as it stopped.
 forgotten=/data/midships-forgotten
 # The masters and slots that the time series module was last told of, as a digest.
@@ -80,12 +82,34 @@ others() {
   sed -n '/^[^ ]* [^ ]* [^ ]*myself/d; /^[^ ]* [^ ]* [^ ]*handshake/d; s/^\([0-9a-f]\{40\}\) .*$/\1/p'
 }
 
+is_complete_nodes_file() {
+  grep -q -s myself "$1" && grep -q -E '^vars currentEpoch [0-9]+ lastVoteEpoch [0-9]+$' "$1" && [ -z "$(tail -c 1 "$1" | tr -d '\000')" ]
+}
+
+# Keeps a copy of nodes.conf, which holds the server's identity and slots. A running server writes a damaged one again.
+copy_nodes_file() {
+  if ! is_complete_nodes_file "$nodes"; then
+    ask cluster saveconfig >/dev/null
+  elif [ "$(cat "$nodes")" != "$(cat "$nodes_copy" 2>/dev/null)" ]; then
+    { cp "$nodes" "$nodes_copy.$$" && is_complete_nodes_file "$nodes_copy.$$" && mv "$nodes_copy.$$" "$nodes_copy"; } 2>/dev/null ||
+      rm -f "$nodes_copy.$$"
+  fi
+}
+
+# Replaces a missing or damaged nodes.conf with its copy. Other servers correct what has changed since.
+restore_nodes_file() {
+  if is_complete_nodes_file "$nodes_copy" && ! is_complete_nodes_file "$nodes" && { [ ! -e "$nodes" ] || [ -r "$nodes" ]; }; then
+    cat "$nodes_copy" >"$nodes"
+    echo "restored $nodes from $nodes_copy"
+  fi
+}
+
 # Has a server that the others had forgotten begin as a new one: without what it had copied, since servers that begin with keys in slots
 # that nobody has, as far as they know, take these slots.
 begin_anew() {
   if [ -e "$forgotten" ]; then
     echo 'this server was removed from the cluster; deleting its replicated data and starting as a new node'
-    rm -f "$nodes"
+    rm -f "$nodes_copy" "$nodes"
     if has_append_only_file; then
       remove_append_only_file
     fi

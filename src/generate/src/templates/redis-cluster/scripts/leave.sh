@@ -79,6 +79,7 @@ is_forgotten() {
 
 [ ! -e /data/midships-standby ] || exit 0
 greet
+copy_nodes_file || true
 if [ -n "$(ask cluster nodes | slots_of_itself)" ]; then
   hand_over
 fi

@@ -83,16 +83,13 @@ has_gone() {
   ! kill -0 "$second" 2>/dev/null
 }
 
-# Takes away what servers read, and leaves copies of damaged files. Without its list, files in the directory are nobody's.
+# Removes the AOF, and leaves the copies of damaged files. While the renamed manifest exists, none is rebuilt from what remains.
 remove_append_only_file() {
   if [ -e "$manifest" ]; then
     mv "$manifest" "$manifest.replaced"
-    sed -n 's,^file \([^ ]*\) .*$,\1,p' "$manifest.replaced" | while read -r name; do
-      rm -f "appendonlydir/$name"
-    done
-    rm -f "$manifest.replaced"
   fi
-  rm -f "$single"
+  rm -f appendonlydir/*.aof appendonlydir/*.rdb
+  rm -f "$manifest.replaced" "$single"
 }
 
 # The number of databases needed to replay the AOF. A server with fewer ignores the failed SELECT and applies the following commands,
@@ -185,6 +182,7 @@ prepare_data() {
   if [ "$MIDSHIPS_KEEPS" = nothing ]; then
     return 0
   fi
+  await_sound_files aof_fault
   refuse_directory_of_newer
   refuse_unknown_format
   repair

@@ -47,6 +47,9 @@ case "$answer" in
     if [ -e /data/midships-awaiting-restore ]; then
       (. /scripts/users.sh && . /scripts/gate.sh && follow_gate) || true
     fi
+    if [ "$1" = alive ] && [ "${MIDSHIPS_KEEPS:-}" = append-only ]; then
+      (. /scripts/aof.sh && cd /data && rewrite_deleted_files) || true
+    fi
     if [ "$1" = alive ] && [ -e "$exporter_password" ]; then
       # Whatever becomes of metrics, the server lives.
       sh /scripts/exporter.sh || true
@@ -59,6 +62,7 @@ case "$answer" in
     touch "$run/answered" || true
     # A standby serves no clients. Its feeder reports whether it is up to date.
     [ ! -e /data/midships-standby ] || exit 0
+    copy_nodes_file || true
     if [ "$1" = alive ]; then
       refresh_time_series || true
       refresh_master_address || true
@@ -89,8 +93,9 @@ case "$answer" in
     if [ "$1" = ready ]; then
       state="$(ask info replication)"
       record "$state"
-      if lacks_data "$state"; then
-        echo 'this server has not finished syncing, or a majority of Sentinels has not confirmed it as the master' >&2
+      reason="$(why_unready "$state")"
+      if [ -n "$reason" ]; then
+        echo "$reason" >&2
         exit 1
       fi
     fi

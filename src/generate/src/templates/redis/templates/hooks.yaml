@@ -1,5 +1,5 @@
 <% from "shared/macros" import hook_job %>
-<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules %>
+<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules, volume_rules %>
 <% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, pinning_rules, removals %>
 <% macro pods(prefix, shards=none) %>
 <% if isCluster or isSentinel %>
@@ -132,6 +132,7 @@ rules:
 << claim_rules("sentinels", pods("data-")) >>
 <% endif %>
 <% endif %>
+<< volume_rules(phase, [("persistence", "true")] + ([("sentinels", "true")] if isSentinel else []), pods("", "(int $.Values.shards.count)"), pods("data-", "(int $.Values.shards.count)")) >>
 << guard_rules(phase, pods("", "(int $.Values.shards.count)")) >>
 <% if isCluster %>
 << pruning_rules(phase, sets(), "servers", "configuration") >>

@@ -2,6 +2,7 @@
 . /scripts/java.sh
 . /scripts/store.sh
 require_data_node nameServers
+check_volume /data
 
 configuration=/var/rocketmq/name-server.conf
 {

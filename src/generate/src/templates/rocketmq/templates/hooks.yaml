@@ -1,5 +1,5 @@
 <% from "shared/macros" import hook_job %>
-<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules %>
+<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules, volume_rules %>
 <% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, pinning_rules, removals %>
 <% macro brokers(before, after, is_elected="$.Values.controllers.enabled") %>
 <% filter helper("rbac", "brokerNames", "Every broker that a release can have, as a YAML list. The values alone do not name those that a scale-in removes.", prefix=before | expression, suffix=after | expression, isElected=is_elected) %>
@@ -23,6 +23,11 @@
       - {{ $.stem }}-{{ $number }}
       {{- end }}
 <% endfilter %>
+<%- endmacro %>
+<% macro servers(prefix) %>
+<< brokers(prefix, "-0") >>
+<< counted(prefix, "name-server", mostNameServers) >>
+<< counted(prefix, "controller", controller.most) >>
 <%- endmacro %>
 <% macro removed_sets() %>
       {{- if ne $.Values.nameServers.source "Own" }}
@@ -172,7 +177,7 @@ rules:
     verbs: [patch]
   {{- end }}
   {{- end }}
-<< node_loss_rule(brokers("data-", "-0") ~ "\n" ~ counted("data-", "name-server", mostNameServers) ~ "\n" ~ counted("data-", "controller", controller.most)) >>
+<< node_loss_rule(servers("data-")) >>
 << claim_rules("nameServers", counted("data-", "name-server", mostNameServers), '(eq $.Values.nameServers.source "Own")') >>
 << claim_rules("controllers", counted("data-", "controller", controller.most), "$.Values.controllers.enabled") >>
 <% endif %>
@@ -199,6 +204,8 @@ rules:
     resourceNames:
 << members >>
     verbs: [patch<% if phase == "after" %>, delete<% else %>{{ if $.midships.openShift }}, delete{{ end }}<% endif %>]
+<< volume_rules(phase, [("brokers", "$.Values.brokers.enabled"), ("nameServers", '(eq $.Values.nameServers.source "Own")'),
+  ("controllers", "$.Values.brokers.enabled $.Values.controllers.enabled")], servers(""), servers("data-")) >>
 << guard_rules(phase, brokers("", "-0") ~ "\n" ~ counted("", "name-server", mostNameServers), '$.Values.tls.secretName (eq (toString $.Values.outside.advertise) "LoadBalancer")') >>
 << pruning_rules(phase, members ~ "\n" ~ removed_sets() if phase == "before" else brokers("", ""), "broker", "brokers") >>
 << bound(phase, needs) >>

@@ -17,6 +17,8 @@ sizes:
   nameServerCount: {{ $nameServers }}
   controllerCount: {{ $controllers }}
   proxyCount: {{ $proxies }}
+  {{- $full := ternary (get .Values.brokers.configuration "diskSpaceWarningLevelRatio") "" .Values.brokers.enabled }}
+  reservedPercent: {{ sub 100 (int $full | default 90 | min 90) }}
   podCount: {{ add $brokers $nameServers $controllers $proxies }}
   memoryLimitMebibytes: {{ ternary (include "rocketmq.mebibytes" .Values.brokers.resources.limits.memory) 0 .Values.brokers.enabled }}
 {{- end }}

@@ -1,0 +1,163 @@
+"""Moves releases to another StorageClass and to smaller volumes, under load."""
+
+from __future__ import annotations
+
+import json
+import signal
+from typing import Any
+
+from .bed import merged, output, values_file
+from .chart_release import ChartRelease, Helm
+from .lanes import in_lanes
+from .load import Load
+from .member_operations import REDIS, act
+from .rabbitmq_release import RabbitMQ, declared
+from .redis_load import RedisLoad
+from .redis_release import CLUSTER, SENTINEL, RedisRelease
+from .release import Release
+from .sabotage import pod_processes
+from .trial import Trial, scenario, until
+
+OLD, NEW = "local", "host-directory"
+
+
+@scenario("storage-class-change", needs_power=True, alone=True)
+def storage_class_change(trial: Trial) -> None:
+    """Each family moves to another StorageClass under load, with a killed Job and a rollback, and loses no acknowledged write."""
+    in_lanes(trial, "accept-class", (rocketmq, sentinel, cluster, rabbitmq, standalone))
+
+
+def storage(*sections: str, **fields: object) -> dict[str, Any]:
+    """Values for the `storage` groups of some sections."""
+    return {section: {"storage": fields} for section in sections}
+
+
+def claims(release: ChartRelease) -> dict[str, dict[str, Any]]:
+    """The release's PVCs, by pod."""
+    found = release.bed.api.list("persistentvolumeclaims", release.namespace, f"midships/cluster={release.full_name}")
+    return {claim["metadata"]["name"].removeprefix("data-"): claim for claim in found}
+
+
+def uids(release: ChartRelease) -> dict[str, str]:
+    """The UID of each pod's PVC."""
+    return {pod: claim["metadata"]["uid"] for pod, claim in claims(release).items()}
+
+
+def shapes(release: ChartRelease, part: str = "") -> set[tuple[str, str]]:
+    """The classes and sizes of the PVCs whose names contain `part`."""
+    specs = [claim["spec"] for pod, claim in claims(release).items() if part in pod]
+    return {(spec["storageClassName"], spec["resources"]["requests"]["storage"]) for spec in specs}
+
+
+def refuse(release: ChartRelease, change: dict[str, Any], *phrases: str) -> None:
+    """Expects a refusal that changes no PVC."""
+    before, said = uids(release), release.refused("upgrade", change)
+    release.trial.equal([phrase for phrase in phrases if phrase not in said], [], f"phrases that are missing in {said[-1500:]}")
+    release.trial.equal(uids(release), before, "PVCs after a refusal")
+
+
+def begin(release: ChartRelease, change: dict[str, Any]) -> Helm:
+    """Starts an upgrade, and waits until it has deleted its first PVC."""
+    before, helm = uids(release), release.begin("upgrade", change)
+    until("a PVC is replaced", lambda: uids(release) != before or not helm.running(), 600, 0.2)
+    return helm
+
+
+def finish(release: ChartRelease, helm: Helm) -> None:
+    """Expects Helm to succeed, and to leave no plan open."""
+    result = helm.finish()
+    release.trial.equal(result.returncode, 0, f"exit code of Helm: {result.stderr[-3000:]}")
+    release.await_ready()
+    release.trial.check("actions.plan" not in release.journal(), "a plan is left open")
+
+
+def sentinel(trial: Trial, namespace: str) -> None:
+    """Also makes the usual mistakes, labels the PVCs and kills the Job."""
+    release = RedisRelease(trial, namespace, REDIS, chart_name=SENTINEL)
+    release.install()
+    load = RedisLoad(trial, release.target(), rate=300, keys=5_000)
+    refuse(release, storage("persistence", className=NEW), "persistence.storage.replaceVolumes")
+    refuse(release, storage("persistence", className="typo", replaceVolumes=True), "StorageClass typo does not exist")
+    move = storage("persistence", "sentinels", className=NEW, replaceVolumes=True, labels={"backup": "daily"}, annotations={"a/b": "c d"})
+    before = uids(release)
+    with values_file(merged(release.values, move)) as file:
+        release.helm("upgrade", *release.chart, "--values", str(file), "--no-hooks")
+    trial.equal(uids(release), before, "PVCs after an upgrade without hooks")
+
+    helm = begin(release, move)
+    for job in pod_processes(release, "job-name", "midships-hook"):
+        job.signal(signal.SIGKILL)
+    finish(release, helm)
+    trial.equal({name for name, _ in shapes(release)}, {NEW}, "StorageClasses")
+    metadata = [claim["metadata"] for claim in claims(release).values()]
+    trial.equal({(it["labels"].get("backup"), it["annotations"].get("a/b")) for it in metadata}, {("daily", "c d")}, "metadata of the PVCs")
+    moved = uids(release)
+    release.values["persistence"]["storage"]["labels"] = {}
+    release.succeed("upgrade")
+    trial.equal(uids(release), moved, "PVCs after another upgrade")
+    labeled = {pod for pod, claim in claims(release).items() if "backup" in claim["metadata"]["labels"]}
+    trial.equal(labeled, {pod for pod in moved if "-sentinel-sentinel-" in pod}, "labeled PVCs")
+    load.finish(failed=None, least_rate=0, has_outages=True)
+
+
+def cluster(trial: Trial, namespace: str) -> None:
+    """Also keeps the size of a PVC that a resizer has grown, and rolls back midway."""
+    release = RedisRelease(trial, namespace, REDIS, chart_name=CLUSTER, values=storage("persistence", className=OLD, size="200Mi"))
+    release.install()
+    load = RedisLoad(trial, release.target(), rate=300, keys=5_000)
+    grown = release.pod_names()[1]
+    patch = json.dumps({"spec": {"resources": {"requests": {"storage": "300Mi"}}}})
+    output([*release.bed.kubectl, "patch", "pvc", f"data-{grown}", "-n", namespace, "--patch", patch])
+    before = uids(release)
+    release.succeed("upgrade", storage("persistence", replaceVolumes=True))
+    trial.equal(uids(release), before, "PVCs after an upgrade that only allows their replacement")
+    act(release, "rebuild", grown)
+    trial.equal(shapes(release, grown), {(OLD, "300Mi")}, "the replacement of a grown PVC")
+    refuse(release, storage("persistence", className=NEW), "at least 300Mi")
+
+    move, good = storage("persistence", className=NEW, size="300Mi"), release.last_deployed()
+    helm = begin(release, move)
+    until("a PVC has the new class", lambda: (NEW, "300Mi") in shapes(release) or not helm.running(), 300, 0.2)
+    helm.kill()
+    finish(release, Helm.rollback(release, good))
+    trial.note(f"after the rollback: {shapes(release)}")
+    finish(release, release.begin("upgrade", move))
+    trial.equal(shapes(release), {(NEW, "300Mi")}, "classes and sizes")
+    load.finish(failed=None, least_rate=0, has_outages=True)
+
+
+def rabbitmq(trial: Trial, namespace: str) -> None:
+    """Also shrinks the volumes, after refusing a classic queue and a size that is too small."""
+    queues, streams = ["orders", "payments"], ["audit"]
+    release = RabbitMQ(trial, namespace, values=declared(queues, streams))
+    release.install()
+    load = release.load(queues, streams)
+    move = storage("persistence", className=NEW, size="512Mi", replaceVolumes=True)
+    release.api("queues/%2F/single", "PUT", {"durable": True, "arguments": {"x-queue-type": "classic"}})
+    until("the classic queue is listed", lambda: "single" in json.dumps(release.api("queues")), 30)
+    refuse(release, move, "single", "migration")
+    release.api("queues/%2F/single", "DELETE")
+    release.run(0, "dd", "if=/dev/zero", "of=/var/lib/rabbitmq/ballast", "bs=1M", "count=400")
+    refuse(release, move, "does not fit")
+    release.run(0, "rm", "/var/lib/rabbitmq/ballast")
+    finish(release, release.begin("upgrade", move))
+    trial.equal(shapes(release), {(NEW, "512Mi")}, "classes and sizes")
+    load.await_progress()
+    load.verify()
+
+
+def rocketmq(trial: Trial, namespace: str) -> None:
+    """Without controllers, the master is restored from the replica that has just been moved."""
+    release = Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1}})
+    release.install()
+    load = Load(release, watched=1)
+    finish(release, release.begin("upgrade", storage("brokers", className=NEW, replaceVolumes=True)))
+    trial.equal(shapes(release, "-broker-"), {(NEW, "1Gi")}, "classes and sizes")
+    load.finish(send_errors=None)
+
+
+def standalone(trial: Trial, namespace: str) -> None:
+    """The only copy is refused, with the way to move it."""
+    release = RedisRelease(trial, namespace, REDIS)
+    release.install()
+    refuse(release, storage("persistence", className=NEW, replaceVolumes=True), "only copy", "takeover")

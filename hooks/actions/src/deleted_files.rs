@@ -1,0 +1,95 @@
+//! Finds data files that were deleted while a server has them open, and has a Redis server write them again.
+//!
+//! Only the pod can tell, and the Jobs of a Redis release may not exec into it, so this runs with the user's permissions.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use futures::{StreamExt, stream};
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use midships_client_kubernetes::caller::Result;
+use midships_client_kubernetes::fields::{component_of, data_mount};
+use midships_client_kubernetes::{Client, Refusal};
+
+/// The command whose output [`parse`] reads.
+pub const LIST: &str = "ls -l /proc/[0-9]*/fd 2>/dev/null | grep ' (deleted)$'";
+const AT_ONCE: usize = 16;
+const TIMEOUT: Duration = Duration::from_secs(8);
+const POLL: Duration = Duration::from_secs(1);
+const POLLS: u32 = 600;
+
+/// The deleted files below `directory` that hold data. Servers keep other files open after deleting them.
+#[must_use]
+pub fn parse(listing: &str, directory: &str) -> BTreeSet<String> {
+    let files = listing
+        .lines()
+        .filter_map(|line| line.split_once(" -> ")?.1.strip_suffix(" (deleted)"));
+    let has_data = |file: &&str| {
+        let (_, extension) = file.rsplit_once('.').unwrap_or_default();
+        file.starts_with(directory)
+            && !file.contains("/temp-")
+            && (["aof", "dets", "wal"].contains(&extension) || file.contains("/commitlog/"))
+    };
+    files.filter(has_data).map(str::to_owned).collect()
+}
+
+async fn run(client: &Client, pod: &Pod, script: &str) -> Option<String> {
+    let (container, _) = data_mount(pod)?;
+    let command = ["sh", "-c", script].map(str::to_owned);
+    let output = client
+        .exec(&pod.name_any(), container, &command, TIMEOUT)
+        .await;
+    Some(output.ok()?.stdout)
+}
+
+/// The deleted data files that a pod's server has open, unless the pod cannot be asked.
+pub async fn find(client: &Client, pod: &Pod) -> Option<BTreeSet<String>> {
+    Some(parse(&run(client, pod, LIST).await?, data_mount(pod)?.1))
+}
+
+/// Rewrites the AOF of each Redis server that writes to a deleted one, and waits for the new files.
+pub(crate) async fn save_redis(client: &Client, pods: &[Pod]) -> Result<()> {
+    let mut servers = pods.to_vec();
+    servers.retain(|pod| component_of(&pod.metadata).as_deref() == Some("server"));
+    let saves = servers.into_iter().map(|pod| async move {
+        if find(client, &pod).await.is_none_or(|files| files.is_empty()) {
+            return Ok(());
+        }
+        run(client, &pod, "sh /scripts/cli.sh --local BGREWRITEAOF").await;
+        let mut state = String::new();
+        for _ in 0..POLLS {
+            state = run(client, &pod, "sh /scripts/cli.sh --local INFO persistence").await.unwrap_or_default();
+            if !state.contains("aof_rewrite_in_progress:1") && !state.contains("aof_rewrite_scheduled:1") {
+                break;
+            }
+            tokio::time::sleep(POLL).await;
+        }
+        let is_written = state.contains("aof_rewrite_in_progress:0") && state.contains("aof_last_bgrewrite_status:ok");
+        if is_written && find(client, &pod).await.is_some_and(|files| files.is_empty()) {
+            return Ok(());
+        }
+        Err(Refusal::conflict(format!(
+            "pod {}: its AOF was deleted and has not been written again, so its data is only in memory; do not restart it, and run `doctor`",
+            pod.name_any()
+        )))
+    });
+    let results: Vec<_> = stream::iter(saves).buffered(AT_ONCE).collect().await;
+    results.into_iter().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn only_deleted_data_files_count() {
+        let listing = "l-wx------ 1 999 999 64 Jan 1 00:00 7 -> /data/appendonlydir/appendonly.aof.1.incr.aof (deleted)
+lr-x------ 1 999 999 64 Jan 1 00:00 8 -> /data/temp-rewriteaof-9.aof (deleted)
+lr-x------ 1 999 999 64 Jan 1 00:00 9 -> /tmp/a.aof (deleted)
+lr-x------ 1 999 999 64 Jan 1 00:00 10 -> /data/dump.rdb (deleted)";
+        let files = super::parse(listing, "/data");
+        assert_eq!(
+            Vec::from_iter(files),
+            ["/data/appendonlydir/appendonly.aof.1.incr.aof"]
+        );
+    }
+}

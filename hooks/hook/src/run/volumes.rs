@@ -1,0 +1,67 @@
+//! Gives one member at a time a new PVC, through the same steps and checks as `rebuild`.
+
+use std::time::{Duration, Instant};
+
+use midships_engine::step::{Planning, Problem};
+use midships_operations_members::{Group, Kind, MemberStep, Request, Role};
+
+use crate::output::failure::Failure;
+use crate::output::log::{self, told};
+
+/// How long the others may need until they can spare the next member, as when queue replicas catch up.
+const PATIENCE: Duration = Duration::from_mins(30);
+const POLL: Duration = Duration::from_secs(5);
+
+/// A pod and the UID of its PVC.
+pub type Volume = (String, String);
+
+/// The discard of one volume. It never accepts a loss.
+pub fn discard((pod, claim): &Volume) -> Request {
+    Request::Discard(pod.clone(), claim.clone())
+}
+
+/// Why a discard cannot start, if it cannot.
+pub fn obstacle(planning: Planning<MemberStep>) -> Option<Problem> {
+    match planning {
+        Planning::Refused(mut problem)
+        | Planning::Wait {
+            otherwise: mut problem,
+            ..
+        } => {
+            // That flag belongs to `rebuild`.
+            if let Some(start) = problem.remedy.find(". To give up that data") {
+                problem.remedy.truncate(start);
+            }
+            Some(problem)
+        }
+        _ => None,
+    }
+}
+
+/// The volume to replace next. One that is already being deleted comes first, and masters come last, so each group switches over once.
+pub fn next<'a>(due: &'a [Volume], groups: &[Group]) -> Option<&'a Volume> {
+    due.iter().min_by_key(|(pod, _)| {
+        let member = groups.iter().find_map(|group| group.member(pod));
+        member.map(|it| (!it.is_claim_deleted, it.role == Role::Master))
+    })
+}
+
+/// Waits until a ready member of a quorum can be spared. In other groups, waiting changes nothing that the refill has not awaited.
+pub fn await_quorum(
+    volume: &Volume,
+    groups: &[Group],
+    preview: impl Fn(&Request) -> Result<Planning<MemberStep>, Failure>,
+) -> Result<(), Failure> {
+    let started = Instant::now();
+    let votes = |group: &Group| group.kind == Kind::Voters && group.member(&volume.0).is_some();
+    while groups.iter().any(votes)
+        && let Some(problem) = obstacle(preview(&discard(volume))?)
+    {
+        if started.elapsed() > PATIENCE {
+            return Err(problem.into());
+        }
+        log::note(&format!("waiting to replace a volume: {}", told(&problem)));
+        std::thread::sleep(POLL);
+    }
+    Ok(())
+}

@@ -1,0 +1,58 @@
+//! Keeps the labels and annotations of PVCs as the values declare them. A claim template is immutable, so it cannot carry them.
+
+use std::collections::BTreeMap;
+
+use midships_model::fields::Passed;
+
+use super::claims::of_members;
+use crate::objects::Object;
+use crate::rollout::Rollout;
+use crate::snapshot::Snapshot;
+use crate::steps::{Kind, Target};
+
+/// The annotations that list the keys which the hook has set, so that it removes only those.
+const OWN_LABELS: &str = "midships/labels";
+const OWN_ANNOTATIONS: &str = "midships/annotations";
+
+/// The declared entries, and `None` for each key of the `previous` list that is no longer declared.
+fn entries(declared: &Passed, previous: &str) -> BTreeMap<String, Option<String>> {
+    let removed = previous.split_terminator(',').map(|key| (key, None));
+    let wanted = declared.iter().map(|(key, value)| (&**key, value.as_str()));
+    removed
+        .chain(wanted)
+        .filter(|(key, _)| !key.starts_with("midships/"))
+        .map(|(key, value)| (key.to_owned(), value.map(str::to_owned)))
+        .collect()
+}
+
+fn keys(declared: &Passed) -> Option<String> {
+    let keys: Vec<_> = declared.keys().map(String::as_str).collect();
+    (!keys.is_empty()).then(|| keys.join(","))
+}
+
+/// The PVCs with their metadata. After the apply, the Role allows a patch only if the values declare some.
+pub fn targets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+    let targets = of_members(rollout, live).filter_map(|(workload, claim, _)| {
+        let declared = rollout.claims(workload);
+        if rollout.applied.is_none()
+            && declared.labels.is_empty()
+            && declared.annotations.is_empty()
+        {
+            return None;
+        }
+        let mut target = Target::new(Kind::Claim, claim);
+        for (key, value) in entries(&declared.labels, claim.annotation(OWN_LABELS)) {
+            match value {
+                Some(value) => drop(target.labels.insert(key, value)),
+                None => target.removed_labels.push(key),
+            }
+        }
+        target.annotations = entries(&declared.annotations, claim.annotation(OWN_ANNOTATIONS));
+        Some(
+            target
+                .annotated(OWN_LABELS, keys(&declared.labels).as_deref())
+                .annotated(OWN_ANNOTATIONS, keys(&declared.annotations).as_deref()),
+        )
+    });
+    targets.collect()
+}

@@ -1,0 +1,252 @@
+//! Selects the PVCs that a new StorageClass or a smaller size replaces.
+//!
+//! Before the apply, the PVCs are marked and the StatefulSets are recreated around their pods. After it, only marked PVCs are replaced.
+//! An apply without hooks therefore changes no volume, and a PVC that a resizer has grown is never taken for one that should shrink.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpec};
+use midships_client_kubernetes::growth::REPLACE_ANNOTATION;
+use midships_engine::step::Problem;
+use midships_model::fields::Bytes;
+
+use crate::objects::Object;
+use crate::plans::claims::of_members;
+use crate::rollout::{Rollout, Workload};
+use crate::snapshot::Snapshot;
+use crate::steps::{Kind, Target};
+
+/// A StorageClass and a size, as the values spell them.
+#[derive(Clone, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct Shape {
+    /// `className`: empty for the cluster's default, and `-` for none.
+    pub class: String,
+    /// The requested size.
+    pub mebibytes: u64,
+}
+
+impl Shape {
+    fn of_spec(spec: &PersistentVolumeClaimSpec) -> Option<Self> {
+        let size = spec.resources.as_ref()?.requests.as_ref()?.get("storage")?;
+        let class = match spec.storage_class_name.as_deref() {
+            None => "",
+            Some("") => "-",
+            Some(name) => name,
+        };
+        Some(Self {
+            class: class.to_owned(),
+            mebibytes: Bytes(size.0.clone()).mebibytes()?,
+        })
+    }
+
+    /// That of a PVC, which has no class if it names none.
+    #[must_use]
+    pub fn of_claim(claim: &PersistentVolumeClaim) -> Option<Self> {
+        let mut shape = Self::of_spec(claim.spec.as_ref()?)?;
+        if shape.class.is_empty() {
+            shape.class.push('-');
+        }
+        Some(shape)
+    }
+
+    /// That of a StatefulSet's claim template.
+    #[must_use]
+    pub fn of_template(set: &StatefulSet) -> Option<Self> {
+        let templates = set.spec.as_ref()?.volume_claim_templates.as_ref()?;
+        Self::of_spec(templates.first()?.spec.as_ref()?)
+    }
+
+    fn of_values(rollout: &Rollout, workload: &Workload) -> Option<Self> {
+        let storage = rollout.storage(workload);
+        (storage["mode"] == "StorageClass").then_some(Self {
+            class: storage["className"].as_str()?.to_owned(),
+            mebibytes: Bytes(storage["size"].as_str()?.to_owned()).mebibytes()?,
+        })
+    }
+
+    fn mark(&self) -> String {
+        format!("{}/{}Mi", self.class, self.mebibytes)
+    }
+}
+
+/// A PVC that is to be replaced.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Move {
+    /// Its pod.
+    pub pod: String,
+    /// Its UID.
+    pub uid: String,
+    /// The top-level section of the values that has its `storage`.
+    pub section: String,
+    /// What it is.
+    pub old: Shape,
+    /// What replaces it.
+    pub new: Shape,
+    /// Whether an earlier upgrade has checked and marked it.
+    pub is_marked: bool,
+    /// Whether it would become smaller although the values have kept their size, because something else has expanded it.
+    pub loses_growth: bool,
+}
+
+fn is_bound(claim: &PersistentVolumeClaim) -> bool {
+    claim
+        .spec
+        .as_ref()
+        .is_some_and(|it| it.volume_name.is_some())
+}
+
+fn template(live: &Snapshot, workload: &Workload) -> Option<Shape> {
+    let set = live.sets.iter().find(|set| set.name() == workload.name)?;
+    Shape::of_template(set)
+}
+
+/// The PVCs that the revision replaces.
+#[must_use]
+pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<Move> {
+    let moves = of_members(rollout, live).filter_map(|(workload, claim, ordinal)| {
+        let (old, new) = (
+            Shape::of_claim(claim)?,
+            Shape::of_values(rollout, workload)?,
+        );
+        let (template, mark) = (
+            template(live, workload),
+            claim.annotation(REPLACE_ANNOTATION),
+        );
+        let is_resumed = mark == new.mark();
+        let is_due = if rollout.applied.is_none() {
+            // The new PVC is created from the template.
+            is_resumed && template.as_ref() == Some(&new)
+        } else {
+            // The name of the default class is not known here.
+            let changes_class = if new.class.is_empty() {
+                template.as_ref().is_some_and(|it| !it.class.is_empty())
+            } else {
+                old.class != new.class
+            };
+            let is_lowered = template
+                .as_ref()
+                .is_some_and(|it| it.mebibytes > new.mebibytes);
+            is_resumed
+                || changes_class
+                || (old.mebibytes > new.mebibytes && (is_lowered || !mark.is_empty()))
+        };
+        let is_allowed = rollout.claims(workload).replace_volumes && ordinal < workload.replicas;
+        (is_due && is_allowed && is_bound(claim)).then(|| Move {
+            pod: format!("{}-{ordinal}", workload.name),
+            uid: claim.uid().to_owned(),
+            section: workload.section(),
+            is_marked: !mark.is_empty(),
+            loses_growth: !is_resumed
+                && old.mebibytes > new.mebibytes
+                && template.is_some_and(|it| it.mebibytes == new.mebibytes),
+            old,
+            new,
+        })
+    });
+    moves.collect()
+}
+
+/// A StatefulSet with data whose claim template gets another StorageClass, or a smaller size by replacement.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct NewTemplate<'a> {
+    /// The top-level section of the values that has its `storage`.
+    pub section: String,
+    /// The template that it has.
+    pub old: Shape,
+    set: &'a StatefulSet,
+}
+
+/// Before the apply, the StatefulSets that are recreated for a replacement, or for the return from one.
+///
+/// # Errors
+/// When the StorageClass changes without `replaceVolumes`.
+pub fn new_templates<'a>(
+    rollout: &Rollout,
+    live: &'a Snapshot,
+) -> Result<Vec<NewTemplate<'a>>, Problem> {
+    let (Some(applied), mut found) = (&rollout.applied, Vec::new()) else {
+        return Ok(Vec::new());
+    };
+    for set in live
+        .sets
+        .iter()
+        .filter(|set| rollout.new_class_field(set).is_none())
+    {
+        let shapes = rollout.workload(set).and_then(|workload| {
+            Some((
+                workload,
+                Shape::of_template(set)?,
+                Shape::of_values(rollout, workload)?,
+            ))
+        });
+        let Some((workload, old, new)) = shapes else {
+            continue;
+        };
+        let claims: Vec<_> = of_members(rollout, live)
+            .filter(|(own, claim, _)| own.section() == workload.section() && is_bound(claim))
+            .map(|(_, claim, _)| claim)
+            .collect();
+        let (section, is_allowed) = (workload.section(), rollout.claims(workload).replace_volumes);
+        if claims.is_empty()
+            || (old.class == new.class && !(is_allowed && new.mebibytes < old.mebibytes))
+        {
+            continue;
+        }
+        // Neither a Git revert nor an upgrade that reuses the last successful values has a lower revision.
+        let is_unfinished = claims
+            .iter()
+            .any(|it| !it.annotation(REPLACE_ANNOTATION).is_empty());
+        let is_return = rollout.is_rollback
+            || (workload.claims(&applied.rendering).replace_volumes
+                && (applied.rendering.git_ops || is_unfinished));
+        if !is_allowed && !is_return {
+            return Err(Problem::new(
+                format!("{section}.storage.className"),
+                format!(
+                    "StatefulSet {} was created with {:?}, and the StorageClass of a PVC cannot be changed",
+                    set.name(),
+                    old.class
+                ),
+                format!(
+                    "set `{section}.storage.className` back to {:?}, or set `{section}.storage.replaceVolumes` to true to move the data to new PVCs",
+                    old.class
+                ),
+            ));
+        }
+        found.push(NewTemplate { section, old, set });
+    }
+    Ok(found)
+}
+
+/// Before the apply, marks the PVCs that the revision replaces, and removes the mark from all others.
+pub(crate) fn mark(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+    let moves = moves(rollout, live);
+    let claims = of_members(rollout, live).filter(|_| rollout.applied.is_some());
+    let marks = claims.map(|(_, claim, _)| {
+        let own = moves.iter().find(|one| one.uid == claim.uid());
+        let mark = own.map(|one| one.new.mark());
+        Target::new(Kind::Claim, claim).annotated(REPLACE_ANNOTATION, mark.as_deref())
+    });
+    marks.collect()
+}
+
+/// The StatefulSets to delete, without their pods, so that the apply can create them with the new template.
+pub(crate) fn outdated_sets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+    let templates = new_templates(rollout, live).unwrap_or_default();
+    let targets = templates
+        .iter()
+        .map(|it| Target::new(Kind::StatefulSet, it.set));
+    targets.collect()
+}
+
+/// The PVCs that an abandoned StorageClass has never provisioned. Their pods would stay Pending.
+pub(crate) fn unprovisioned(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+    let templates = new_templates(rollout, live).unwrap_or_default();
+    let claims = of_members(rollout, live).filter(|(workload, claim, _)| {
+        !is_bound(claim) && templates.iter().any(|it| it.set.name() == workload.name)
+    });
+    let targets = claims.map(|(_, claim, _)| Target::new(Kind::Claim, claim));
+    targets.collect()
+}

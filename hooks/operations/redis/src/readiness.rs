@@ -1,0 +1,114 @@
+//! `restore_readiness`: corrects the settings that keep a Sentinel release's server unready, before anything waits for that server.
+
+use std::collections::BTreeMap;
+
+use midships_client_redis::Information;
+use midships_engine::step::Planning;
+use midships_model::redis::replication::Role;
+
+use crate::desired::Desired;
+use crate::guard::sole_master;
+use crate::planner::{Job, Planner};
+use crate::query::Observation;
+use crate::spelling;
+use crate::steps::RedisStep;
+use crate::steps::leaving::PRIORITY;
+use crate::survey::nothing;
+use crate::view::{View, ask_configuration, ask_pods, ask_replication};
+use crate::vocabulary::Query;
+
+/// The name of the operation.
+pub const RESTORE_READINESS: &str = "restore_readiness";
+
+const MIN_REPLICAS: &str = "min-replicas-to-write";
+/// With too small a buffer, a master drops each replica that tries to sync.
+const BUFFER: &str = "client-output-buffer-limit";
+
+pub(crate) const PLANNER: Planner = Planner {
+    name: RESTORE_READINESS,
+    waits_for_servers: false,
+    observe,
+    plan,
+};
+
+/// The settings that affect readiness, as a server with this `INFO replication` should have them. A server that has not joined yet starts
+/// with other values on purpose, so a replica counts only once it has synced.
+#[must_use]
+pub fn settings(desired: &Desired, replication: &Information) -> BTreeMap<String, String> {
+    let mut settings = BTreeMap::new();
+    if desired.watch().is_none() || desired.is_standby() {
+        return settings;
+    }
+    if replication.text("master_link_status") == Some("up") {
+        settings.insert(PRIORITY.to_owned(), "100".to_owned());
+    } else if replication.text("role") == Some("master") {
+        // A site's demotion stops writes with this setting.
+        let is_alone = desired.requirements.replication.role == Role::None;
+        let own = desired.settings.iter();
+        let own = own.filter(|(name, _)| *name == BUFFER || (*name == MIN_REPLICAS && is_alone));
+        settings.extend(own.map(|(name, value)| (name.clone(), value.clone())));
+    }
+    settings
+}
+
+fn names() -> [String; 3] {
+    [PRIORITY, MIN_REPLICAS, BUFFER].map(str::to_owned)
+}
+
+/// Whether a server's pod runs without being ready.
+fn has_unready_server(desired: &Desired, view: View<'_>) -> bool {
+    let pods = view.pods(&desired.full_name).unwrap_or_default();
+    pods.iter().any(|pod| {
+        pod.phase == "Running"
+            && !pod.ready
+            && desired.servers().any(|server| server.pod == pod.name)
+    })
+}
+
+fn observe(Job { desired, .. }: &Job, seen: &Observation) -> Vec<Query> {
+    let mut wanted = vec![ask_pods(&desired.full_name)];
+    if has_unready_server(desired, View::new(seen)) {
+        wanted.extend(ask_replication(desired.servers()));
+        wanted.extend(
+            desired
+                .servers()
+                .map(|server| ask_configuration(server, &names())),
+        );
+    }
+    seen.unasked(wanted)
+}
+
+fn plan(Job { desired, .. }: &Job, seen: &Observation) -> Planning<RedisStep> {
+    let view = View::new(seen);
+    let servers: Vec<_> = desired.servers().cloned().collect();
+    let is_settled = has_unready_server(desired, view) && sole_master(&servers, view).is_ok();
+    let steps = servers
+        .into_iter()
+        .filter(|_| is_settled)
+        .filter_map(|server| {
+            let live = view.configuration(&server, &names()).ok()?;
+            let mut settings = settings(desired, view.replication(&server).ok()?);
+            settings.retain(|name, wanted| {
+                live.get(name)
+                    .is_some_and(|live| is_obstacle(name, wanted, live))
+            });
+            (!settings.is_empty()).then(|| RedisStep::ServersConfigured {
+                servers: vec![server],
+                settings,
+            })
+        });
+    match steps.collect::<Vec<_>>() {
+        steps if steps.is_empty() => nothing("no setting keeps a server from being ready"),
+        steps => Planning::Steps(steps),
+    }
+}
+
+/// Whether one of the [`settings`] has a value that can keep a server unready. Operations set other priorities than 0.
+#[must_use]
+pub fn is_obstacle(name: &str, wanted: &str, live: &str) -> bool {
+    match name {
+        PRIORITY => live == "0",
+        MIN_REPLICAS => live == "1000000",
+        _ => !spelling::is_same(name, wanted, live),
+    }
+}

@@ -1,0 +1,172 @@
+//! Tells from a container's log why its server cannot use its volume.
+
+/// The cause. A server that cannot write may call its files damaged, so an earlier cause overrides a later one.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub(super) enum Cause {
+    Full,
+    ReadOnly,
+    Permissions,
+    /// A file that describes the server or its data is damaged, and the data itself may be intact.
+    Metadata,
+    Data,
+}
+
+/// What the start scripts, Redis, Erlang and Java log for each cause, in lower case.
+const PHRASES: [(Cause, &[&str]); 5] = [
+    (
+        Cause::Full,
+        &[
+            "no space left on device",
+            "disk quota exceeded",
+            "enospc",
+            "edquot",
+            " kib free, but ",
+        ],
+    ),
+    (Cause::ReadOnly, &["read-only file system", "erofs"]),
+    (
+        Cause::Permissions,
+        &["permission denied", "accessdeniedexception", "eacces"],
+    ),
+    (
+        Cause::Metadata,
+        &[
+            "corrupted cluster config file",
+            "aof.manifest is damaged",
+            "invalid aof manifest",
+            "cannot use the data volume",
+            "corrupt_or_missing_cluster_files",
+            "not_a_dets_file",
+            "cannot_read_file",
+            "feature_flags_file_read_error",
+        ],
+    ),
+    (
+        Cause::Data,
+        &[
+            " is corrupt at byte ",
+            " is missing from the aof",
+            ".rdb is truncated",
+            " is truncated to ",
+            "the commit log file before ",
+            "bad file format reading the append only file",
+            "short read or oom loading db",
+            "wrong rdb checksum",
+            "internal error in rdb reading",
+            "rdb crc error",
+            "length not matched message store config",
+            "checkself error",
+            "wal_checksum_validation_failure",
+            "unknown_wal_file_format",
+        ],
+    ),
+];
+
+const DATA_DIRECTORIES: [&str; 2] = ["/data", "/var/lib/rabbitmq"];
+/// An error about a file in these is not about the data volume.
+const OTHER_DIRECTORIES: [&str; 11] = [
+    "/config/",
+    "/etc/",
+    "/home/",
+    "/opt/",
+    "/proc/",
+    "/run/",
+    "/scripts/",
+    "/sys/",
+    "/tmp",
+    "/usr/",
+    "/var/",
+];
+/// After these, earlier lines no longer apply.
+const STARTED: [&str; 4] = [
+    " is valid now",
+    "ready to accept connections",
+    "boot success",
+    "server startup complete",
+];
+const WRITABLE: &str = "the data volume is writable";
+
+fn cause_of(line: &str) -> Option<Cause> {
+    let has = |phrases: &[&str]| phrases.iter().any(|phrase| line.contains(phrase));
+    let is_elsewhere =
+        !has(&DATA_DIRECTORIES) && (has(&OTHER_DIRECTORIES) || has(&["bind", "listen"]));
+    let (cause, _) = PHRASES.iter().find(|(_, phrases)| has(phrases))?;
+    (!is_elsewhere).then_some(*cause)
+}
+
+/// The cause that still applies after these lines, oldest first, with the last line that shows it.
+pub(super) fn of_log<'a>(lines: impl Iterator<Item = &'a str>) -> Option<(Cause, String)> {
+    let mut found: Vec<(Cause, &str)> = Vec::new();
+    for line in lines {
+        let text = line.to_ascii_lowercase();
+        if STARTED.iter().any(|phrase| text.contains(phrase)) {
+            found.clear();
+        } else if text.ends_with(WRITABLE) {
+            // A script that logs this also checks the files again.
+            found.retain(|(cause, _)| *cause >= Cause::Metadata);
+        } else {
+            found.extend(cause_of(&text).map(|cause| (cause, line)));
+        }
+    }
+    let (cause, line) = found.into_iter().rev().min_by_key(|(cause, _)| *cause)?;
+    Some((cause, line.trim().to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn data_is_called_damaged_only_when_nothing_else_explains_the_failure() {
+        let corrupt =
+            "/data/appendonlydir/a.aof is corrupt at byte 0 of 99, and valid writes follow.";
+        for (line, expected) in [
+            (
+                "cannot write to the data volume: cat: write error: No space left on device",
+                Cause::Full,
+            ),
+            ("{error,enospc}", Cause::Full),
+            (
+                "sh: cannot create /data/midships-starting: Read-only file system",
+                Cause::ReadOnly,
+            ),
+            (
+                "Can't open the append-only file appendonly.aof.1.incr.aof: Permission denied",
+                Cause::Permissions,
+            ),
+            (
+                "java.io.FileNotFoundException: /data/store/config/topics.json (Permission denied)",
+                Cause::Permissions,
+            ),
+            (
+                "Unrecoverable error: corrupted cluster config file.",
+                Cause::Metadata,
+            ),
+            (
+                "Failed to load private key: /config/tls/tls.key: Permission denied",
+                Cause::Data,
+            ),
+            ("cannot create /tmp/a: Read-only file system", Cause::Data),
+        ] {
+            for lines in [[line, corrupt], [corrupt, line]] {
+                assert_eq!(of_log(lines.into_iter()).unwrap().0, expected, "{line}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_cause_ends_when_a_later_start_disproves_it() {
+        let cause = |lines: &[&str]| of_log(lines.iter().copied()).map(|(cause, _)| cause);
+        assert_eq!(cause(&["No space left on device", WRITABLE]), None);
+        assert_eq!(
+            cause(&[WRITABLE, "No space left on device"]),
+            Some(Cause::Full)
+        );
+        assert_eq!(cause(&["Wrong RDB checksum", WRITABLE]), Some(Cause::Data));
+        assert_eq!(
+            cause(&["Wrong RDB checksum", "Ready to accept connections"]),
+            None
+        );
+        assert_eq!(cause(&["Segmentation fault"]), None);
+    }
+}

@@ -1,0 +1,64 @@
+//! The parameters with which the alert `VolumeFullSoon` and `doctor` predict when a volume stops writes.
+//!
+//! Usage rises and falls with AOF rewrites and RocketMQ's daily clean-up. It counts as growing only if both its peak and its trough are
+//! higher than one window earlier.
+
+/// Below this usage, in percent, nothing is predicted. An AOF at most doubles before it is rewritten.
+pub const FROM_PERCENT: u64 = 50;
+
+/// How a product's volumes are watched.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Forecast {
+    /// The time in which the product frees space at least once.
+    pub window_hours: u64,
+    /// How far ahead a full volume is reported.
+    pub horizon_hours: u64,
+}
+
+impl Forecast {
+    /// The parameters of a product or a chart, by its name.
+    #[must_use]
+    pub fn of(name: &str) -> Self {
+        let (window_hours, horizon_hours) = match name.to_ascii_lowercase().as_str() {
+            "rocketmq" => (25, 96),
+            "rabbitmq" => (1, 24),
+            _ => (3, 24),
+        };
+        Self {
+            window_hours,
+            horizon_hours,
+        }
+    }
+
+    /// The Prometheus query for the seconds until writes stop, where that is within the horizon. The chart supplies the space that the
+    /// product keeps free.
+    pub(super) fn query(self) -> String {
+        let (window, horizon) = (self.window_hours, self.horizon_hours);
+        let series = |name: &str| format!("kubelet_volume_stats_{name}_bytes{{@serverVolumes@}}");
+        let now = |name| format!("max by (persistentvolumeclaim) ({})", series(name));
+        let extreme = |kind: &str, offset: &str| {
+            let used = series("used");
+            format!(
+                "{kind} by (persistentvolumeclaim) ({kind}_over_time({used}[{window}h]{offset}))"
+            )
+        };
+        let earlier = format!(" offset {window}h");
+        let (peak, size) = (
+            extreme("max", ""),
+            format!("({} + {})", now("used"), now("available")),
+        );
+        let room = format!(
+            "clamp_min({size} * (1 - @reservedPercent@ / 100) - @reservedMebibytes@ * 2^20 - {peak}, 0)"
+        );
+        let seconds = |kind| {
+            let growth = format!("{} - {} > 0", extreme(kind, ""), extreme(kind, &earlier));
+            format!("({room} / ({growth}) * {window} * 3600 < {horizon} * 3600)")
+        };
+        format!(
+            "{} and {} and 100 * {peak} / {size} > {FROM_PERCENT}",
+            seconds("max"),
+            seconds("min")
+        )
+    }
+}
