@@ -102,7 +102,8 @@ def sentinel(trial: Trial, namespace: str) -> None:
 
 def cluster(trial: Trial, namespace: str) -> None:
     """Also keeps the size of a PVC that a resizer has grown, and rolls back midway."""
-    release = RedisRelease(trial, namespace, REDIS, chart_name=CLUSTER, values=storage("persistence", className=OLD, size="200Mi"))
+    values = {**storage("persistence", className=OLD, size="200Mi"), "memory": {"percent": 15}}
+    release = RedisRelease(trial, namespace, REDIS, chart_name=CLUSTER, values=values)
     release.install()
     load = RedisLoad(trial, release.target(), rate=300, keys=5_000)
     grown = release.pod_names()[1]

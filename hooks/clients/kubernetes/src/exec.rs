@@ -15,6 +15,8 @@ use crate::error::{Error, Result};
 const OUTPUT_LIMIT: usize = 8 << 20;
 /// The size of the buffers of a pipe.
 const PIPE_BUFFER: usize = 256 << 10;
+/// What the sender of a pipe writes to its standard error after its output.
+const OUTPUT_ENDED: &str = "midships-output-ended";
 /// How long a pipe may carry nothing, and how long its receiver may take to exit.
 const PIPE_STALL: Duration = Duration::from_mins(5);
 
@@ -109,21 +111,27 @@ impl Client {
                 .max_stdout_buf_size(PIPE_BUFFER)
                 .max_stdin_buf_size(PIPE_BUFFER)
         };
-        let (sending, receiving) = (parameters(), parameters().stdin(true));
-        let mut receiver = timeout(PIPE_STALL, Box::pin(self.start(to.0, to.1, &receiving)))
+        let (attached, lingering) = (parameters().stdin(true), lingering(from.1));
+        let mut receiver = timeout(PIPE_STALL, Box::pin(self.start(to.0, to.1, &attached)))
             .await
             .map_err(|_| late(to.0, PIPE_STALL))??;
-        let mut sender = timeout(PIPE_STALL, Box::pin(self.start(from.0, from.1, &sending)))
-            .await
-            .map_err(|_| late(from.0, PIPE_STALL))??;
+        let mut sender = timeout(
+            PIPE_STALL,
+            Box::pin(self.start(from.0, &lingering, &attached)),
+        )
+        .await
+        .map_err(|_| late(from.0, PIPE_STALL))??;
         let (mut input, output) = (receiver.stdin(), sender.stdout());
+        let (errors, mut exit) = (sender.stderr(), sender.stdin());
         let mut outcome = Box::pin(finish(to.0, receiver));
-        let (early, (sent, ())) = {
+        let (early, sent) = {
             let mut sent = Box::pin(async {
-                tokio::try_join!(
+                let (sent, (), stderr) = tokio::try_join!(
                     finish(from.0, sender),
-                    forward(from.0, output, input.as_mut())
-                )
+                    forward(from.0, output, input.as_mut()),
+                    async { Ok(release(errors, exit.as_mut()).await) }
+                )?;
+                Ok::<_, Error>(Output { stderr, ..sent })
             });
             tokio::select! {
                 sent = &mut sent => (None, sent?),
@@ -162,6 +170,32 @@ impl Client {
             .await
             .map_err(|error| Error::of_call(format!("pod {pod}"), &error))
     }
+}
+
+/// Makes a command wait for [`release`] before it exits. If it exits while a slow reader still has its output in transit, Kubernetes
+/// drops that output and reports success.
+fn lingering(command: &[String]) -> Vec<String> {
+    let script =
+        format!(r#""$@" </dev/null; code=$?; echo {OUTPUT_ENDED} >&2; read -r _; exit "$code""#);
+    let shell = ["sh", "-c", &script, "sh"].map(str::to_owned);
+    [&shell, command].concat()
+}
+
+/// Lets a [`lingering`] command exit once the end of its output has arrived, and returns its standard error.
+async fn release(
+    errors: Option<impl AsyncRead + Unpin>,
+    input: Option<impl AsyncWrite + Unpin>,
+) -> String {
+    let (mut text, mark) = (Vec::new(), format!("{OUTPUT_ENDED}\n"));
+    if let (Some(mut errors), Some(mut input)) = (errors, input) {
+        while !text.ends_with(mark.as_bytes())
+            && matches!(errors.read_buf(&mut text).await, Ok(1..))
+        {
+            text.drain(..text.len().saturating_sub(OUTPUT_LIMIT));
+        }
+        let _ = input.write_all(b"\n").await;
+    }
+    String::from_utf8_lossy(&text).replace(&mark, "")
 }
 
 fn late(pod: &str, limit: Duration) -> Error {
@@ -236,5 +270,34 @@ async fn read(stream: Option<impl AsyncRead + Unpin>, output: &mut Vec<u8>) {
     // A broken stream also lacks the exit status, which the caller reports.
     while let Ok(1..) = stream.read_buf(output).await {
         output.truncate(OUTPUT_LIMIT);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Stdio;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_sender_exits_only_after_its_release_with_its_own_code_and_errors() {
+        let command = lingering(&["sh", "-c", "echo broken >&2; exit 3"].map(str::to_owned));
+        let mut shell = std::process::Command::new(&command[0]);
+        let mut child = shell
+            .args(&command[1..])
+            .stdin(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let mut errors = vec![0; "broken\n\n".len() + OUTPUT_ENDED.len()];
+        std::io::Read::read_exact(child.stderr.as_mut().unwrap(), &mut errors).unwrap();
+        assert!(child.try_wait().unwrap().is_none());
+        let mut input = Vec::new();
+        assert_eq!(
+            release(Some(&errors[..]), Some(&mut input)).await,
+            "broken\n"
+        );
+        std::io::Write::write_all(child.stdin.as_mut().unwrap(), &input).unwrap();
+        assert_eq!(child.wait().unwrap().code(), Some(3));
     }
 }

@@ -422,12 +422,12 @@ mod tests {
         let mut rollout = Rollout::new(desired("mine"), Rendering::default(), Vec::new());
         rollout.applied.insert(Applied::default()).desired =
             running.map(|(_, secret)| desired(secret));
+        rollout.is_rollback = running.is_some_and(|(revision, _)| revision > 2);
         let installation = Installation {
             rollout,
             live: Snapshot::default(),
             succession: None,
             lacks_store: running.is_none(),
-            revision: Some(2),
             applied_revision: running.map(|(revision, _)| revision),
             is_return: false,
         };
