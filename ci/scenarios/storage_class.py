@@ -121,7 +121,7 @@ def cluster(trial: Trial, namespace: str) -> None:
     until("a PVC has the new class", lambda: (NEW, "300Mi") in shapes(release) or not helm.running(), 300, 0.2)
     helm.kill()
     finish(release, Helm.rollback(release, good))
-    trial.note(f"after the rollback: {shapes(release)}")
+    trial.check((OLD, "200Mi") in shapes(release), f"the rollback came too late: {shapes(release)}")
     finish(release, release.begin("upgrade", move))
     trial.equal(shapes(release), {(NEW, "300Mi")}, "classes and sizes")
     load.finish(failed=None, least_rate=0, has_outages=True)

@@ -27,8 +27,8 @@ FILL = "for size in 1048576 4096 512; do dd if=/dev/zero of=ballast-$size bs=$si
 FILE_DAMAGE = ["rm {0}", ": >{0}", "head -c $(($(wc -c <{0}) / 2)) {0} >{0}.half && cat {0}.half >{0} && rm {0}.half"]
 # How long a finding must last before its command is run, since a pod may still be starting.
 PATIENCE = 15
-# A repair can leave these behind: the record of the crash, and a new volume on the node of another copy.
-HARMLESS = ("pod-crashed", "single-node")
+# A repair can leave the record of the crash, and a new volume on the node of another copy. The test messages are never consumed.
+HARMLESS = ("pod-crashed", "single-node", "consumers-missing")
 
 
 @scenario("volume-damage", alone=True)

@@ -38,14 +38,19 @@ restore_manifest() {
   fi
 }
 
+# Whether an RDB file lacks its end, the byte 255 before the checksum. The server accepts an empty file, and is the judge of any other.
+is_truncated() {
+  [ -s "$1" ] || return 0
+  [ -e "${starting:?}" ] && [ -r "$1" ] && [ "$(tail -c 9 "$1" | head -c 1 | LC_ALL=C tr -c '\377' - | LC_ALL=C tr '\377' +)" != + ]
+}
+
 # Prints the first fault that keeps the server from loading the whole AOF.
 aof_fault() {
   fault="$(restore_manifest)"
   for file in $(listed_files); do
     if [ ! -e "$file" ]; then
       fault="${fault:-/data/$file is missing from the AOF}"
-    # An RDB file ends with the byte 255 and a checksum.
-    elif [ "${file%.base.rdb}" != "$file" ] && [ -r "$file" ] && [ "$(tail -c 9 "$file" | head -c 1 | LC_ALL=C tr -c '\377' - | LC_ALL=C tr '\377' +)" != + ]; then
+    elif [ "${file%.base.rdb}" != "$file" ] && is_truncated "$file"; then
       fault="${fault:-/data/$file is truncated}"
     fi
   done

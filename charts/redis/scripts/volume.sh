@@ -17,7 +17,7 @@ check_volume() {
 
 # Appends the time and the used KiB of the volume $1 to the file $2 each minute, and keeps between two and three days.
 record_usage() {
-  while true; do
+  while kill -0 "$$"; do
     echo "$(date +%s) $(df -Pk "$1" | sed -n '$s/^.* \([0-9][0-9]*\)  *[0-9][0-9]*  *[0-9][0-9]*% .*$/\1/p')" >>"$2"
     if [ "$(wc -l <"$2")" -gt 4300 ]; then
       tail -n 3100 "$2" >"$2.part" && mv "$2.part" "$2"

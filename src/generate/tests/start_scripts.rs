@@ -21,6 +21,11 @@ impl Pod {
 
     /// Runs commands after a file of the repository. With `function`, only that function is read.
     fn run(&self, file: &str, function: Option<&str>, commands: &str) -> Output {
+        self.run_with("", file, function, commands)
+    }
+
+    /// The same, after commands that set what the file needs.
+    fn run_with(&self, setup: &str, file: &str, function: Option<&str>, commands: &str) -> Output {
         let mut script = fs::read_to_string(
             Path::new(env!("CARGO_MANIFEST_DIR"))
                 .join("../..")
@@ -42,7 +47,7 @@ impl Pod {
             script = script.replace(place, &format!(".{place}"));
         }
         Command::new("sh")
-            .args(["-euc", &format!("{script}\n{commands}")])
+            .args(["-euc", &format!("{setup}\n{script}\n{commands}")])
             .current_dir(self.0.path())
             .output()
             .unwrap()
@@ -601,5 +606,94 @@ fn only_a_shutdown_that_follows_an_order_changes_the_role_and_the_aof_goes_only_
                 );
             }
         }
+    }
+}
+
+#[test]
+fn an_aof_manifest_that_is_cut_off_anywhere_is_rebuilt() {
+    let manifest = "file appendonly.aof.2.base.rdb seq 2 type b\nfile appendonly.aof.10.incr.aof seq 10 type i\n";
+    let path = "appendonlydir/appendonly.aof.manifest";
+    for length in 0..=manifest.len() {
+        let pod = Pod::new(&[
+            (path, &manifest[..length]),
+            ("appendonlydir/appendonly.aof.2.base.rdb", "REDIS"),
+            ("appendonlydir/appendonly.aof.10.incr.aof", "*1"),
+            ("appendonlydir/appendonly.aof.10.incr.aof.damaged-1", "*"),
+        ]);
+        let fault = pod.run(
+            "charts/redis/scripts/aof.sh",
+            None,
+            "starting=none; aof_fault",
+        );
+        assert_eq!(printed(&fault).trim(), "");
+        assert_eq!(pod.read(path), manifest, "{length}");
+    }
+}
+
+#[test]
+fn a_server_waits_for_a_file_of_its_aof_that_is_missing_or_empty() {
+    let manifest = (
+        "appendonlydir/appendonly.aof.manifest",
+        "file a.base.rdb seq 1 type b\nfile a.incr.aof seq 1 type i\n",
+    );
+    let [base, increment] = ["appendonlydir/a.base.rdb", "appendonlydir/a.incr.aof"];
+    for (files, expected) in [
+        (vec![manifest, (base, "REDIS")], "a.incr.aof is missing"),
+        (vec![manifest, (increment, "")], "a.base.rdb is missing"),
+        (
+            vec![manifest, (base, ""), (increment, "")],
+            "a.base.rdb is truncated",
+        ),
+        (
+            vec![
+                manifest,
+                (base, "REDIS0011 cut"),
+                (increment, ""),
+                ("failed", ""),
+            ],
+            "a.base.rdb is truncated",
+        ),
+    ] {
+        let fault = Pod::new(&files).run(
+            "charts/redis/scripts/aof.sh",
+            None,
+            "starting=failed; aof_fault",
+        );
+        assert!(printed(&fault).contains(expected), "{fault:?}");
+    }
+}
+
+#[test]
+fn a_nodes_file_that_is_cut_off_anywhere_is_restored_from_its_copy() {
+    let nodes =
+        "a :0@0 myself,master - 0 0 1 connected 0-99\nvars currentEpoch 12 lastVoteEpoch 10\n";
+    for length in 0..nodes.len() {
+        let pod = Pod::new(&[("data/nodes.conf", nodes), ("config/server/redis.conf", "")]);
+        let commands = format!(
+            "copy_nodes_file; head -c {length} $nodes_copy >$nodes; ask() {{ :; }}; copy_nodes_file; restore_nodes_file"
+        );
+        let script = "charts/redis-cluster/scripts/cluster.sh";
+        let output = pod.run_with("run=.", script, None, &commands);
+        assert_eq!(pod.read("data/nodes.conf"), nodes, "{length}: {output:?}");
+    }
+}
+
+#[test]
+fn a_broker_waits_for_a_commit_log_file_that_is_cut_off_but_not_for_an_empty_last_one() {
+    let [first, second] = [0, 4].map(|offset| format!("data/store/commitlog/{offset:020}"));
+    for (contents, expected) in [
+        (["full", "full"], ""),
+        (["full", ""], ""),
+        (["fu", "full"], "00 is truncated to 2 of 4 bytes"),
+        (["", "full"], "00 is truncated to 0 of 4 bytes"),
+        (["full", "f"], "04 is truncated to 1 of 4 bytes"),
+    ] {
+        let pod = Pod::new(&[(&first, contents[0]), (&second, contents[1])]);
+        let commands = "file_size() { [ ! -s $1 ] || wc -c <$1; }; commit_log_fault";
+        let fault = printed(&pod.run("charts/rocketmq/scripts/damage.sh", None, commands));
+        assert!(
+            fault.trim().ends_with(expected) && fault.is_empty() == expected.is_empty(),
+            "{fault}"
+        );
     }
 }

@@ -101,7 +101,7 @@ fn template(live: &Snapshot, workload: &Workload) -> Option<Shape> {
     Shape::of_template(set)
 }
 
-/// The PVCs that the revision replaces.
+/// The PVCs that the revision replaces. A rollback replaces none, because it must neither be refused nor take hours.
 #[must_use]
 pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<Move> {
     let moves = of_members(rollout, live).filter_map(|(workload, claim, ordinal)| {
@@ -132,7 +132,7 @@ pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<Move> {
                 || (old.mebibytes > new.mebibytes && (is_lowered || !mark.is_empty()))
         };
         let is_allowed = rollout.claims(workload).replace_volumes && ordinal < workload.replicas;
-        (is_due && is_allowed && is_bound(claim)).then(|| Move {
+        (is_due && is_allowed && !rollout.is_rollback && is_bound(claim)).then(|| Move {
             pod: format!("{}-{ordinal}", workload.name),
             uid: claim.uid().to_owned(),
             section: workload.section(),

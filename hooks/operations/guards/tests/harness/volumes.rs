@@ -125,7 +125,7 @@ fn a_rollback_midway_keeps_every_bound_pvc_and_deletes_one_that_was_never_provis
     set_template(&mut midway, ("b", 1));
     midway.live.claims[1].spec = parse(spec(("b", 1)));
     midway.live.claims[1].metadata.annotations = None;
-    let mut back = before(values(("a", 1), &json!({})));
+    let mut back = before(allowed(("a", 1)));
     back.is_rollback = true;
     let unmarked = run(
         Stage::Prepare,
