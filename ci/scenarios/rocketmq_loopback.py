@@ -81,9 +81,9 @@ class Process:
             self.running.wait()
 
     def call(self, code: int, body: str = "", /, **fields: object) -> tuple[dict[str, str], bytes]:
-        """The fields and the body of a response, which must be a success."""
+        """The fields and the body of a response, which must be a success, or skip expired messages as RocketMQ 4 does in a pull."""
         header, content = exchange(self.address, code, {name: str(value) for name, value in fields.items()}, body.encode(), [])
-        if header["code"] != 0:
+        if header["code"] != 0 and header.get("remark") != "MESSAGE_WAS_REMOVING":
             raise Failed(f"{self.address} rejected request {code} with {fields}: {header}")
         return header.get("extFields", {}), content
 

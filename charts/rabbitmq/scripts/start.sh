@@ -19,6 +19,17 @@ replace_missing_ca() {
   fi
 }
 
+# Without the registry of its Raft members, a node starts with an empty metadata store, and then deletes the queues that it does not know.
+metadata_fault() {
+  for member in /var/lib/rabbitmq/mnesia/*/coordination/*/*/config; do
+    registry="${member%/*/config}/names.dets"
+    if [ -e "$member" ] && [ ! -s "$registry" ]; then
+      echo "$registry is missing or empty, so the node would start without its queues and users"
+      return
+    fi
+  done
+}
+
 # Some container runtimes leave a soft limit of 1,024 open files.
 # shellcheck disable=SC3045
 raise_file_limit() {
@@ -33,6 +44,8 @@ check_volume /var/lib/rabbitmq
 record_usage /var/lib/rabbitmq "$run/volume-usage"
 # The agent compares this with the version that wrote the data.
 printf %s "${RABBITMQ_VERSION:-}" >"$run/version"
+trap 'exit 143' TERM
+await_sound_files metadata_fault
 trap 'terminating=1' TERM INT
 terminating=
 while rm -f "$run/running"; [ -z "$terminating" ]; do

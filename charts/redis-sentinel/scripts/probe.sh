@@ -6,6 +6,12 @@ set -eu
 . /scripts/sentinels.sh
 . /scripts/server-of-set.sh
 
+# Fails with the response to the first command, and that to a later one.
+stop_probe() {
+  echo "$answer: $1" >&2
+  exit 1
+}
+
 # The kubelet checks readiness every 5 seconds. For a minute after a start, the probe spends most of that time waiting for a success.
 if [ "$*" = ready ] && started="$(cat "$run/started-at" 2>/dev/null)"; then
   end=$(($(date +%s) + 4))
@@ -56,7 +62,7 @@ case "$answer" in
       rm -f "$standby_marker"
     fi
     if [ "$1" = ready ]; then
-      state="$(ask info replication)"
+      state="$(ask info replication)" || stop_probe "$state"
       record "$state"
       reason="$(why_unready "$state")"
       if [ -n "$reason" ]; then

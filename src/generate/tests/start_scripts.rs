@@ -40,6 +40,7 @@ impl Pod {
             "/data",
             "/config/",
             "/var/rocketmq/",
+            "/var/lib/",
             "/scripts/",
             "/etc/",
             "/dev/termination-log",
@@ -694,6 +695,31 @@ fn a_broker_waits_for_a_commit_log_file_that_is_cut_off_but_not_for_an_empty_las
         assert!(
             fault.trim().ends_with(expected) && fault.is_empty() == expected.is_empty(),
             "{fault}"
+        );
+    }
+}
+
+#[test]
+fn a_rabbitmq_node_waits_for_the_registry_of_its_metadata_store() {
+    let store = "var/lib/rabbitmq/mnesia/rabbit@a/coordination/rabbit@a";
+    let (member, registry) = (
+        format!("{store}/RABBIT1/config"),
+        format!("{store}/names.dets"),
+    );
+    for (files, is_damaged) in [
+        (vec![], false),
+        (vec![(&*member, "x"), (&*registry, "x")], false),
+        (vec![(&*member, "x"), (&*registry, "")], true),
+        (vec![(&*member, "x")], true),
+    ] {
+        let fault = Pod::new(&files).run(
+            "charts/rabbitmq/scripts/start.sh",
+            Some("metadata_fault"),
+            "metadata_fault",
+        );
+        assert_eq!(
+            printed(&fault).contains("names.dets is missing"),
+            is_damaged
         );
     }
 }

@@ -285,7 +285,7 @@ impl Metadata for Rocketmq {
         let snapshot = Snapshot::read(document::parse(documents)?)?;
         block_on(self.restore(&snapshot))?;
         Ok(format!(
-            "{} definitions; messages and offsets are not included",
+            "{} definitions; messages and offsets are not included, and are restored from a continuous backup with --to",
             snapshot.items()
         ))
     }

@@ -77,7 +77,7 @@ impl<'a> Catalog<'a> {
         Err(Problem::new(
             self.store,
             why,
-            "check the prefix, the release (NAMESPACE/FULLNAME) and the backup ID",
+            "check the prefix, the release (NAMESPACE/FULLNAME) and the backup ID; a continuous backup is restored with --to",
         ))
     }
 

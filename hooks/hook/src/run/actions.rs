@@ -7,6 +7,7 @@ use std::rc::Rc;
 use midships_actions::ACTION_JOURNAL;
 use midships_actions::checks::open_plan;
 use midships_client_kubernetes::{Client, Store};
+use midships_engine::journal::Journal;
 use midships_engine::runner;
 use midships_engine::step::{Planning, Problem};
 use midships_engine::world::{StoreFault, World};
@@ -82,13 +83,19 @@ impl Actions<'_> {
             .map_err(|interrupted| Failure::Crash(interrupted.why))
     }
 
-    /// Reopens the masters that a request has left fenced. A release whose journal has no request needs no query.
+    /// Reopens the masters that a request has left fenced, and abandons the plan of an interrupted replacement of volumes, which a
+    /// later upgrade makes again. A release whose journal has no request needs no query.
     pub fn reopen(&self) -> Result<(), Failure> {
-        let has_requests = self
-            .world(&Request::Reopen)?
-            .read_journal()
-            .is_ok_and(|stored| !stored.data.is_empty());
-        if has_requests && matches!(self.preview(&Request::Reopen)?, Planning::Steps(_)) {
+        let stored = self.world(&Request::Reopen)?.read_journal().ok();
+        let Some(stored) = stored.filter(|stored| !stored.data.is_empty()) else {
+            return Ok(());
+        };
+        let is_interrupted = Journal::verify(&stored).is_ok_and(|journal| {
+            journal
+                .open()
+                .is_some_and(|open| open.plan.fingerprint.contains('/'))
+        });
+        if is_interrupted || matches!(self.preview(&Request::Reopen)?, Planning::Steps(_)) {
             self.run(&Request::Reopen)?;
         }
         Ok(())

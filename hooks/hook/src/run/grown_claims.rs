@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use midships_client_kubernetes::growth::{GrownClaim, growth};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_client_kubernetes::{Claim, Client, nodes};
@@ -12,19 +13,55 @@ use midships_operations_guards::objects::Object;
 use midships_operations_guards::volumes::Shape;
 use midships_operations_members::Group;
 
+use super::actions::Actions;
+use crate::kubernetes::connection::with_client;
 use crate::output::failure::Failure;
 use crate::output::log;
 
 /// The key of the lease that keeps the sizes for the retry of a killed Job.
-pub const MARK: &str = "grownClaims";
+const MARK: &str = "grownClaims";
 const POLL: Duration = Duration::from_secs(2);
 const POLLS: u32 = 150;
 
 /// MiB by pod.
-pub type Sizes = BTreeMap<String, u64>;
+type Sizes = BTreeMap<String, u64>;
+
+fn remembered(actions: &Actions<'_>, pods: &[String]) -> Sizes {
+    let mark = actions
+        .execution
+        .tenure
+        .and_then(|tenure| tenure.mark(MARK));
+    let mut sizes: Sizes = serde_json::from_str(&mark.unwrap_or_default()).unwrap_or_default();
+    sizes.retain(|pod, _| pods.contains(pod));
+    sizes
+}
+
+/// Records the sizes that the new PVCs of these pods need.
+pub fn remember(actions: &Actions<'_>, live: &Snapshot, pods: &[String]) {
+    let mut sizes = sizes(live, &actions.servers.groups(), pods);
+    for (pod, earlier) in remembered(actions, pods) {
+        let size = sizes.entry(pod).or_default();
+        *size = earlier.max(*size);
+    }
+    if let Some(tenure) = actions.execution.tenure.filter(|_| !sizes.is_empty()) {
+        tenure.set_mark(MARK, &serde_json::json!(sizes).to_string());
+    }
+}
+
+/// Expands the new PVCs to the recorded sizes.
+pub fn restore(actions: &Actions<'_>, pods: &[String]) -> Result<(), Failure> {
+    let (desired, sizes) = (actions.desired, remembered(actions, pods));
+    if let Some(tenure) = actions.execution.tenure.filter(|_| !sizes.is_empty()) {
+        with_client(&desired.namespace, async |client| {
+            expand(client, &desired.full_name, &sizes).await
+        })?;
+        tenure.set_mark(MARK, "");
+    }
+    Ok(())
+}
 
 /// The largest request in the group of each pod, where that exceeds its claim template.
-pub fn sizes(live: &Snapshot, groups: &[Group], pods: &[String]) -> Sizes {
+fn sizes(live: &Snapshot, groups: &[Group], pods: &[String]) -> Sizes {
     let size = |pod: &String| {
         let group = groups.iter().find(|group| group.member(pod).is_some())?;
         let claims = group
@@ -42,8 +79,8 @@ pub fn sizes(live: &Snapshot, groups: &[Group], pods: &[String]) -> Sizes {
     pods.iter().filter_map(size).collect()
 }
 
-/// Expands the new PVCs. A failure is only logged, because a member with a small volume is better than none.
-pub async fn expand(client: &Client, cluster: &str, sizes: &Sizes) -> Result<(), Failure> {
+/// A failure is only logged, because a member with a small volume is better than none.
+async fn expand(client: &Client, cluster: &str, sizes: &Sizes) -> Result<(), Failure> {
     let wanted: Vec<_> = sizes
         .iter()
         .map(|(pod, size)| GrownClaim::of(pod, *size))
@@ -51,7 +88,7 @@ pub async fn expand(client: &Client, cluster: &str, sizes: &Sizes) -> Result<(),
     let mut obstacle = "the new PVCs are not bound".to_owned();
     'waiting: for _ in 0..POLLS {
         let selector = format!("{CLUSTER_LABEL}={cluster}");
-        let summarize = |claim: k8s_openapi::api::core::v1::PersistentVolumeClaim| {
+        let summarize = |claim: PersistentVolumeClaim| {
             Some(Claim::from(claim)).filter(|claim| claim.capacity.is_some())
         };
         if let Ok(growth) = growth(&wanted, &client.list_with(&selector, summarize).await?) {

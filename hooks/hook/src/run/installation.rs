@@ -196,6 +196,11 @@ impl Installation {
         doomed_pod(&self.live.pods, &self.live.claims).map(doomed_volume)
     }
 
+    /// Whether any PVC is being deleted.
+    pub fn has_deleted_claim(&self) -> bool {
+        self.live.claims.iter().any(Object::is_terminating)
+    }
+
     /// The pods of the StatefulSets that are missing or not ready.
     pub fn pods_down(&self) -> BTreeSet<String> {
         let is_ready = |name: &String| {

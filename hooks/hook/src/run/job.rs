@@ -8,7 +8,7 @@ use midships_client_kubernetes::{Client, Reason, Store, degradation};
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::report::Outcome;
 use midships_engine::step::Problem;
-use midships_operations_guards::volumes::{moves, new_templates};
+use midships_operations_guards::volumes::{Move, moves, new_templates};
 use midships_operations_guards::{Rollout, Snapshot, Stage as Guard, undrained};
 use midships_operations_members::Request;
 use midships_questions_releases::long_stop;
@@ -19,8 +19,7 @@ use super::consent::{self, Circumstances, Consent};
 use super::installation::Installation;
 use super::stages::{self, Situation, Stage, State};
 use super::{
-    components, grown_claims, guards, new_pods, probe, rebuild, stop, turn, volume_checks, volumes,
-    zones,
+    components, grown_claims, guards, new_pods, probe, rebuild, stop, turn, volume_change, zones,
 };
 use crate::engine::execution::Execution;
 use crate::engine::reporter::Reporter;
@@ -239,7 +238,9 @@ impl<'a> Run<'a> {
             Stage::CheckReplacements => check_replacements(self)?,
             Stage::CheckScaleIn => self.release.check_scale_in(self.access)?,
             Stage::CheckStoppedChanges => check_stopped_changes(self)?,
-            Stage::CheckVolumeChange => check_volume_change(self)?,
+            Stage::CheckVolumeChange => with_moves(self, |actions, moves| {
+                volume_change::check(actions, moves, self.file.rendering.pods.is_some())
+            })?,
             Stage::CheckVolumes => check_volumes(self)?,
             Stage::CheckZones => check_zones(self)?,
             Stage::CleanUp => self.release.clean_up(self.access, self.phase)?,
@@ -316,23 +317,9 @@ impl<'a> Run<'a> {
     /// Notes the pods whose volumes are discarded, and the sizes that their new PVCs need.
     fn note_rebuilt(&self, actions: &Actions<'_>, pods: Vec<String>) {
         if let Some(it) = &self.installation {
-            let mut sizes = grown_claims::sizes(&it.live, &actions.servers.groups(), &pods);
-            for (pod, noted) in self.grown_claims(&pods) {
-                let size = sizes.entry(pod).or_default();
-                *size = noted.max(*size);
-            }
-            if !sizes.is_empty() {
-                self.set_mark(grown_claims::MARK, &serde_json::json!(sizes).to_string());
-            }
+            grown_claims::remember(actions, &it.live, &pods);
         }
         self.rebuilt.replace(pods);
-    }
-
-    fn grown_claims(&self, pods: &[String]) -> grown_claims::Sizes {
-        let mark = self.mark(grown_claims::MARK).unwrap_or_default();
-        let mut sizes: grown_claims::Sizes = serde_json::from_str(&mark).unwrap_or_default();
-        sizes.retain(|pod, _| pods.contains(pod));
-        sizes
     }
 
     fn is_scheduled(&self) -> bool {
@@ -412,14 +399,7 @@ impl<'a> Run<'a> {
             scope,
             skips_restarts: phase == Phase::After
                 && self.when(|it| it.doomed_volume().is_some()).is_some(),
-            has_deleted_claim: self
-                .when(|it| {
-                    it.live
-                        .claims
-                        .iter()
-                        .any(|claim| claim.metadata.deletion_timestamp.is_some())
-                })
-                .is_some(),
+            has_deleted_claim: self.when(Installation::has_deleted_claim).is_some(),
             given_up: self.consent.given_up.as_ref(),
         })
     }
@@ -667,67 +647,36 @@ fn refill(run: &Run<'_>) -> Result<(), Failure> {
     if pods.is_empty() {
         return Ok(());
     }
-    let sizes = run.grown_claims(&pods);
-    run.request(
-        |_| !sizes.is_empty(),
-        async |client, rollout, _| {
-            grown_claims::expand(client, &rollout.desired.full_name, &sizes).await
-        },
-    )?;
-    run.set_mark(grown_claims::MARK, "");
-    run.act(|actions| rebuild::refill(actions, &pods, || run.operate(), repair))
+    run.act(|actions| {
+        grown_claims::restore(actions, &pods)?;
+        rebuild::refill(actions, &pods, || run.operate(), repair)
+    })
 }
 
-fn check_volume_change(run: &Run<'_>) -> Result<(), Failure> {
+/// Runs `work` on the PVCs that the revision replaces, if there are any.
+fn with_moves(
+    run: &Run<'_>,
+    work: impl FnOnce(&Actions<'_>, &[Move]) -> Result<(), Failure>,
+) -> Result<(), Failure> {
     let Some(Installation { rollout, live, .. }) = &run.installation else {
         return Ok(());
     };
     new_templates(rollout, live)?;
-    let moves = moves(rollout, live);
-    if moves.is_empty() {
-        return Ok(());
+    match moves(rollout, live) {
+        moves if moves.is_empty() => Ok(()),
+        moves => run.act(|actions| work(actions, &moves)),
     }
-    run.act(|actions| volume_checks::check(actions, &moves, rollout.rendering.pods.is_some()))
 }
 
-/// Replaces the marked PVCs. A retry finds the remaining ones, after [`Stage::Operate`] has refilled a member that was left empty.
 fn replace_volumes(run: &Run<'_>) -> Result<(), Failure> {
-    let Some(Installation { rollout, live, .. }) = &run.installation else {
-        return Ok(());
-    };
-    let (desired, moves) = (&rollout.desired, moves(rollout, live));
-    let mut due: Vec<_> = moves
-        .iter()
-        .map(|one| (one.pod.clone(), one.uid.clone()))
-        .collect();
-    while !due.is_empty() {
-        run.require_lease()?;
-        run.act(|actions| {
-            let pods: Vec<_> = due.iter().map(|(pod, _)| pod.as_str()).collect();
-            let groups = actions.observe(&pods)?;
-            let Some(volume) = volumes::next(&due, &groups).cloned() else {
-                return Ok(());
-            };
-            log::note(&format!(
-                "replacing the volume of pod {} ({} left)",
-                volume.0,
-                due.len()
-            ));
-            volumes::await_quorum(&volume, &groups, |request| actions.preview(request))?;
-            for one in moves.iter().filter(|one| one.uid == volume.1) {
-                with_client(&desired.namespace, async |client| {
-                    volume_checks::check_fit(client, desired, one).await
-                })?;
-            }
-            actions.run(&volumes::discard(&volume))?;
-            due.retain(|other| *other != volume);
-            run.rebuilt.replace(vec![volume.0]);
-            Ok(())
-        })?;
-        refill(run)?;
-        run.guard(Guard::Label)?;
-    }
-    Ok(())
+    with_moves(run, |actions, moves| {
+        volume_change::replace(actions, moves, |pod| {
+            run.rebuilt.replace(vec![pod]);
+            refill(run)?;
+            run.guard(Guard::Label)?;
+            run.require_lease()
+        })
+    })
 }
 
 fn warn_of_long_stop(run: &Run<'_>) {

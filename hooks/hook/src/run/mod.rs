@@ -16,8 +16,8 @@ mod rebuild;
 mod stages;
 mod stop;
 mod turn;
-mod volume_checks;
-mod volumes;
+mod volume_change;
+mod volume_order;
 mod zones;
 
 pub use self::job::run;

@@ -41,6 +41,7 @@ pub mod sites;
 mod start_failure;
 #[cfg(test)]
 mod tests;
+mod unready;
 mod upkeep;
 mod workloads;
 

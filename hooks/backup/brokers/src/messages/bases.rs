@@ -73,6 +73,7 @@ pub(super) fn run(session: &Session) {
         }
         let taken = OnceLock::new();
         let outcome = task.run_detached(&|control| {
+            control.begin("taking a base", 0);
             let (id, ready, origin) = take(control, session)?;
             taken.get_or_init(|| (ready, origin));
             Ok(format!("created base {id}"))

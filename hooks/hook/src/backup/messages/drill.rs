@@ -109,6 +109,13 @@ pub fn run(
         recording.end_of(control, None)?,
         &directory.0,
     )?;
+    if groups.iter().all(|(_, plan)| plan.log.is_empty()) {
+        return Err(Problem::new(
+            "the recording",
+            "its newest window has no messages, so a drill would prove nothing",
+            "run the drill when `backup list` shows a window that includes messages; `doctor` shows whether the recorder is behind",
+        ));
+    }
     for (number, (home, plan)) in groups.iter().enumerate() {
         control.begin(
             &format!("starting a broker on the store of group {number}"),

@@ -255,8 +255,8 @@ impl Job<'_> {
             if member.log.end > 0 {
                 return Err(Problem::new(
                     &member.address,
-                    "this broker has messages, or has had some",
-                    NEW_RELEASE,
+                    "this broker has messages, or has had some, as after `helm test` or an earlier restore",
+                    "restore into a new release before its clients or `helm test` run; to reuse this name, uninstall the release and delete its broker PVCs",
                 ));
             }
             if let Some(setting) = member.unsupported_setting() {

@@ -26,7 +26,7 @@ use crate::run::actions::fingerprint;
 use crate::run::consent::{self, Circumstances, Consent, Origin};
 use crate::run::rebuild::dispensable;
 use crate::run::stages::{self, Situation, Stage, State};
-use crate::run::volumes::{self, Volume};
+use crate::run::volume_order::{self, Volume};
 
 /// The section of the families' own operations.
 const MAIN: &str = "";
@@ -77,7 +77,9 @@ impl Job<'_> {
             .map(|it| (it.name.clone(), it.claim()))
             .collect();
         for volume in &all {
-            if let Some(problem) = volumes::obstacle(self.preview(&volumes::discard(volume))?) {
+            if let Some(problem) =
+                volume_order::obstacle(self.preview(&volume_order::discard(volume))?)
+            {
                 return Err(problem.into());
             }
         }
@@ -113,8 +115,8 @@ impl Job<'_> {
                     .map(|group| servers.observe(&group.name)),
             )
         };
-        while let Some(volume) = volumes::next(&self.due(), &groups()).cloned() {
-            self.act(volumes::discard(&volume))?;
+        while let Some(volume) = volume_order::next(&self.due(), &groups()).cloned() {
+            self.act(volume_order::discard(&volume))?;
             self.rebuilt.replace(vec![volume.0]);
             self.perform(Stage::Refill)?;
         }

@@ -27,7 +27,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> 
                 .next()
                 .unwrap_or(line)
                 .chars()
-                .take(300)
+                .take(600)
                 .collect();
             let (kind, remedy) = repair(seen, pod, *cause, line);
             found.add(kind, format!("pod {name}: {said}"), remedy);
@@ -99,7 +99,7 @@ fn repair(seen: &Observation, pod: &Pod, cause: Cause, line: &str) -> (Kind, Rem
         ),
         Cause::Permissions => (Kind::VolumePermissions, permissions(seen, pod)),
         Cause::Metadata => {
-            let advice = "The data may be intact, so keep the volume. Restore the file that the log names from a snapshot of the volume.";
+            let advice = "The data may be intact, so keep the volume. Restore the file that the log names from a snapshot of the volume. RabbitMQ creates an empty meta.dets again once it is deleted.";
             (
                 Kind::MetadataDamaged,
                 rebuild().unwrap_or_else(|| seen.read_log(advice, &name)),

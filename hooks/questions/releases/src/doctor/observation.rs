@@ -1,7 +1,6 @@
 //! Reads the Kubernetes objects that a diagnosis is based on.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use futures::future::join_all;
 use jiff::Timestamp;
@@ -10,7 +9,6 @@ use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Secret};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::ResourceExt;
-use midships_client_kubernetes::fields::data_mount;
 use midships_client_kubernetes::logs::ContainerLog;
 use midships_client_kubernetes::nodes::{self, Stranded};
 use midships_client_kubernetes::place::input_of;
@@ -25,23 +23,15 @@ use serde_json::{Value, json};
 use super::finding::Diagnosis;
 use super::mounts::{self, Mount};
 use super::rendered::{self, Object};
-use super::start_failure::{self, Cause};
+use super::unready::{self, Unready};
 use crate::access::{TLS_SECRET, items, text};
 use crate::api::{DynApi, Place, Refusal, Result, labelled, resources};
-use crate::details::{component_of, has_condition, running_containers};
+use crate::details::{component_of, has_condition};
 
 /// The annotation in which the scheduler names the node for a new volume.
 const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 /// How many unready pods are examined closely. The others usually have the same reason.
 const MAX_UNREADY: usize = 4;
-const PROBE_TIMEOUT: Duration = Duration::from_secs(6);
-/// What a pod's probe or log says while it waits for a hook to replace its lost data.
-const LOST_VOLUME: [&str; 3] = [
-    "has not joined the cluster yet",
-    "waiting for a restore",
-    "has lost its data",
-];
-
 /// How many Secrets of declared users are read.
 const MAX_USERS: usize = 32;
 
@@ -58,19 +48,6 @@ pub(super) struct Helm {
     pub applied: Option<(u64, String)>,
     /// Whether Helm 4 applies the release server-side.
     pub is_server_side: bool,
-}
-
-/// Why a pod that has started is not ready.
-#[derive(Debug, Default)]
-pub(super) struct Unready {
-    /// The output of its failing probe.
-    pub probe: Option<String>,
-    /// Whether it waits for a hook to replace its lost data.
-    pub has_lost_volume: bool,
-    /// Whether it is a RocketMQ broker that waits for `recover-controllers`.
-    pub is_held: bool,
-    /// Why it cannot use its volume, and the line of its log that says so.
-    pub failure: Option<(Cause, String)>,
 }
 
 /// The Kubernetes objects of a release. What could not be read is empty.
@@ -360,7 +337,7 @@ impl Observation {
         let unready = join_all(
             running
                 .take(MAX_UNREADY)
-                .map(async |pod| (pod.name_any(), unready(client, pod).await)),
+                .map(async |pod| (pod.name_any(), unready::read(client, pod).await)),
         );
         // Most callers may not list nodes. A pod's conditions show a dead node too.
         let nodes = resources::<Node>(api, None).list("");
@@ -514,94 +491,4 @@ async fn applied_map_from_helm(api: &dyn DynApi, place: &Place, pods: &[Pod]) ->
         objects.find(|it| it["kind"] == "ConfigMap" && it["metadata"]["name"] == name)?,
     )
     .ok()
-}
-
-/// The lines of a container's last two logs, without their timestamps.
-async fn log_lines(client: &Client, pod: &Pod, container: &str) -> Vec<String> {
-    let mut logs = ContainerLog::of(pod);
-    logs.retain(|log| log.container == container);
-    let texts = logs
-        .iter()
-        .map(|log| client.log(log, 1000, 1 << 20, Duration::from_secs(3)));
-    let texts: Vec<_> = join_all(texts).await.into_iter().flatten().collect();
-    let lines = texts.iter().flat_map(|text| text.lines());
-    lines
-        .filter_map(|line| Some(line.split_once(' ')?.1.to_owned()))
-        .collect()
-}
-
-/// Why the main container, or the agent of a RabbitMQ node, cannot use the data volume.
-async fn failure(client: &Client, pod: &Pod) -> Option<(Cause, String)> {
-    let (main, _) = data_mount(pod)?;
-    let logs = join_all([main, "agent"].map(|container| log_lines(client, pod, container))).await;
-    let causes = logs
-        .iter()
-        .filter_map(|lines| start_failure::of_log(lines.iter().map(String::as_str)));
-    causes.min()
-}
-
-/// Why a running container is not ready now. An Event may be minutes old, and lacks the response of an HTTP probe.
-async fn present_reason(client: &Client, pod: &Pod) -> Option<String> {
-    let mut statuses = pod.status.as_ref()?.container_statuses.iter().flatten();
-    let name = &statuses
-        .find(|it| {
-            !it.ready
-                && it
-                    .state
-                    .as_ref()
-                    .is_some_and(|state| state.running.is_some())
-        })?
-        .name;
-    let containers = &pod.spec.as_ref()?.containers;
-    // The agent logs each change of its status, which also explains why the server does not listen.
-    if containers.iter().any(|container| container.name == "agent") {
-        return log_lines(client, pod, "agent").await.pop();
-    }
-    let probe = containers
-        .iter()
-        .find(|it| it.name == *name)?
-        .readiness_probe
-        .as_ref()?;
-    let command = probe.exec.as_ref()?.command.as_ref()?;
-    let output = client
-        .exec(&pod.name_any(), name, command, PROBE_TIMEOUT)
-        .await
-        .ok()?;
-    let reason = format!("{} {}", output.stderr.trim(), output.stdout.trim());
-    (output.failure.is_some() && !reason.trim().is_empty()).then_some(reason)
-}
-
-async fn unready(client: &Client, pod: &Pod) -> Unready {
-    let (name, containers) = (pod.name_any(), running_containers(pod));
-    let logs = join_all(
-        containers
-            .iter()
-            .map(|container| client.log_mentions(&name, container, &LOST_VOLUME)),
-    );
-    let (events, logs, failure, reason) = futures::join!(
-        client.events(pod.metadata.uid.as_deref().unwrap_or_default()),
-        logs,
-        failure(client, pod),
-        present_reason(client, pod)
-    );
-    let failed = events
-        .unwrap_or_default()
-        .into_iter()
-        .filter(|event| event.reason.as_deref() == Some("Unhealthy"));
-    let last = failed.max_by_key(|event| event.last_timestamp.as_ref().map(|time| time.0));
-    let probe = reason.or_else(|| last?.message);
-    let broker_logs = async |phrase| {
-        component_of(&pod.metadata).as_deref() == Some("broker")
-            && client.log_mentions(&name, "broker", &[phrase]).await
-    };
-    Unready {
-        failure,
-        is_held: broker_logs("waiting to be registered with the controllers").await
-            && !broker_logs("registering with the controllers").await,
-        has_lost_volume: logs.contains(&true)
-            || probe
-                .as_ref()
-                .is_some_and(|probe| LOST_VOLUME.iter().any(|phrase| probe.contains(phrase))),
-        probe: probe.map(|probe| probe.trim().chars().take(300).collect()),
-    }
 }

@@ -214,7 +214,7 @@ fn unresponsive(seen: &Observation, pod: &str, error: &CallError, found: &mut Di
             Kind::ConnectionsFull,
             error,
             seen.set_value(
-                "Close leaked connections, or raise the limit.",
+                "If maxclients was lowered by hand, delete the pod, since no Job can connect. Otherwise close leaked connections, or raise the limit.",
                 "tuning.maxClients",
                 &(2 * limit).to_string(),
             ),
@@ -341,7 +341,7 @@ fn replica(seen: &Observation, server: &Server, found: &mut Diagnosis) {
         found.add(
             kind,
             format!("pod {pod} has no link to {master}"),
-            seen.read_log("Its log gives the reason.", pod),
+            seen.read_log("Its log gives the reason. If that is a password that was changed by hand, run `reconcile`.", pod),
         );
     } else if let Some(seconds) = server.heard_seconds.filter(|seconds| *seconds > limit) {
         let evidence = format!(

@@ -37,6 +37,7 @@ const PHRASES: [(Cause, &[&str]); 5] = [
             "cannot use the data volume",
             "corrupt_or_missing_cluster_files",
             "not_a_dets_file",
+            "names.dets is missing",
             "cannot_read_file",
             "feature_flags_file_read_error",
         ],

@@ -12,9 +12,10 @@ use serde_json::json;
 
 use super::catalog::Kind;
 use super::fixtures::{healthy, ids, sentinel, typed};
-use super::observation::{Helm, Observation, Unready};
+use super::observation::{Helm, Observation};
 use super::redis_inspection::Inspection;
 use super::start_failure::Cause;
+use super::unready::Unready;
 use super::*;
 
 fn judged(seen: &Observation, servers: impl FnOnce(&mut Diagnosis)) -> Diagnosis {

@@ -14,6 +14,12 @@ set -eu
 
 <% endif %>
 <% if isCluster or isSentinel %>
+# Fails with the response to the first command, and that to a later one.
+stop_probe() {
+  echo "$answer: $1" >&2
+  exit 1
+}
+
 # The kubelet checks readiness every 5 seconds. For a minute after a start, the probe spends most of that time waiting for a success.
 if [ "$*" = ready ] && started="$(cat "$run/started-at" 2>/dev/null)"; then
   end=$(($(date +%s) + 4))
@@ -68,7 +74,7 @@ case "$answer" in
       refresh_master_address || true
     fi
     if [ "$1" = ready ]; then
-      list="$(ask cluster nodes)"
+      list="$(ask cluster nodes)" || stop_probe "$list"
       if lacks_data "$(ask info replication)" "$list" "$(ask time | sed -n 1p)"; then
         echo 'this replica has not finished syncing with its master' >&2
         exit 1
@@ -91,7 +97,7 @@ case "$answer" in
 <% endif %>
 <% if isSentinel %>
     if [ "$1" = ready ]; then
-      state="$(ask info replication)"
+      state="$(ask info replication)" || stop_probe "$state"
       record "$state"
       reason="$(why_unready "$state")"
       if [ -n "$reason" ]; then

@@ -1,4 +1,4 @@
-//! Gives one member at a time a new PVC, through the same steps and checks as `rebuild`.
+//! Decides which member gets a new PVC next, and whether it can now.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! Refuses a replacement of volumes that would lose data or could not finish.
+//! Moves a release to new volumes, and refuses a move that would lose data or could not finish.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use midships_operations_members::Role;
 use serde_json::{Value, json};
 
 use super::actions::Actions;
-use super::volumes::{discard, obstacle};
+use super::volume_order::{await_quorum, discard, next, obstacle};
 use crate::kubernetes::connection::with_client;
 use crate::output::failure::Failure;
 use crate::output::log;
@@ -58,6 +58,40 @@ pub fn check(actions: &Actions<'_>, moves: &[Move], probes_class: bool) -> Resul
         }
         Ok(())
     })
+}
+
+/// Discards one PVC at a time, and calls `refill` with its pod. A retry finds the remaining ones by their marks.
+pub fn replace(
+    actions: &Actions<'_>,
+    moves: &[Move],
+    refill: impl Fn(String) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let desired = actions.desired;
+    let mut due: Vec<_> = moves
+        .iter()
+        .map(|one| (one.pod.clone(), one.uid.clone()))
+        .collect();
+    loop {
+        let pods: Vec<_> = due.iter().map(|(pod, _)| pod.as_str()).collect();
+        let groups = actions.observe(&pods)?;
+        let Some(volume) = next(&due, &groups).cloned() else {
+            return Ok(());
+        };
+        log::note(&format!(
+            "replacing the volume of pod {} ({} left)",
+            volume.0,
+            due.len()
+        ));
+        await_quorum(&volume, &groups, |request| actions.preview(request))?;
+        for one in moves.iter().filter(|one| one.uid == volume.1) {
+            with_client(&desired.namespace, async |client| {
+                check_fit(client, desired, one).await
+            })?;
+        }
+        actions.run(&discard(&volume))?;
+        due.retain(|other| *other != volume);
+        refill(volume.0)?;
+    }
 }
 
 /// Applies the rule of `rebuild` to each member. A replacement that has begun may have left a member down, so it is not checked again
@@ -113,11 +147,7 @@ fn needed(desired: &Desired<Value>, used: u64) -> (u64, &'static str) {
 }
 
 /// Refuses a smaller volume for which a pod has too much data.
-pub async fn check_fit(
-    client: &Client,
-    desired: &Desired<Value>,
-    one: &Move,
-) -> Result<(), Failure> {
+async fn check_fit(client: &Client, desired: &Desired<Value>, one: &Move) -> Result<(), Failure> {
     if one.new.mebibytes >= one.old.mebibytes {
         return Ok(());
     }
