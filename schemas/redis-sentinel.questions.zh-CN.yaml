@@ -143,7 +143,7 @@ questions:
     if: "(sentinels.storage.mode == \"EmptyDir\" || sentinels.storage.mode == \"StorageClass\")"
   - variable: sentinels.storage.className
     label: "存储：存储类"
-    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC（replace_volumes）。"
+    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC。"
     group: "Sentinel"
     type: "storageclass"
     show_if: "sentinels.storage.mode=StorageClass"
@@ -408,7 +408,7 @@ questions:
     if: "(persistence.storage.mode == \"EmptyDir\" || persistence.storage.mode == \"StorageClass\")"
   - variable: persistence.storage.className
     label: "存储：存储类"
-    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC（replace_volumes）。"
+    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC。"
     group: "持久化"
     type: "storageclass"
     show_if: "persistence.storage.mode=StorageClass"

@@ -135,7 +135,7 @@ questions:
     if: "nameServers.source == \"Own\" && (nameServers.storage.mode == \"EmptyDir\" || nameServers.storage.mode == \"StorageClass\")"
   - variable: nameServers.storage.className
     label: "存储：存储类"
-    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC（replace_volumes）。"
+    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC。"
     group: "NameServer"
     type: "storageclass"
     show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
@@ -419,7 +419,7 @@ questions:
     if: "brokers.enabled == true && (brokers.storage.mode == \"EmptyDir\" || brokers.storage.mode == \"StorageClass\")"
   - variable: brokers.storage.className
     label: "存储：存储类"
-    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC（replace_volumes）。"
+    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC。"
     group: "Broker"
     type: "storageclass"
     show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
@@ -714,7 +714,7 @@ questions:
     if: "controllers.enabled == true && (controllers.storage.mode == \"EmptyDir\" || controllers.storage.mode == \"StorageClass\")"
   - variable: controllers.storage.className
     label: "存储：存储类"
-    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC（replace_volumes）。"
+    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC。"
     group: "Controller"
     type: "storageclass"
     show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"

@@ -143,7 +143,7 @@ questions:
     if: "(sentinels.storage.mode == \"EmptyDir\" || sentinels.storage.mode == \"StorageClass\")"
   - variable: sentinels.storage.className
     label: "Storage: Storage class"
-    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC (replace_volumes)."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC."
     group: "Sentinels"
     type: "storageclass"
     show_if: "sentinels.storage.mode=StorageClass"
@@ -408,7 +408,7 @@ questions:
     if: "(persistence.storage.mode == \"EmptyDir\" || persistence.storage.mode == \"StorageClass\")"
   - variable: persistence.storage.className
     label: "Storage: Storage class"
-    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC (replace_volumes)."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC."
     group: "Persistence"
     type: "storageclass"
     show_if: "persistence.storage.mode=StorageClass"

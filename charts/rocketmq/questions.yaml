@@ -135,7 +135,7 @@ questions:
     if: "nameServers.source == \"Own\" && (nameServers.storage.mode == \"EmptyDir\" || nameServers.storage.mode == \"StorageClass\")"
   - variable: nameServers.storage.className
     label: "Storage: Storage class"
-    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC (replace_volumes)."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC."
     group: "Name servers"
     type: "storageclass"
     show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
@@ -419,7 +419,7 @@ questions:
     if: "brokers.enabled == true && (brokers.storage.mode == \"EmptyDir\" || brokers.storage.mode == \"StorageClass\")"
   - variable: brokers.storage.className
     label: "Storage: Storage class"
-    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC (replace_volumes)."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC."
     group: "Brokers"
     type: "storageclass"
     show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
@@ -714,7 +714,7 @@ questions:
     if: "controllers.enabled == true && (controllers.storage.mode == \"EmptyDir\" || controllers.storage.mode == \"StorageClass\")"
   - variable: controllers.storage.className
     label: "Storage: Storage class"
-    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC (replace_volumes)."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC."
     group: "Controllers"
     type: "storageclass"
     show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"

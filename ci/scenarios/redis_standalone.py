@@ -19,7 +19,7 @@ from .trial import Trial, scenario, until
 NODE_PORT = 30_385  # beside those of HAProxy's scenarios
 METRICS_PORT = 9121
 # Begins a script: finds the file at whose end the server writes.
-LAST_FILE = 'cd /data && . /scripts/repair.sh && file="$(last_file)" && '
+LAST_FILE = 'cd /data && . /scripts/aof.sh && . /scripts/repair.sh && file="$(last_file)" && '
 
 
 @scenario("redis-standalone-5-0-6")

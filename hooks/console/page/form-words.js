@@ -71,6 +71,7 @@ export const operationSummaries = {
   change_sentinels: ["Changes the number of Sentinels without a failover.", "调整 Sentinel 数量，不触发故障转移。"],
   change_role: ["Changes this site's replication role.", "更改本站点的复制角色。"],
   grow_volumes: ["Expands the PVCs online.", "在线扩容 PVC。"],
+  replace_volumes: ["Gives one pod at a time a new PVC.", "逐个为 Pod 更换 PVC。"],
 };
 
 /** Validation messages are in English. These translate the rules that the short forms can violate. @type {Record<string, string>} */

@@ -734,7 +734,7 @@ fn a_check_warns_of_what_has_no_effect_and_refuses_changes_that_cannot_be() {
     output: 1 | brokers: {storage: {size: 30Gi}}
     output:   |                           ^^^^ allowed: at least "40Gi"
     output:   |
-    output:   = help: Increasing this expands the PVCs online (grow_volumes). Volumes cannot shrink. Keep the current value, or install a new release.
+    output:   = help: Increasing this expands the PVCs online (grow_volumes). A smaller size needs replaceVolumes. Keep the current value, or install a new release.
     output:
     notes: error: less.yaml: 1 error for chart rocketmq
     "#);

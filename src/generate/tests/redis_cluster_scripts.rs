@@ -48,6 +48,7 @@ impl Pod {
         let at = root.path().display().to_string();
         for (chart, name) in [
             ("redis", "server.sh"),
+            ("redis", "aof.sh"),
             ("redis", "repair.sh"),
             ("redis", "data.sh"),
             ("redis-cluster", "cluster.sh"),
@@ -375,7 +376,7 @@ fn a_server_that_nobody_knows_any_more_comes_back_as_a_new_one() {
 
     let known = list("10.0.0.2", "0") + "vars currentEpoch 6 lastVoteEpoch 0\n";
     write(pod.root.path(), "data/nodes.conf", &known);
-    let program = "for of in server repair data cluster; do . \"scripts/$of.sh\"; done; cd data; begin_anew; knew_others";
+    let program = "for of in server aof repair data cluster; do . \"scripts/$of.sh\"; done; cd data; begin_anew; knew_others";
     for shell in shells() {
         write(pod.root.path(), "data/nodes.conf", &known);
         assert!(pod.run(&shell, program).status.success(), "{shell:?}");

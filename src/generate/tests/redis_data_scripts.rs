@@ -13,9 +13,15 @@ impl Volume {
         let root = tempfile::tempdir().unwrap();
         let scripts = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/templates/redis/scripts");
         let at = root.path().display().to_string();
-        let script = ["server.sh", "repair.sh", "data.sh"]
-            .map(|name| fs::read_to_string(scripts.join(name)).unwrap())
-            .concat();
+        let script = [
+            "server.sh",
+            "../../shared/scripts/volume.sh",
+            "aof.sh",
+            "repair.sh",
+            "data.sh",
+        ]
+        .map(|name| fs::read_to_string(scripts.join(name)).unwrap())
+        .concat();
         let script = ["/config/server", "/run/redis"]
             .iter()
             .fold(script, |text, place| text.replace(place, &at));

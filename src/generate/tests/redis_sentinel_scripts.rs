@@ -79,6 +79,7 @@ impl Pod {
             ("redis-sentinel", "watch.sh"),
             ("redis", "haproxy.sh"),
             ("shared", "namespace.sh"),
+            ("shared", "volume.sh"),
         ] {
             let script = fs::read_to_string(templates.join(chart).join("scripts").join(name));
             let places = [

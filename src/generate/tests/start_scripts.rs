@@ -322,7 +322,7 @@ fn a_staged_queue_is_cut_and_padded_at_any_offset_of_any_file() {
         for first in [0, 3, 6, 9] {
             let entry = |offset: u8| match from {
                 _ if offset >= to => [0; 20],
-                0 => std::array::from_fn(|byte| u8::from(byte == 11)),
+                0 => std::array::from_fn(|byte| u8::from(byte == 7 || byte == 11)),
                 _ => [b'a' + offset.min(from - 1); 20],
             };
             // A queue without messages needs only its last file.
@@ -555,6 +555,7 @@ fn java_releases_that_fail_on_cgroup_v2_do_not_detect_the_container() {
         let pod = Pod::new(&[
             ("bin/java", &java),
             ("scripts/namespace.sh", setup),
+            ("scripts/volume.sh", ""),
             ("lib/a.jar", ""),
             ("conf/a.xml", ""),
         ]);
@@ -579,7 +580,7 @@ fn take_site_role(order: &str, saved: Option<i32>, answered: Option<i32>) -> Pod
             .unwrap_or_default()
     };
     let commands = format!(
-        "run=. configuration=redis.conf snapshot=data/rdb nodes=data/nodes forgotten=data/forgotten
+        "run=. configuration=redis.conf snapshot=data/rdb nodes=data/nodes nodes_copy=data/copy forgotten=data/forgotten
         remove_append_only_file() {{ rm data/aof; }}; has_append_only_file() {{ [ -e data/aof ]; }}; sync() {{ :; }}
         touch -d @1000 redis.conf\n{}\n{}\ntake_site_role",
         touch("data/rdb", saved),

@@ -28,10 +28,10 @@ pub fn obstacle(planning: Planning<MemberStep>) -> Option<Problem> {
             otherwise: mut problem,
             ..
         } => {
-            // That flag belongs to `rebuild`.
-            if let Some(start) = problem.remedy.find(". To give up that data") {
-                problem.remedy.truncate(start);
-            }
+            problem.remedy = problem.remedy.replace(
+                "run the rebuild with",
+                "first run `rebuild` for that pod with",
+            );
             Some(problem)
         }
         _ => None,

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 /// Operation names that change notes cite for readers of Job logs. They mean nothing on a form.
-const OPERATIONS: [&str; 12] = [
+const OPERATIONS: &[&str] = &[
     "add_brokers",
     "add_nodes",
     "change_name_servers",
@@ -13,6 +13,7 @@ const OPERATIONS: [&str; 12] = [
     "change_sentinels",
     "drain_shards",
     "grow_volumes",
+    "replace_volumes",
     "rebalance_slots",
     "remove_brokers",
     "remove_nodes",

@@ -102,7 +102,7 @@ fn take_way_out(release: &Release, ask: &Ask, problem: &Problem) -> Option<Ask> 
         "fix the cause and retry",
         "see why with `kubectl describe pod",
     ]) && !(says(&["--accept-data-loss"])
-        && matches!(ask, Ask::Rebuild(..))
+        && matches!(ask, Ask::Rebuild(..) | Ask::Upgrade(_))
         && release
             .servers()
             .is_stranded(problem.object.trim_start_matches("pod ")))
@@ -115,6 +115,9 @@ fn take_way_out(release: &Release, ask: &Ask, problem: &Problem) -> Option<Ask> 
         release.run(&Ask::Action(Action::Reconcile));
     } else if let (true, Ask::Rebuild(pod, false)) = (says(&["--accept-data-loss"]), ask) {
         return Some(Ask::Rebuild(pod.clone(), true));
+    } else if says(&["`rebuild` for that pod with --accept-data-loss"]) {
+        let pod = problem.object.trim_start_matches("pod ").to_owned();
+        insist(release, Ask::Rebuild(pod, true));
     } else if let Some(field) = field {
         release.run(&Ask::Upgrade(Some((field.pointer(), json!(false)))));
         release.run(&Ask::Upgrade(Some((field.pointer(), json!(true)))));
