@@ -8,6 +8,7 @@ from .cases import Document, Topology
 from .rule_tests import NAMESPACE, RELEASE
 
 ALERT = "VolumeFullSoon"
+CAPACITY_METRIC = "kubelet_volume_stats_capacity_bytes"
 GIBIBYTE = 2**30
 CAPACITY = 100 * GIBIBYTE
 # The used share of a volume in each minute.
@@ -16,7 +17,7 @@ Usage = Callable[[int], float]
 
 def test(topology: Topology, rule: Document, usage: Usage, hours_left: dict[int, int | None]) -> Document:
     """Asserts the prediction in whole hours, or its absence, at some hours after the start."""
-    claim = next(series for series in topology.healthy if series.startswith("kubelet_volume_stats_capacity_bytes")).partition("{")[2]
+    claim = next(series for series in topology.healthy if series.startswith(CAPACITY_METRIC)).partition("{")[2]
     labels = f'{{namespace="{NAMESPACE}",' + claim.replace("F-", f"{RELEASE}-{topology.chart}-")
     used = [int(CAPACITY * usage(minute)) for minute in range(60 * max(hours_left) + 1)]
     values = {"used": used, "available": [CAPACITY - one for one in used]}
@@ -38,6 +39,8 @@ def test(topology: Topology, rule: Document, usage: Usage, hours_left: dict[int,
 
 def tests(topology: Topology, rule: Document) -> Iterator[Document]:
     """Steady growth is predicted against the product's own limit. Periodic growth and clean-up is not."""
+    if not any(series.startswith(CAPACITY_METRIC) for series in topology.healthy):
+        return
     if topology.product == "RocketMQ":
         yield test(topology, rule, lambda minute: minute / 60 / 200, {90: None, 120: 60})
         yield test(topology, rule, lambda minute: 0.55 + 0.25 * (minute % 1440) / 1440, dict.fromkeys(range(1, 120, 3)))

@@ -301,13 +301,13 @@ async fn lend(client: &Client, job: &Job, account: &str, rules: Value) -> Result
     );
     let mut role =
         json!({"apiVersion": version, "kind": "Role", "metadata": metadata, "rules": rules});
-    let roles = || client.resources::<Role>().cast::<Value>();
-    if roles().apply(role.clone(), Apply::Normal).await.is_err() {
+    let objects = || client.resources::<Role>().cast::<Value>();
+    if objects().apply(role.clone(), Apply::Normal).await.is_err() {
         // A rebuild needs `patch` only to expand a new PVC to the size of a grown one, and works without that.
         if let Some(verbs) = role["rules"][0]["verbs"].as_array_mut() {
             verbs.retain(|verb| verb != "patch");
         }
-        roles().apply(role, Apply::Normal).await?;
+        objects().apply(role, Apply::Normal).await?;
     }
     let binding = json!({
         "apiVersion": version, "kind": "RoleBinding", "metadata": metadata,

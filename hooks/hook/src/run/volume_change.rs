@@ -192,7 +192,7 @@ async fn measure(client: &Client, pod: Option<Pod>) -> Result<u64, String> {
         .ok_or_else(|| output.complaint().unwrap_or_default())
 }
 
-/// A Job may not read StorageClasses, so it asks with a PVC. Its selector matches no volume, and keeps provisioners from creating one.
+/// A Job may not read a StorageClass, so it asks with a PVC. Its selector matches no volume, and keeps provisioners from creating one.
 async fn check_class(
     client: &Client,
     desired: &Desired<Value>,

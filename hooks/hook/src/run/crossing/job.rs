@@ -108,12 +108,11 @@ impl Job<'_> {
         let release = self.process.release;
         let groups = || {
             let servers = release.servers();
-            Vec::from_iter(
-                servers
-                    .groups()
-                    .iter()
-                    .map(|group| servers.observe(&group.name)),
-            )
+            let groups = servers.groups();
+            groups
+                .iter()
+                .map(|group| servers.observe(&group.name))
+                .collect::<Vec<_>>()
         };
         while let Some(volume) = volume_order::next(&self.due(), &groups()).cloned() {
             self.act(volume_order::discard(&volume))?;

@@ -260,8 +260,14 @@ fn a_replacement_of_all_volumes_resumes_wherever_its_job_is_killed() {
         for requests in (0..600).step_by(7) {
             cases.run(&format!("{} {requests}", family.name), || {
                 let release = Release::new(family, State::Healthy, None, true).unwrap();
-                let claims =
-                    || Vec::from_iter(release.servers().all.iter().map(servers::Server::claim));
+                let claims = || {
+                    release
+                        .servers()
+                        .all
+                        .iter()
+                        .map(servers::Server::claim)
+                        .collect::<Vec<_>>()
+                };
                 let old = claims();
                 release.kill_after(requests);
                 insist(&release, replacement());
