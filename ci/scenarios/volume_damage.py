@@ -95,7 +95,8 @@ def restart(release: ChartRelease, pod: str) -> None:
 
 def redis(trial: Trial, namespace: str, chart: str, values: dict[str, Any]) -> tuple[RedisRelease, Callable[[], None]]:
     """A Redis release with some keys, and their check."""
-    release = RedisRelease(trial, namespace, REDIS, chart_name=chart, values=merged({"persistence": SMALL, "memory": {"percent": 15}}, values))
+    values = merged({"persistence": SMALL, "memory": {"percent": 15}}, values)
+    release = RedisRelease(trial, namespace, REDIS, chart_name=chart, values=values)
     release.install()
     return release, Filling(trial, release.target(), 2).check
 
