@@ -26,6 +26,53 @@ fn depends_on(queue: &Queue, node: &String) -> bool {
     queue.members.contains(node) && others * 2 <= queue.members.len()
 }
 
+impl RabbitmqMembers {
+    /// Reads which nodes run, and which queues depend on each. `address` gives the management API of an ordinal.
+    async fn read(
+        &self,
+        group: &mut Group,
+        address: impl Fn(u32) -> String,
+    ) -> Result<(), Unanswered> {
+        let requests = (0..self.replicas).map(&address).map(|address| {
+            Box::pin(async move {
+                futures::try_join!(
+                    self.client.nodes(&address),
+                    self.client.queue_placement(&address)
+                )
+            })
+        });
+        let unanswered = |error| Unanswered {
+            object: "the nodes".to_owned(),
+            why: format!("{error}"),
+        };
+        let ((nodes, mut queues), _) = select_ok(requests).await.map_err(unanswered)?;
+        let is_running =
+            |name: &String| nodes.iter().any(|node| node.name == *name && node.running);
+        for queue in &mut queues {
+            queue.online.retain(is_running);
+        }
+        for (member, ordinal) in group.members.iter_mut().zip(0..) {
+            let node = self.names.node(ordinal);
+            member.is_ready &= is_running(&node);
+            let dependent = queues.iter().filter(|queue| depends_on(queue, &node));
+            member.sole_copies = dependent
+                .map(|queue| format!("{:?} in vhost {:?}", queue.name, queue.vhost))
+                .collect();
+            // A replica that is online may still be catching up, which only the node itself reports.
+            if member.is_ready && member.sole_copies.is_empty() {
+                let critical = self.client.quorum_critical(&address(ordinal)).await;
+                member.sole_copies = critical.map_err(|error| Unanswered {
+                    object: member.pod.clone(),
+                    why: format!(
+                        "its quorum check failed: {error}; if that persists, delete the pod"
+                    ),
+                })?;
+            }
+        }
+        Ok(())
+    }
+}
+
 impl Servers for RabbitmqMembers {
     fn groups(&self) -> Vec<Group> {
         vec![Group::new(
@@ -36,47 +83,9 @@ impl Servers for RabbitmqMembers {
     }
 
     fn observe<'a>(&'a self, group: &'a mut Group) -> LocalBoxFuture<'a, Result<(), Unanswered>> {
-        Box::pin(async move {
-            let requests = (0..self.replicas).map(|ordinal| {
-                let address = self.names.address(ordinal, MANAGEMENT_PORT);
-                Box::pin(async move {
-                    futures::try_join!(
-                        self.client.nodes(&address),
-                        self.client.queue_placement(&address)
-                    )
-                })
-            });
-            let unanswered = |error| Unanswered {
-                object: "the nodes".to_owned(),
-                why: format!("{error}"),
-            };
-            let ((nodes, mut queues), _) = select_ok(requests).await.map_err(unanswered)?;
-            let is_running =
-                |name: &String| nodes.iter().any(|node| node.name == *name && node.running);
-            for queue in &mut queues {
-                queue.online.retain(is_running);
-            }
-            for (member, node) in group
-                .members
-                .iter_mut()
-                .zip((0..).map(|ordinal| self.names.node(ordinal)))
-            {
-                member.is_ready &= is_running(&node);
-                let dependent = queues.iter().filter(|queue| depends_on(queue, &node));
-                member.sole_copies = dependent
-                    .map(|queue| format!("{:?} in vhost {:?}", queue.name, queue.vhost))
-                    .collect();
-            }
-            // A replica that is online may still be catching up, which only the node itself reports.
-            for (member, ordinal) in group.members.iter_mut().zip(0..) {
-                if member.is_ready && member.sole_copies.is_empty() {
-                    let address = self.names.address(ordinal, MANAGEMENT_PORT);
-                    let critical = self.client.quorum_critical(&address).await;
-                    member.sole_copies = critical.unwrap_or_default();
-                }
-            }
-            Ok(())
-        })
+        Box::pin(self.read(group, |ordinal| {
+            self.names.address(ordinal, MANAGEMENT_PORT)
+        }))
     }
 
     fn order<'a>(&'a self, pod: &'a str, _: Order) -> LocalBoxFuture<'a, Result<(), CommandFault>> {
@@ -86,9 +95,66 @@ impl Servers for RabbitmqMembers {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use std::time::Duration;
+
+    use axum::routing::get;
+    use axum::{Json, Router};
+    use http::StatusCode;
+    use serde_json::{Value, json};
 
     use super::*;
+
+    /// Observes a ready node whose queues all seem to have spare replicas, and whose own quorum check gives this response.
+    async fn observed(status: StatusCode, check: Value) -> Result<Vec<String>, Unanswered> {
+        let (names, _) = Names::parse("rabbit@shop-0.shop").unwrap();
+        let nodes = json!([{"name": names.node(0), "running": true}]);
+        let routes = Router::new()
+            .route("/api/nodes", get(Json(nodes)))
+            .route("/api/queues", get(Json(json!([]))))
+            .route(
+                "/api/health/checks/node-is-quorum-critical",
+                get((status, Json(check))),
+            );
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        tokio::spawn(async { axum::serve(listener, routes).await });
+        let client = Client::new("admin", "secret".into(), Duration::from_secs(30)).unwrap();
+        let servers = RabbitmqMembers {
+            names,
+            replicas: 1,
+            client,
+        };
+        let mut group = servers.groups().remove(0);
+        group.members[0].is_ready = true;
+        servers.read(&mut group, |_| address.to_string()).await?;
+        Ok(group.members.remove(0).sole_copies)
+    }
+
+    #[tokio::test]
+    async fn only_a_passed_quorum_check_makes_a_node_dispensable() {
+        assert!(
+            observed(StatusCode::OK, json!({}))
+                .await
+                .unwrap()
+                .is_empty()
+        );
+        let critical = json!({"queues": [{"readable_name": "orders"}]});
+        assert_eq!(
+            observed(StatusCode::SERVICE_UNAVAILABLE, critical)
+                .await
+                .unwrap(),
+            ["orders"]
+        );
+        for status in [
+            StatusCode::INTERNAL_SERVER_ERROR,
+            StatusCode::SERVICE_UNAVAILABLE,
+        ] {
+            assert_eq!(
+                observed(status, json!({})).await.unwrap_err().object,
+                "shop-0"
+            );
+        }
+    }
 
     #[test]
     fn a_node_is_needed_by_its_classic_queues_and_by_queues_without_a_spare_replica() {
