@@ -192,6 +192,8 @@ def restore(trial: Trial, servers: Loopback, history: History, number: int, mome
     """Starts a broker of another cluster on the store of a time."""
     text, begun = datetime.fromtimestamp(moment, UTC).isoformat(), time.time()
     trial.note(output(servers.backup("download", "--at", text, "--to", servers.home / f"restored-{number}")).splitlines()[-2])
+    again = command_result(servers.backup("download", "--at", text, "--to", servers.home / f"restored-{number}"))
+    trial.check("already there" in again.stdout + again.stderr, f"a second download is not refused: {again}")
     name_server = servers.name_server(f"target-{number}")
     broker = servers.broker(f"restored-{number}/group-0", name_server)
     await_route(name_server, broker)

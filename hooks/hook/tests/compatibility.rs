@@ -276,6 +276,19 @@ fn released_recordings_open() {
 }
 
 #[test]
+fn a_listing_names_its_location_only_if_that_is_empty() {
+    let empty = tempfile::tempdir().unwrap();
+    let (listing, _) = backup(&["list"], empty.path());
+    assert!(
+        listing.starts_with("no backups\n") && listing.contains(empty.path().to_str().unwrap()),
+        "{listing}"
+    );
+    for store in recorded_stores() {
+        assert!(!backup(&["list"], &store).0.contains("nothing to restore"));
+    }
+}
+
+#[test]
 #[ignore = "needs redis-server 7.0 or later"]
 fn released_recordings_are_replayed() {
     for store in recorded_stores() {

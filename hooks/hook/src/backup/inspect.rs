@@ -110,9 +110,10 @@ pub fn list(place: &Place, origin: &Origin, output: Output) -> Result<Exit, Fail
         Ok((
             found,
             Archive::beside(&store).and_then(|archive| archive.timeline()),
+            store,
         ))
     };
-    let (found, timeline) = match store(place, origin.from.as_deref()).and_then(read) {
+    let (found, timeline, store) = match store(place, origin.from.as_deref()).and_then(read) {
         Err(Failure::Refused(problem)) => return Ok(conclude(output, json!({}), &[&problem])),
         found => found?,
     };
@@ -132,6 +133,10 @@ pub fn list(place: &Place, origin: &Origin, output: Output) -> Result<Exit, Fail
         });
         if let Some(text) = windows::text(&timeline) {
             log::say(&format!("\n{}", text.trim_end()));
+        } else if found.is_empty() {
+            log::say(&format!(
+                "{store} has nothing to restore; if you expected backups, check the prefix and the release (NAMESPACE/FULLNAME)"
+            ));
         }
     }
     let problems = found.iter().filter_map(|it| it.as_ref().err());

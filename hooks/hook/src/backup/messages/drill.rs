@@ -39,17 +39,22 @@ fn write(
     point: Point,
     directory: &Path,
 ) -> Result<(Vec<(PathBuf, GroupPlan)>, String), Problem> {
+    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+    if let Some(store) = entries
+        .filter(|entry| entry.file_name().to_string_lossy().starts_with("group-"))
+        .map(|entry| entry.path().join("store"))
+        .find(|store| store.exists())
+    {
+        return Err(Problem::new(
+            store.display(),
+            "a broker's store is already there, and a download replaces none",
+            "use that store, or choose another directory with --to",
+        ));
+    }
     let (plan, runtime) = (recording.verify(control, point)?, fill::runtime()?);
     let homes: Vec<_> = (0..plan.groups.len())
         .map(|number| directory.join(format!("group-{number}")))
         .collect();
-    if let Some(store) = homes
-        .iter()
-        .map(|home| home.join("store"))
-        .find(|store| store.exists())
-    {
-        return Err(local(&store)(std::io::ErrorKind::AlreadyExists.into()));
-    }
     let targets: Vec<_> = homes
         .iter()
         .map(|home| Target {

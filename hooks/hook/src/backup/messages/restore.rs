@@ -126,6 +126,24 @@ pub fn run(arguments: &Restore, settings: &Settings, moment: &Moment) -> Result<
     })
 }
 
+fn not_empty(member: &Member, earlier: Option<Point>) -> Problem {
+    match earlier {
+        Some(point) => Problem::new(
+            &member.address,
+            format!(
+                "this broker has messages: the release was already restored to {}",
+                point.time()
+            ),
+            "start its clients; to get another time, restore into a new release",
+        ),
+        None => Problem::new(
+            &member.address,
+            "this broker has messages, or has had some, as after `helm test` or on a kept volume",
+            "restore into a new release before its clients or `helm test` run; to reuse this name, uninstall the release and delete its broker PVCs",
+        ),
+    }
+}
+
 fn require_fit(plan: &[GroupPlan], groups: &[Vec<Member>]) -> Result<(), Problem> {
     if plan.len() != groups.len() {
         let why = format!(
@@ -172,10 +190,12 @@ fn require_fit(plan: &[GroupPlan], groups: &[Vec<Member>]) -> Result<(), Problem
 
 impl Job<'_> {
     fn run(&self, request: &str, moment: &Moment) -> Result<String, Problem> {
-        let saved = self
-            .control
-            .checkpoint::<Checkpoint>()
-            .filter(|it| it.finished_by.is_none() || it.finished_by == job_name());
+        let (saved, earlier) = match self.control.checkpoint::<Checkpoint>() {
+            Some(it) if it.finished_by.is_some() && it.finished_by != job_name() => {
+                (None, it.point)
+            }
+            saved => (saved, None),
+        };
         let mut state = match saved {
             Some(saved) if saved.request == request => saved,
             Some(saved) if saved.staged.is_some() => {
@@ -206,7 +226,7 @@ impl Job<'_> {
         let staged = if let Some(staged) = state.staged.clone() {
             staged
         } else {
-            let groups = self.empty_groups()?;
+            let groups = self.empty_groups(earlier)?;
             accounts
                 .iter()
                 .try_for_each(|documents| self.metadata.check_accounts(documents))?;
@@ -244,8 +264,8 @@ impl Job<'_> {
         ))
     }
 
-    /// The members of each group, if all respond and none has a message.
-    fn empty_groups(&self) -> Result<Vec<Vec<Member>>, Problem> {
+    /// The members of each group, if all respond and none has a message. `earlier` is the point of a finished restore.
+    fn empty_groups(&self, earlier: Option<Point>) -> Result<Vec<Vec<Member>>, Problem> {
         let groups: Vec<Vec<_>> = self
             .members()
             .into_iter()
@@ -253,11 +273,7 @@ impl Job<'_> {
             .collect::<Result<_, _>>()?;
         for member in groups.iter().flatten() {
             if member.log.end > 0 {
-                return Err(Problem::new(
-                    &member.address,
-                    "this broker has messages, or has had some, as after `helm test` or an earlier restore",
-                    "restore into a new release before its clients or `helm test` run; to reuse this name, uninstall the release and delete its broker PVCs",
-                ));
+                return Err(not_empty(member, earlier));
             }
             if let Some(setting) = member.unsupported_setting() {
                 let why = format!("a store with {setting} cannot be restored into");
@@ -330,7 +346,7 @@ impl Job<'_> {
             point,
         };
         let summary = fill.run()?;
-        self.empty_groups()?;
+        self.empty_groups(None)?;
         Ok(Staged {
             directory: fill.stage(),
             logs: plan
