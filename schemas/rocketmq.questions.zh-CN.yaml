@@ -482,7 +482,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.discardUnreadMessages
     label: "丢弃未读消息"
-    description: "允许缩容时丢弃没有在线消费组读取的消息，并移除已宕机的 Broker。关闭时，这两种情况都会阻止缩容。如果某次升级开启此项且不缩容，则会清空主节点已丢失存储卷的组。更改随升级生效，不重启任何 Pod。"
+    description: "允许缩容时丢弃没有在线消费组读取的消息，并移除已宕机的 Broker。关闭时，这两种情况都会阻止缩容。如果某次升级开启此项且不缩容，还会放弃任何从节点都无法恢复的消息。更改随升级生效，不重启任何 Pod。"
     group: "Broker – 高级"
     type: "boolean"
     show_if: "brokers.enabled=true"

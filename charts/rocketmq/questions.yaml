@@ -482,7 +482,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.discardUnreadMessages
     label: "Discard unread messages"
-    description: "Allow scale-in to drop messages that no connected consumer group is reading, and to remove brokers that are down. When false, both block the scale-in. An upgrade that turns it on without a scale-in empties a group whose master has lost its volume. Changes apply without a restart."
+    description: "Allow scale-in to drop messages that no connected consumer group is reading, and to remove brokers that are down. When false, both block the scale-in. An upgrade that turns it on without a scale-in also gives up the messages that no replica can restore. Changes apply without a restart."
     group: "Brokers – Advanced"
     type: "boolean"
     show_if: "brokers.enabled=true"

@@ -218,8 +218,8 @@ brokers:
   # false.
   discardDeadLetters: false
   # Allow scale-in to drop messages that no connected consumer group is reading, and to remove brokers that
-  # are down. When false, both block the scale-in. An upgrade that turns it on without a scale-in empties a
-  # group whose master has lost its volume. Allowed: true, false.
+  # are down. When false, both block the scale-in. An upgrade that turns it on without a scale-in also gives
+  # up the messages that no replica can restore. Allowed: true, false.
   discardUnreadMessages: false
   # How often your clients refresh topic routes (`pollNameServerInterval`). Drain waits are derived from it.
   # Unit: s. Allowed: 1 to 600.

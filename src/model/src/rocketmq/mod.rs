@@ -314,10 +314,10 @@ pub struct Brokers {
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "丢弃死信", "x-help-zh" = "减少组时，死信（%DLQ%）是否可以随 Broker 一起删除；否则拒绝。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub discard_dead_letters: bool,
     /// Allow scale-in to drop messages that no connected consumer group is reading, and to remove brokers that are down. When
-    /// false, both block the scale-in. An upgrade that turns it on without a scale-in empties a group whose master has lost its volume.
+    /// false, both block the scale-in. An upgrade that turns it on without a scale-in also gives up the messages that no replica can restore.
     #[serde(default)]
     #[schemars(title = "Discard unread messages")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "丢弃未读消息", "x-help-zh" = "允许缩容时丢弃没有在线消费组读取的消息，并移除已宕机的 Broker。关闭时，这两种情况都会阻止缩容。如果某次升级开启此项且不缩容，则会清空主节点已丢失存储卷的组。", "x-level" = "advanced", "x-mutability" = "online"))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "丢弃未读消息", "x-help-zh" = "允许缩容时丢弃没有在线消费组读取的消息，并移除已宕机的 Broker。关闭时，这两种情况都会阻止缩容。如果某次升级开启此项且不缩容，还会放弃任何从节点都无法恢复的消息。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub discard_unread_messages: bool,
     /// How often your clients refresh topic routes (`pollNameServerInterval`). Drain waits are derived from it.
     #[schemars(title = "Client route refresh interval", range(min = 1, max = 600))]
