@@ -1,10 +1,13 @@
 """Runs the stages of ci/test and reports what passed, failed, was skipped and was left out."""
 
 import re
+import resource
 import shutil
 import subprocess
 import tempfile
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import IO
@@ -25,6 +28,12 @@ def spawn(command: tuple[object, ...], output: int | IO[str]) -> subprocess.Pope
     return subprocess.Popen([str(word) for word in command], cwd=ROOT, stdout=output, stderr=subprocess.STDOUT, errors="replace")
 
 
+def cpu_seconds() -> float:
+    """The CPU time of the commands that have been waited for. The test bed's processes are not among them."""
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
 @dataclass
 class Stages:
     """The results so far. In strict mode a skipped stage counts as a failure, but one that is left out does not."""
@@ -35,7 +44,7 @@ class Stages:
     failures: list[str] = field(default_factory=list)
     skipped: dict[str, str] = field(default_factory=dict)
     left_out: dict[str, str] = field(default_factory=dict)
-    seconds: dict[str, float] = field(default_factory=dict)
+    times: dict[str, tuple[float, float]] = field(default_factory=dict)  # elapsed and CPU seconds
     background: dict[str, tuple[subprocess.Popen[str], IO[str]]] = field(default_factory=dict)
     warming: list[subprocess.Popen[str]] = field(default_factory=list)
 
@@ -64,15 +73,20 @@ class Stages:
             with log:
                 self._count(title, *self._follow(f"{title}, after the other stages", process, log))
         if self.warming:
-            begun = time.monotonic()
-            while self.warming:
-                self.warming.pop().wait()
-            self.seconds["build the tools, after the other stages"] = time.monotonic() - begun
+            with self._timed("build the tools, after the other stages"):
+                while self.warming:
+                    self.warming.pop().wait()
 
     def prepare(self, title: str, *command: object) -> str:
         """Runs a set-up command. If it fails, returns the reason to skip the stages that depend on it."""
         good, lines = self._follow(title, spawn(command, subprocess.PIPE))
         return "" if good else f"could not {title}: {lines[-1].strip() if lines else 'no output'}"
+
+    @contextmanager
+    def _timed(self, title: str) -> Iterator[None]:
+        begun, used = time.monotonic(), cpu_seconds()
+        yield
+        self.times[title] = (time.monotonic() - begun, cpu_seconds() - used)
 
     def _skips(self, title: str, reason: str) -> bool:
         if reason:
@@ -90,8 +104,8 @@ class Stages:
 
     def _follow(self, title: str, process: subprocess.Popen[str], log: IO[str] | None = None) -> tuple[bool, list[str]]:
         print(f"== {title}", flush=True)
-        begun, lines = time.monotonic(), []
-        with process:
+        lines = []
+        with self._timed(title), process:
             if log:
                 process.wait()
                 log.seek(0)
@@ -99,16 +113,15 @@ class Stages:
                 print(line, end="", flush=True)
                 lines.append(line)
         good = process.returncode == 0
-        self.seconds[title] = time.monotonic() - begun
-        print(f"== {title}: {'passed' if good else 'FAILED'} in {self.seconds[title]:.0f} s\n", flush=True)
+        print(f"== {title}: {'passed' if good else 'FAILED'} in {self.times[title][0]:.0f} s\n", flush=True)
         return good, lines
 
     def report(self) -> int:
         """Prints the summary and returns the exit code."""
         self.finish()
-        for title, seconds in self.seconds.items():
-            print(f"{seconds:6.0f} s  {title}")
-        print(f"{sum(self.seconds.values()):6.0f} s  total")
+        total = (sum(elapsed for elapsed, _ in self.times.values()), sum(cpu for _, cpu in self.times.values()))
+        for title, (elapsed, cpu) in [*self.times.items(), ("total", total)]:
+            print(f"{elapsed:6.0f} s {cpu:6.0f} CPU s  {title}")
         for title, reason in self.left_out.items():
             print(f"left out: {title}: {reason}")
         for title in self.failures:
