@@ -7,6 +7,8 @@
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read, Seek, Write};
 use std::path::Path;
+use std::sync::mpsc::sync_channel;
+use std::thread;
 
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
@@ -19,6 +21,8 @@ use crate::upload::Upload;
 
 const MAGIC: [u8; 4] = *b"MSL1";
 const END: [u8; 24] = [0xff; 24];
+/// How many parts of a segment, each about as large as the largest frame, may wait for its checksum.
+const HASHED_BEHIND: usize = 8;
 /// Retention deletes whole directories, so that it never lists more segments than this.
 pub(super) const PER_DIRECTORY: u64 = 1_000;
 
@@ -88,16 +92,15 @@ impl Buffer {
     }
 }
 
+/// Starts the checksum of a segment.
+fn digest(number: u64) -> Context {
+    let mut digest = Context::new(&SHA256);
+    digest.update(&number.to_le_bytes());
+    digest
+}
+
 /// Hashes what is read through it.
 struct Hashed<R>(R, Context);
-
-impl<R> Hashed<R> {
-    fn new(inner: R, number: u64) -> Self {
-        let mut digest = Context::new(&SHA256);
-        digest.update(&number.to_le_bytes());
-        Self(inner, digest)
-    }
-}
 
 impl<R: Read> Read for Hashed<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
@@ -135,7 +138,10 @@ impl Chain {
         let file = file(number);
         let write = || {
             let mut stage = encoding.encoder(Upload::new(&self.store, &file, buffer.bytes))?;
-            let mut content = Hashed::new(MAGIC.chain(buffer.content()?).chain(&END[..]), number);
+            let mut content = Hashed(
+                MAGIC.chain(buffer.content()?).chain(&END[..]),
+                digest(number),
+            );
             io::copy(&mut content, &mut stage)?;
             stage.write_all(content.1.finish().as_ref())?;
             stage.close()?.complete(control)
@@ -183,16 +189,46 @@ impl Chain {
     }
 }
 
+/// Visits the frames of a segment, and checks it. Without SHA instructions, the checksum takes longer than the rest, so it has its own thread.
 pub(super) fn frames(
     content: &mut dyn Read,
     number: u64,
     visit: &mut dyn FnMut(Frame),
 ) -> io::Result<()> {
-    let (mut input, mut bytes) = (Hashed::new(BufReader::new(content), number), Vec::new());
-    if take(&mut input)? != MAGIC {
+    let (mut input, (sender, parts)) = (
+        BufReader::new(content),
+        sync_channel::<Vec<u8>>(HASHED_BEHIND),
+    );
+    let checksum = thread::scope(|scope| {
+        let hasher = thread::Builder::new().spawn_scoped(scope, move || {
+            let mut digest = digest(number);
+            parts.into_iter().for_each(|part| digest.update(&part));
+            digest.finish()
+        })?;
+        split(&mut input, visit, move |part| {
+            sender.send(part).map_err(io::Error::other)
+        })?;
+        hasher
+            .join()
+            .map_err(|_| io::Error::other("cannot compute the checksum"))
+    })?;
+    if take::<32>(&mut input)? != checksum.as_ref() {
+        return Err(io::Error::other("the SHA-256 checksum does not match"));
+    }
+    Ok(())
+}
+
+/// Reads up to the checksum, and passes all those bytes to `hash`.
+fn split(
+    input: &mut impl Read,
+    visit: &mut dyn FnMut(Frame),
+    hash: impl Fn(Vec<u8>) -> io::Result<()>,
+) -> io::Result<()> {
+    if take(input)? != MAGIC {
         return Err(io::Error::other("not a log segment"));
     }
-    while let header = take(&mut input)?
+    let mut part = MAGIC.to_vec();
+    while let header = take(input)?
         && header != END
     {
         let fields = &mut &header[..];
@@ -203,17 +239,67 @@ pub(super) fn frames(
         if length > Frame::MAX_BYTES {
             return Err(io::Error::other("invalid frame length"));
         }
-        bytes.resize(length, 0);
-        input.read_exact(&mut bytes)?;
+        part.extend_from_slice(&header);
+        let start = part.len();
+        part.resize(start + length, 0);
+        input.read_exact(&mut part[start..])?;
         visit(Frame {
             shard,
             time,
             offset,
-            bytes: &bytes,
+            bytes: &part[start..],
         });
+        if part.len() >= Frame::MAX_BYTES {
+            hash(std::mem::take(&mut part))?;
+        }
     }
-    if take::<32>(&mut input.0)? != input.1.finish().as_ref() {
-        return Err(io::Error::other("the SHA-256 checksum does not match"));
+    part.extend_from_slice(&END);
+    hash(part)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_checksum_covers_every_part_of_a_long_segment() {
+        let lengths = [0, 1, Frame::MAX_BYTES, 70_000, Frame::MAX_BYTES - 1].repeat(HASHED_BEHIND);
+        let mut buffer = Buffer::new(&std::env::temp_dir()).unwrap();
+        for (time, length) in (0..).zip(&lengths) {
+            let bytes = &vec![7; *length];
+            buffer
+                .push(Frame {
+                    shard: 1,
+                    time,
+                    offset: 0,
+                    bytes,
+                })
+                .unwrap();
+        }
+        let mut content = Hashed(
+            MAGIC.chain(buffer.content().unwrap()).chain(&END[..]),
+            digest(3),
+        );
+        let mut segment = Vec::new();
+        content.read_to_end(&mut segment).unwrap();
+        segment.extend_from_slice(content.1.finish().as_ref());
+        let read = |mut bytes: &[u8], number| {
+            let mut seen = Vec::new();
+            frames(&mut bytes, number, &mut |frame| {
+                seen.push(frame.bytes.len())
+            })
+            .map(|()| seen)
+        };
+
+        assert_eq!(read(&segment, 3).unwrap(), lengths);
+        assert!(read(&segment, 4).is_err());
+        for position in (4..segment.len()).step_by(segment.len() / 23) {
+            let mut damaged = segment.clone();
+            damaged[position] ^= 1;
+            assert!(
+                read(&damaged, 3).is_err() && read(&segment[..position], 3).is_err(),
+                "{position}"
+            );
+        }
     }
-    Ok(())
 }
