@@ -8,7 +8,6 @@ import statistics
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
-from functools import partial
 from pathlib import Path
 
 from scenarios.java_program import JavaProgram, java_program
@@ -18,7 +17,7 @@ from scenarios.rocketmq_loopback import Loopback, Process, loopback
 from .measure import Failed, built, wait_for
 
 MOST_RUNS = 3
-FLOOD_SECONDS, PACED_SECONDS, PACED_RATE = 6, 20, 5_000
+WARM_UP_SECONDS, FLOOD_SECONDS, PACED_SECONDS, PACED_RATE = 40, 4, 20, 5_000
 BODY, GIGABYTE = 1_000, 10**9
 SETTINGS: dict[str, object] = {"waitTimeMillsInSendQueue": 5_000}
 
@@ -51,6 +50,20 @@ def lag(servers: Loopback, client: JavaProgram) -> tuple[float, float]:
     return longest, int(load.result()[0]) / PACED_SECONDS
 
 
+def send_rates(servers: Loopback, recorder: Process, client: JavaProgram) -> tuple[float, float]:
+    """The rates with the recorder and without it. Its two runs enclose the others, so that a drift of the JVMs favors neither."""
+
+    def rate() -> float:
+        return int(client("flood", FLOOD_SECONDS, 0, BODY, 1)[0]) / FLOOD_SECONDS
+
+    first = rate()
+    recorder.stop(is_killed=False)
+    alone = (rate() + rate()) / 2
+    recorder.start()
+    await_recorded(servers)
+    return (first + rate()) / 2, alone
+
+
 def recovery_seconds(servers: Loopback, name_server: Process, name: str, end: int) -> float:
     """The time until a broker serves a store."""
     begun = time.monotonic()
@@ -64,12 +77,13 @@ def recovery_seconds(servers: Loopback, name_server: Process, name: str, end: in
     return taken
 
 
-def restore_seconds(servers: Loopback, name_server: Process, master: Process, end: int) -> tuple[float, float]:
-    """A restore and the broker's recovery, and the same from the master's files, compressed with zstd."""
+def restore_seconds(servers: Loopback, name_server: Process, master: Process, end: int) -> list[tuple[float, float]]:
+    """The times of a download and of the broker's recovery, and the same from the master's files, compressed with zstd."""
+    # `latest` would first wait for the recorder, which was running a moment ago.
+    command = servers.backup("download", "--at", servers.listed()["windows"][-1]["id"], "--to", servers.home / "restored")
     begun = time.monotonic()
-    command = servers.backup("download", "--at", "latest", "--to", servers.home / "restored")
     subprocess.run([str(word) for word in command], stdout=subprocess.DEVNULL, check=True)
-    ours = time.monotonic() - begun + recovery_seconds(servers, name_server, "restored/group-0", end)
+    ours = time.monotonic() - begun, recovery_seconds(servers, name_server, "restored/group-0", end)
     packed, store = servers.home / "packed", servers.home / "by-hand/store"
     packed.mkdir()
     (store / "commitlog").mkdir(parents=True)
@@ -79,7 +93,7 @@ def restore_seconds(servers: Loopback, name_server: Process, master: Process, en
     begun = time.monotonic()
     subprocess.run(["zstd", "-q", "-d", "--output-dir-flat", store / "commitlog", *packed.iterdir()], check=True)
     subprocess.run(["sync", *(store / "commitlog").iterdir()], check=True)
-    return ours, time.monotonic() - begun + recovery_seconds(servers, name_server, "by-hand", end)
+    return [ours, (time.monotonic() - begun, recovery_seconds(servers, name_server, "by-hand", end))]
 
 
 def run(runs: int) -> None:
@@ -92,19 +106,13 @@ def run(runs: int) -> None:
         await_route(name_server, replica)
         master.put_topic("orders", 8)
         with java_program(None, servers.home, ["Archivist", name_server.address]) as client:
-            flood = partial(client, "flood", FLOOD_SECONDS, 0, BODY)
-            flood(1)
+            client("flood", FLOOD_SECONDS, 0, BODY, 1)
             recorder = servers.recorder(master, replica)
             await_recorded(servers)
             (behind, rate), small = lag(servers, client), master.log_end()
-            memory, rates = peak_megabytes(recorder), []
-            flood(1)
-            for _ in range(min(runs, MOST_RUNS)):
-                recorded = int(flood(1)[0]) / FLOOD_SECONDS
-                recorder.stop(is_killed=False)
-                rates.append((recorded, int(flood(1)[0]) / FLOOD_SECONDS))
-                recorder.start()
-                await_recorded(servers)
+            memory = peak_megabytes(recorder)
+            client("flood", WARM_UP_SECONDS, 0, BODY, 1)
+            rates = [send_rates(servers, recorder, client) for _ in range(min(runs, MOST_RUNS))]
             while master.log_end() < max(GIGABYTE, 10 * small):
                 client("flood", 1, 0, BODY, 100)
         await_recorded(servers)
@@ -117,4 +125,5 @@ def run(runs: int) -> None:
     print(f"| Longest lag at {rate:,.0f} messages/s | {behind:.1f} s | | |")
     print(f"| Send rate | {recorded:,.0f}/s | no recorder: {alone:,.0f}/s | {recorded / alone:.2f}x |")
     print(f"| Peak memory with {small / GIGABYTE:.2f} GB and {end / GIGABYTE:.2f} GB | {memory:.0f} MB and {large_memory:.0f} MB | | |")
-    print(f"| Restore of {end / GIGABYTE:.2f} GB | {ours:.1f} s | zstd -d and recovery: {theirs:.1f} s | {ours / theirs:.2f}x |")
+    times = [f"{files:.1f} s + {recovery:.1f} s" for files, recovery in (ours, theirs)]
+    print(f"| Files and recovery of {end / GIGABYTE:.2f} GB | {times[0]} | zstd -d: {times[1]} | {sum(ours) / sum(theirs):.2f}x |")
