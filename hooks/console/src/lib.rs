@@ -3,6 +3,13 @@
 //! It has no rights of its own. Every call to the Kubernetes API carries the token of whoever asked, so that Kubernetes decides what is
 //! shown; the token is kept for the time of the request alone. Nothing that a caller sends becomes an address, a path of a file or a command,
 //! except the input of the optional pod terminal.
+//!
+//! | To change | Edit |
+//! | --- | --- |
+//! | An endpoint | Its handler, and a route in `routes.rs`; `MIDSHIPS_UPDATE=1` regenerates the `OpenAPI` file |
+//! | Which token a cluster receives | `fleet.rs`, `caller.rs`, and `clusters.js` in `page` |
+//! | A view or label | `release.jsx`, `families.js` (a family's tabs) and `words.js` in `page` |
+//! | The form renderer | `values-form.jsx` and `install.jsx` in `page`; `form-sections.js` has the category of each section |
 
 mod actions;
 pub mod archive;

@@ -1,4 +1,7 @@
 //! The step engine: pure steps, journal, fencing, runner, and the harness that tries them.
+//!
+//! `takeover` decides when a Job takes over a lease, and `repair` what self-healing may do, given the `repairs` in a family's `release.rs`.
+//! `remedy` has the advice that differs between Helm, Argo CD and Flux.
 
 pub mod harness;
 pub mod journal;

@@ -4,6 +4,15 @@
 //! checks a user's values with the same schema and the same rules that a chart carries. It hands out findings as data;
 //! [`render`] shows them to people and [`Report`] to programs. [`change`](change()) tells what it takes to go from some values
 //! to others.
+//!
+//! | To change | Edit |
+//! | --- | --- |
+//! | The size limits of values | `validate/size.rs`, and the template `shared/values` |
+//! | Links in published charts | `docs_url.rs` |
+//! | A form dialect | `forms`, plus a validator in `ci/forms/agree.mjs` |
+//! | A portal | `portal.rs` and `forms/portal.rs`, plus its renderer in `ci/portals` |
+//! | A short form, or its resource totals | `offering/short`, `totals.rs` |
+//! | The offering format | In `offering`: `file.rs`, then `states.rs`, `narrowed.rs` and `completion.rs` |
 
 mod change;
 mod chart;

@@ -4,6 +4,8 @@
 //! the assignments of a `Draft`, and record a verdict on each key. `repair` then adjusts or removes assignments until the chart's own
 //! validation passes, and `protection` ensures that none of this opens a server. The report lists the leaves of the input trees, so
 //! no key is missed or listed twice.
+//!
+//! `protection` and `redis::accounts` decide when an import requires a password.
 
 mod bitnami;
 mod deployment;

@@ -2,6 +2,8 @@
 //!
 //! A backup is a directory of objects and a manifest. The manifest is written last, so a directory without one is not a backup.
 //! All calls block; they are meant for the threads of a [`midships_engine::task`].
+//!
+//! `latest.rs` decides what `latest` may select.
 
 pub mod catalog;
 pub mod codec;

@@ -2,6 +2,8 @@
 //!
 //! Every request for an object is made by [`Resources`]. A [`Client`] sends it with this process's credentials, and a [`DynApi`] with those
 //! of a user. [`Store`] holds the journal and the lease, and [`release`] reads Helm's record of a release.
+//!
+//! `diagnosis` explains why a pod does not start, `nodes` decides when a node counts as lost, and `growth` expands volumes.
 
 pub mod caller;
 pub mod client;

@@ -2,6 +2,12 @@
 //!
 //! [`Api`] brings the permissions of the user. A function that is generic over it only calls a private one with a trait object and a
 //! boxed future, so that the query is compiled once, in this crate.
+//!
+//! | To change | Edit |
+//! | --- | --- |
+//! | Which changes to an object count as drift | `doctor/difference.rs` |
+//! | Links between sites, or when a switchover is safe | `doctor/sites` |
+//! | What logs and bug reports mask | `logs/patterns.rs`, with a line in `planted.log` |
 
 pub mod access;
 pub mod actions;
