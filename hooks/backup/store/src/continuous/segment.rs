@@ -202,7 +202,9 @@ pub(super) fn frames(
     let checksum = thread::scope(|scope| {
         let hasher = thread::Builder::new().spawn_scoped(scope, move || {
             let mut digest = digest(number);
-            parts.into_iter().for_each(|part| digest.update(&part));
+            for part in parts {
+                digest.update(&part);
+            }
             digest.finish()
         })?;
         split(&mut input, visit, move |part| {
@@ -286,7 +288,7 @@ mod tests {
         let read = |mut bytes: &[u8], number| {
             let mut seen = Vec::new();
             frames(&mut bytes, number, &mut |frame| {
-                seen.push(frame.bytes.len())
+                seen.push(frame.bytes.len());
             })
             .map(|()| seen)
         };
