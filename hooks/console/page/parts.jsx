@@ -1,5 +1,5 @@
 // Parts that several views have: tables, states, what went wrong.
-import { useContext, useState } from "react";
+import { createContext, useContext, useState } from "react";
 import { Alert, Button, Chip, Dialog, DialogActions, DialogContent, DialogContentText, DialogTitle, Paper, Table, TableBody, TableCell, TableContainer, TableHead, TableRow, Typography } from "@mui/material";
 import { Language, useWords } from "./words.js";
 
@@ -54,11 +54,15 @@ export function Missing({ unknown }) {
   );
 }
 
+/** The error message at the top of the page, which its panels do not repeat. */
+export const PageError = createContext("");
+
 /** What went wrong, and how old that is which is still shown. */
 export function Wrong({ problem, seen = "" }) {
   const word = useWords();
   const language = useContext(Language);
-  return problem ? (
+  const shown = useContext(PageError);
+  return problem && (!shown || problem.message !== shown) ? (
     <Alert severity="error" sx={{ my: 2 }}>
       {problem.message || word("unreached")}
       {seen && <div>{word("lastKnown")} {when(seen, language)}</div>}

@@ -11,7 +11,7 @@ import { Findings } from "./findings.jsx";
 import { Logs } from "./logs.jsx";
 import { Monitoring } from "./monitoring.jsx";
 import { Operations } from "./operations.jsx";
-import { Missing, PodName, Rows, Sure, Wrong, when } from "./parts.jsx";
+import { Missing, PageError, PodName, Rows, Sure, Wrong, when } from "./parts.jsx";
 import { useRenewed } from "./releases.jsx";
 import { Settings } from "./settings.jsx";
 import { Terminal } from "./terminal.jsx";
@@ -125,12 +125,12 @@ export function Release({ cluster, namespace, fullName }) {
       <Wrong problem={problem} seen={seen} />
       <Missing unknown={release?.unknown} />
       {release && (
-        <>
+        <PageError.Provider value={problem?.message ?? ""}>
           <Tabs value={view} onChange={(_, next) => setView(next)} variant="scrollable" allowScrollButtonsMobile sx={{ mb: 2 }}>
             {Object.keys(views).map((name) => <Tab key={name} value={name} label={word(name)} />)}
           </Tabs>
           <View key={view} release={release} family={family} view={view} onView={setView} cluster={cluster} place={place} />
-        </>
+        </PageError.Provider>
       )}
     </>
   );
