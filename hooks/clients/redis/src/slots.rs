@@ -219,13 +219,34 @@ impl Slots {
     #[must_use]
     pub fn ranges(&self) -> Vec<RangeInclusive<Slot>> {
         let mut ranges: Vec<RangeInclusive<Slot>> = Vec::new();
-        for slot in self.iter() {
-            match ranges.last_mut() {
-                Some(range) if range.end().0 + 1 == slot.0 => *range = *range.start()..=slot,
-                _ => ranges.push(slot..=slot),
+        let mut add = |first: u16, last: u16| match ranges.last_mut() {
+            Some(range) if range.end().0 + 1 == first => *range = *range.start()..=Slot(last),
+            _ => ranges.push(Slot(first)..=Slot(last)),
+        };
+        for (first, word) in (0..SLOTS).step_by(WORD.into()).zip(self.0.iter()) {
+            match word {
+                0 => {}
+                &u64::MAX => add(first, first + WORD - 1),
+                _ => (0..WORD)
+                    .filter(|bit| word & (1 << bit) != 0)
+                    .for_each(|bit| add(first + bit, first + bit)),
             }
         }
         ranges
+    }
+
+    /// Adds a range, a word at a time.
+    fn insert_range(&mut self, Slot(first): Slot, Slot(last): Slot) {
+        let words = (0..=last)
+            .step_by(WORD.into())
+            .zip(Arc::make_mut(&mut self.0));
+        for (start, word) in words.skip((first / WORD).into()) {
+            let (below, above) = (
+                first.saturating_sub(start),
+                (start + WORD - 1).saturating_sub(last),
+            );
+            *word |= (u64::MAX << below) & (u64::MAX >> above);
+        }
     }
 }
 
@@ -268,7 +289,7 @@ impl FromStr for Slots {
             let (first, last) = part.split_once('-').unwrap_or((part, part));
             let (first, last): (Slot, Slot) = (first.parse()?, last.parse()?);
             ensure!(first <= last, SlotSnafu { text: part });
-            slots.extend((first.0..=last.0).map(Slot));
+            slots.insert_range(first, last);
         }
         Ok(slots)
     }
@@ -352,6 +373,18 @@ mod tests {
         for wrong in ["16384", "-1", "5-3", "a", "1-", "+1", "1-2-3"] {
             let error = wrong.parse::<Slots>().unwrap_err();
             assert!(error.to_string().contains("from 0 to 16383"), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn a_range_is_its_slots_at_every_word_boundary() {
+        let edges = [0, 1, 62, 63, 64, 65, 127, 128, 200, 16_319, 16_320, 16_383];
+        for (index, first) in edges.into_iter().enumerate() {
+            for last in edges.into_iter().skip(index) {
+                let one_by_one: Slots = (first..=last).map(Slot).collect();
+                assert_eq!(format!("{first}-{last}").parse(), Ok(one_by_one.clone()));
+                assert_eq!(one_by_one.ranges(), [Slot(first)..=Slot(last)]);
+            }
         }
     }
 
