@@ -33,6 +33,10 @@ mod rendered;
 mod report;
 mod review;
 mod rule_files;
+#[cfg(test)]
+#[path = "../tests/sample/mod.rs"]
+#[allow(dead_code, reason = "the integration tests use the rest")]
+mod sample;
 mod schema;
 mod template;
 mod totals;

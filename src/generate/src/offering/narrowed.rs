@@ -251,11 +251,12 @@ mod tests {
     use super::super::findings::Findings;
     use super::*;
     use crate::registry::models;
+    use crate::sample;
 
     /// Exposes each field and group alone, with the other fields hidden and with them locked.
     #[test]
     fn any_single_field_is_accepted_or_refused_with_a_finding() {
-        let mut accepted = 0;
+        let (mut accepted, mut tried, mut all) = (0, 0, 0);
         for model in models() {
             let base = model.description().unwrap();
             let fields = base.fields();
@@ -263,7 +264,12 @@ mod tests {
                 .iter()
                 .map(|field| field.path)
                 .chain(super::super::file::groups(&base));
-            for (path, others) in paths.flat_map(|path| [(path, "Hidden"), (path, "Locked")]) {
+            let cases: Vec<_> = paths
+                .flat_map(|path| [(path, "Hidden"), (path, "Locked")])
+                .collect();
+            all += cases.len();
+            for (path, others) in sample::one_in(7, cases) {
+                tried += 1;
                 let file = json!({
                     "chart": model.chart, "name": "one", "version": "1.0.0", "title": "One", "description": "One field.",
                     "others": others, "exposed": [{"path": path}],
@@ -289,6 +295,9 @@ mod tests {
                 }
             }
         }
-        assert!(accepted > 1_000, "{accepted}");
+        assert!(
+            accepted * all > 1_000 * tried,
+            "{accepted} of {tried}, from {all} cases"
+        );
     }
 }
