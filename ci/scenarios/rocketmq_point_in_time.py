@@ -201,11 +201,11 @@ def restore_messages(trial: Trial) -> None:
         source.helm("uninstall")
         target.install()
         restore_with_a_kill(target, "copying", "--from", f"{namespace}/{source.full_name}", "--to", moment.isoformat())
-        again = backup_command(target, "restore", "--from", f"{namespace}/{source.full_name}", "--to", "latest", exit_code=REFUSED)
-        trial.check("already restored" in again, f"a second restore does not name the first: {again}")
         with java_program(trial.bed, Path(home), ["Courier", target.name_server(0)]) as client:
             newest = check_consumers(trial, client, sent, read, moment.timestamp())
         trial.check(newest < moment.timestamp() + 1, f"a message from {newest - moment.timestamp():.1f} seconds later was restored")
         await_recorded(target)
         trial.check("drill passed" in backup_command(target, "drill"), "the restored release cannot be restored in turn")
         trial.equal(set(findings(target)) - CLIENT_LEFT, set(), "the findings of doctor")
+        again = backup_command(target, "restore", "--from", f"{namespace}/{source.full_name}", "--to", "latest", exit_code=REFUSED)
+        trial.check("already restored" in again, f"a second restore does not name the first: {again}")

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{State, Writer};
+use midships_backup::continuous::recorder::{RESTORED, State, Writer};
 use midships_backup::continuous::{Cursor, LogIndex, now};
 use midships_backup::waiting::{locked, poll};
 use midships_engine::step::Problem;
@@ -216,7 +216,7 @@ impl Session<'_> {
             .unwrap_or(0)
             .saturating_mul(1_000);
         let was_empty = cursor.id.is_empty() && head.logs()[number].since < head.through;
-        Ok((was_empty && (1..head.through - SKEW).contains(&stored)).then_some("was restored"))
+        Ok((was_empty && (1..head.through - SKEW).contains(&stored)).then_some(RESTORED))
     }
 
     /// Sets the offset at which the copy of a log starts, unless it has started and is not scattered.

@@ -8,5 +8,5 @@ mod writer;
 
 pub use self::pacing::{Pacing, microseconds};
 pub use self::queue::{Queue, State};
-pub use self::reporter::{Handover, Host, Reporter, Settings, Status};
+pub use self::reporter::{Handover, Host, RESTORED, Reporter, Settings, Status};
 pub use self::writer::{Trimming, Writer};

@@ -12,6 +12,8 @@ use crate::continuous::{Gap, Timeline};
 use crate::draft::Destination;
 use crate::waiting::locked;
 
+/// The last words of the cause of a gap, if empty servers have received a restore.
+pub const RESTORED: &str = "was restored";
 const PARTS_IN_FLIGHT: usize = 2;
 
 /// The recorder's limits.
@@ -189,12 +191,17 @@ impl<'a> Reporter<'a> {
         });
     }
 
-    /// Takes the newest window and gap from what the store has.
+    /// Takes the newest window and gap from what the store has. The gap of a restore into an empty release is no fault.
     pub fn timeline(&self, timeline: &Timeline) {
+        let is_expected = |gap: &Gap| {
+            let mut windows = timeline.windows();
+            gap.cause.ends_with(RESTORED)
+                && windows.any(|(chain, (_, to))| to == gap.from && chain.head.keys == 0)
+        };
         self.update(|status| {
             let newest = timeline.windows().next_back().map(|(_, (_, to))| to);
             status.recoverable = status.recoverable.max(newest);
-            status.gap = timeline.gaps().pop();
+            status.gap = timeline.gaps().into_iter().rfind(|gap| !is_expected(gap));
         });
     }
 }
