@@ -76,7 +76,8 @@ def check_restore(release: Release) -> None:
     load = Load(release, watched=1)
     until("the replica has consumer offsets", lambda: consumed(release, REPLICA) > 0, 90, every=2)
     send_to_new_topic(release, "delayed", DELAYS[release.version])
-    until("the replica has the topic", lambda: '"delayed"' in shell(release, REPLICA, "cat /data/store/config/topics.json"), 60, every=2)
+    # A 5.x replica copies the metadata every 60 to 63 seconds, and has only just done so.
+    until("the replica has the topic", lambda: '"delayed"' in shell(release, REPLICA, "cat /data/store/config/topics.json"), 90, every=2)
     # The replica gets this topic's message at once, and its configuration only with the next synchronization.
     send_to_new_topic(release, "recent")
     lose_volume(release)
