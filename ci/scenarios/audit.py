@@ -11,11 +11,10 @@ from typing import NamedTuple
 from .bed import output
 from .console import page_transfer
 from .gitops import gitops_rocketmq
-from .helm_variants import no_hooks_rocketmq
+from .kubernetes import lives
+from .member_operations import act
 from .release import Release
-from .rocketmq_kills import kill_name_server_restarts, kill_restarts
-from .rocketmq_lost_master import both_versions
-from .rocketmq_recovery import SINGLE, recover, revert_without_hooks
+from .rocketmq_recovery import SINGLE, fail, recover, revert_mistake, revert_without_hooks, store_message
 from .rocketmq_volumes import grow
 from .trial import Trial, scenario, until
 
@@ -44,20 +43,37 @@ def late_scale_out(trial: Trial) -> None:
         until("the second broker is deleted", lambda: len(release.pods("broker")) == 1, 120)
 
 
+def leftovers(trial: Trial) -> None:
+    """Hooks remove what mistakes have left: unbound PVCs, the Jobs of disabled hooks, and crashing pods, whose logs they save."""
+    with trial.bed.namespace("accept-leftovers") as namespace:
+        api, release = trial.bed.api, Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 1}})
+        trial.bed.images(release.image)
+        fail(release, "install", {"brokers": {"storage": {"className": "no-such-class"}}})
+        # The uninstall deletes the Role of the Job that still waits, so its last requests would be refused.
+        output([*trial.bed.kubectl, "--namespace", namespace, "delete", "job", f"{release.full_name}-after", "--cascade=foreground"])
+        trial.equal(release.helm("uninstall", "--wait").returncode, 0, "exit code of helm uninstall")
+        release.install()
+        store_message(release)
+
+        jobs = [f"{release.full_name}-{hook}" for hook in ("pre-backup", "restore")]
+        pod = {"restartPolicy": "Never", "containers": [{"name": "hook", "image": "never-pulled"}]}
+        for name in jobs:
+            api.create("jobs", namespace, {"metadata": {"name": name}, "spec": {"suspend": True, "template": {"spec": pod}}})
+        release.succeed("upgrade", {"brokers": SINGLE})  # compares the replica's files with the master's first
+        until("the Jobs of the disabled hooks are gone", lambda: not any(api.get("jobs", namespace, name) for name in jobs), 30)
+        until("the replica is gone", lambda: len(release.pods("broker")) == 1, 120)
+        act(release, "reconcile")
+
+        revert_mistake(release, {"jvmOptions": ["-XX:NoSuchOption"]}, lambda pod: any(restarts for _, restarts in lives([pod]).values()))
+        saved = json.dumps(api.get("configmaps", namespace, f"{release.full_name}-logs"))
+        for server in release.pods():
+            trial.check(server["metadata"]["name"] in saved, f"the log of {server['metadata']['name']} was not saved")
+
+
 # Together they use every right of these Jobs. What has passed on another test bed has left nothing in this one's log.
 WITNESSES = {
     ("failure",): (gitops_rocketmq,),
-    ("before", "after"): (
-        grow,
-        revert_without_hooks,
-        recover,
-        late_scale_out,
-        kill_name_server_restarts,
-        kill_restarts,
-        no_hooks_rocketmq,
-        gitops_rocketmq,
-        both_versions,
-    ),
+    ("before", "after"): (leftovers, grow, revert_without_hooks, recover, late_scale_out, gitops_rocketmq),
     # The Job that a person asks for; a release of the operation chart has an account of its own.
     ("transfer",): (page_transfer,),
 }
@@ -87,11 +103,15 @@ def audit_rights(trial: Trial) -> None:
     rights = granted(trial)
     for phase in rights:
         trial.figure(f"rights of the {phase} Job", ", ".join(map(str, sorted(rights[phase]))))
+    done = set()
     for phases, witnesses in WITNESSES.items():
         for witness in witnesses:
             left = unused(trial, {phase: rights[phase] for phase in phases})
             if not left:
                 break
+            if witness in done:
+                continue
+            done.add(witness)
             trial.note(f"{len(left)} rights are not used yet: {witness.__doc__}")
             # Namespaces are named after a trial.
             witness(Trial(trial.bed, witness.__name__.replace("_", "-")))
@@ -115,6 +135,8 @@ def unused(trial: Trial, rights: dict[str, set[Right]]) -> list[str]:
         used[account.group(3)] |= {Right(verb, group, resource, name), Right(verb, group, resource, ANY)}
         status = event["responseStatus"]
         if (verb, status["code"]) == ("patch", 201):  # a server-side apply that creates the object needs both verbs
+            used[account.group(3)].add(Right("create", group, resource, name))
+        if (verb, resource, status["code"]) == ("get", "pods/exec", 101):  # so does a WebSocket, since Kubernetes 1.35
             used[account.group(3)].add(Right("create", group, resource, name))
         # Admission may reject a probe pod, which is what it is for. RBAC must not.
         if status["code"] in (401, 403) and (name != "-probe" or "User " in status.get("message", "User ")):

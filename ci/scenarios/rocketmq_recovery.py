@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import secrets
+from collections.abc import Callable
 
 from .chart_release import Helm
 from .helm_variants import upgrade_without_hooks
@@ -116,18 +117,23 @@ def nodes(release: Release) -> dict[str, str]:
     return {pod["metadata"]["name"]: pod["spec"].get("nodeName", "") for pod in release.pods()}
 
 
+def revert_mistake(release: Release, mistake: dict[str, object], is_stuck: Callable[[dict], bool]) -> None:
+    """Applies and reverts a mistake in the only broker and name server without hooks. An upgrade must then replace both pods."""
+    good, stored = release.values, store_message(release)
+    upgrade_without_hooks(release, {"brokers": mistake, "nameServers": mistake})
+    for pod in release.pods():
+        release.bed.api.delete("pods", release.namespace, pod["metadata"]["name"])
+    until("both pods are stuck", lambda: sum(map(is_stuck, release.pods())) == 2, 180)
+    release.values = good
+    upgrade_without_hooks(release, {})
+    release.succeed("upgrade")
+    release.trial.equal(stored_bytes(release), stored, "length of the commit log")
+
+
 @scenario("rocketmq-revert-without-hooks")
 def revert_without_hooks(trial: Trial) -> None:
     """A mistake is applied and reverted without hooks. The next upgrade changes no value, but replaces the pods that are left Pending."""
     with trial.bed.namespace("accept-rocketmq-revert") as namespace:
         release = Release(trial, namespace, "5.4.0", values={"brokers": SINGLE})
         release.install()
-        good, stored = release.values, store_message(release)
-        upgrade_without_hooks(release, {"brokers": NOWHERE, "nameServers": NOWHERE})
-        for pod in release.pods():
-            trial.bed.api.delete("pods", namespace, pod["metadata"]["name"])
-        until("both pods are Pending", lambda: sum("nodeName" not in pod["spec"] for pod in release.pods()) == 2, 180)
-        release.values = good
-        upgrade_without_hooks(release, {})
-        release.succeed("upgrade")
-        trial.equal(stored_bytes(release), stored, "length of the commit log")
+        revert_mistake(release, {**NOWHERE}, lambda pod: "nodeName" not in pod["spec"])
