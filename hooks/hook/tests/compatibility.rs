@@ -12,7 +12,7 @@ use std::process::Command;
 use midships_backup::continuous::{Archive, Chain};
 use midships_backup::manifest::Manifest;
 use midships_backup::store::Store;
-use midships_engine::journal::Journal;
+use midships_engine::journal::{Journal, hexadecimal};
 use midships_engine::step::Step;
 use midships_engine::world::Stored;
 use midships_model::desired::Desired;
@@ -27,18 +27,20 @@ use midships_operations_members::MemberStep;
 use midships_operations_rabbitmq::steps::RabbitmqStep;
 use midships_operations_redis::cluster_standby::SiteStep;
 use midships_operations_redis::steps::RedisStep;
+use midships_operations_rocketmq::copies::CopyStep;
 use midships_operations_rocketmq::restore_masters::steps::RestoreStep;
 use midships_operations_rocketmq::steps::RocketmqStep;
 use midships_questions_releases::logs::Redactor;
 use midships_questions_releases::logs::saved::SavedLogs;
 use midships_questions_releases::{Api, Place, Refusal};
+use ring::digest::{SHA256, digest};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 fn fixtures(directory: &str) -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
-    let entries = ["", "2b5d7e4", "27d6c48", "0820afa", "9d2b816"]
+    let entries = ["", "2b5d7e4", "27d6c48", "0820afa", "9d2b816", "3999e7f"]
         .iter()
         .flat_map(|release| fs::read_dir(root.join(release).join(directory)))
         .flatten();
@@ -117,6 +119,7 @@ fn released_standby_states_open() {
         let record = Record::read(&stored);
         let opened = serde_json::json!({
             "status": record.status,
+            "intent": record.intent,
             "stop": record.stop,
             "handover": record.handover,
             "promotion": record.promotion,
@@ -135,15 +138,31 @@ fn released_standby_states_open() {
 /// The replication ID in a standby's RDB file names the source, the chain and the shard.
 #[test]
 fn released_standby_volumes_identify_their_chain() {
-    let release = Path::new("tests/released/9d2b816");
-    let file = fs::read(release.join("standby/volume/dump.rdb")).unwrap();
-    let file = String::from_utf8_lossy(&file);
-    let id = &file.split_once("repl-id(").unwrap().1[..40];
-    let stream = Stream::parse(id).unwrap();
-    assert_eq!((stream.shard, stream.shards), (1, 3));
-    let chain = release.join("backups/redis.continuous").join(&stream.chain);
-    assert!(chain.is_dir(), "{}", stream.chain);
-    assert_eq!(stream.id(), id);
+    for commit in ["9d2b816", "3999e7f"] {
+        let release = Path::new("tests/released").join(commit);
+        let file = fs::read(release.join("standby/volume/dump.rdb")).unwrap();
+        let file = String::from_utf8_lossy(&file);
+        let id = &file.split_once("repl-id(").unwrap().1[..40];
+        let stream = Stream::parse(id).unwrap();
+        assert_eq!((stream.shard, stream.shards), (1, 3));
+        let chain = release.join("backups/redis.continuous").join(&stream.chain);
+        assert!(chain.is_dir(), "{}", stream.chain);
+        assert_eq!(stream.id(), id);
+    }
+}
+
+#[test]
+fn released_site_announcements_open() {
+    let root = tempfile::tempdir().unwrap();
+    let [store, recording] = ["site", "site.continuous"].map(|name| root.path().join(name));
+    fs::create_dir(&store).unwrap();
+    fs::create_dir(&recording).unwrap();
+    let archive = Archive::beside(&Store::directory(&store).unwrap()).unwrap();
+    for path in fixtures("standby/presence") {
+        fs::copy(&path, recording.join("presence.json")).unwrap();
+        let opened = serde_json::json!(archive.presence().unwrap());
+        assert_preserved(&read(&path), &opened, &path.display().to_string());
+    }
 }
 
 #[test]
@@ -169,6 +188,11 @@ fn released_action_journals_open() {
 #[test]
 fn released_master_restore_journals_open() {
     assert_journals_open::<RestoreStep>("journals/restore");
+}
+
+#[test]
+fn released_copy_journals_open() {
+    assert_journals_open::<CopyStep>("journals/copies");
 }
 
 #[test]
@@ -237,7 +261,25 @@ fn recorded_stores() -> Vec<PathBuf> {
     stores
 }
 
-/// `history` reads every segment. The expected outputs are those of the released binary.
+fn recorded_stores_of(family: &str) -> Vec<PathBuf> {
+    let mut stores = recorded_stores();
+    stores.retain(|store| store.ends_with(family));
+    assert!(!stores.is_empty(), "no recording of {family}");
+    stores
+}
+
+/// Compares the JSON output of a command with the file `STORE.COMMAND.json`.
+fn assert_same_output(command: &[&str], store: &Path) {
+    let (output, _) = backup(&[command, &["--output=json"]].concat(), store);
+    let expected = store.with_extension(format!("{}.json", command[0]));
+    assert_preserved(
+        &read(&expected),
+        &serde_json::from_str(&output).unwrap(),
+        &expected.display().to_string(),
+    );
+}
+
+/// The expected outputs are those of the released binary.
 #[test]
 fn released_recordings_open() {
     for store in recorded_stores() {
@@ -247,9 +289,10 @@ fn released_recordings_open() {
             store.with_extension("continuous"),
         );
         assert!(timeline.problems.is_empty(), "{:?}", timeline.problems);
+        let entries = fs::read_dir(&directory).unwrap().flatten();
         assert_eq!(
             timeline.chains.len(),
-            fs::read_dir(&directory).unwrap().count()
+            entries.filter(|entry| entry.path().is_dir()).count()
         );
         for Chain { id, head, .. } in timeline.chains {
             let chain = directory.join(&id);
@@ -263,14 +306,53 @@ fn released_recordings_open() {
                 &store.with_file_name("test-identity.txt"),
             );
         }
-        for command in [&["list"][..], &["history", "--keys=*"]] {
-            let (output, _) = backup(&[command, &["--output=json"]].concat(), &store);
-            let expected = read(&store.with_extension(format!("{}.json", command[0])));
-            assert_preserved(
-                &expected,
-                &serde_json::from_str(&output).unwrap(),
-                command[0],
+        assert_same_output(&["list"], &store);
+    }
+}
+
+/// `history` reads every segment.
+#[test]
+fn released_redis_recordings_keep_their_history() {
+    for store in recorded_stores_of("redis") {
+        assert_same_output(&["history", "--keys=*"], &store);
+    }
+}
+
+/// The SHA-256 of a downloaded file. A table's version is the time of the download, so the digits after `"timestamp":` are left out.
+fn checksum(path: &Path) -> String {
+    const KEY: &str = "\"timestamp\":";
+    let mut bytes = fs::read(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    if path.extension().is_some_and(|end| end == "json") {
+        let text = String::from_utf8(bytes).unwrap();
+        let parts: Vec<_> = text
+            .split(KEY)
+            .map(|part| part.trim_start_matches(char::is_numeric))
+            .collect();
+        bytes = parts.join(KEY).into_bytes();
+    }
+    hexadecimal(digest(&SHA256, &bytes).as_ref())
+}
+
+/// `STORE.download.json` has the checksums of the files that the released binary wrote, by time and path.
+#[test]
+fn released_rocketmq_recordings_give_the_same_stores() {
+    for store in recorded_stores_of("rocketmq") {
+        let identity = store.with_file_name("test-identity.txt");
+        let downloads: BTreeMap<String, BTreeMap<String, String>> =
+            read(&store.with_extension("download.json"));
+        assert!(!downloads.is_empty(), "{}", store.display());
+        for (time, files) in downloads {
+            let directory = tempfile::tempdir().unwrap();
+            let [to, key] = [directory.path(), &identity].map(|path| path.to_str().unwrap());
+            backup(
+                &["download", "--at", &time, "--to", to, "--identity", key],
+                &store,
             );
+            assert!(files.keys().any(|name| name.contains("/commitlog/")));
+            for (name, expected) in files {
+                let found = checksum(&directory.path().join(&name));
+                assert_eq!(found, expected, "{} at {time}: {name}", store.display());
+            }
         }
     }
 }
@@ -291,7 +373,7 @@ fn a_listing_names_its_location_only_if_that_is_empty() {
 #[test]
 #[ignore = "needs redis-server 7.0 or later"]
 fn released_recordings_are_replayed() {
-    for store in recorded_stores() {
+    for store in recorded_stores_of("redis") {
         let window = &read::<Value>(&store.with_extension("list.json"))["windows"][0];
         let (end, keys) = (window["to"].as_str().unwrap(), &window["keys"]);
         let log = <[String; 2]>::from(backup(&["drill"], &store)).concat();
@@ -390,6 +472,13 @@ fn released_hook_inputs_open() {
             Value::Null => parsed("rendering.json")[field].take(),
             own => own,
         };
+        for (path, value) in parsed("manifest.json")["values"]
+            .as_object()
+            .into_iter()
+            .flatten()
+        {
+            assert_eq!(rendering.manifest.values.get(path), Some(value), "{path}");
+        }
         assert_eq!(
             rendering.creates_secrets,
             stored("creates-secrets", "createsSecrets") == true
