@@ -176,7 +176,7 @@ pub trait Step: Clone + Debug + Serialize + DeserializeOwned {
     /// What can be commanded.
     type Command: Clone + Debug;
 
-    /// The name of the condition, unique in its plan, such as `name_servers_serving` or
+    /// The name of the condition, for logs and reports, such as `name_servers_serving` or
     /// `broker_restarted/a-broker-0-master-0`.
     fn name(&self) -> String;
 

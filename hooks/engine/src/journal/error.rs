@@ -69,7 +69,7 @@ pub enum Error {
     /// A plan where one is open.
     #[snafu(display("the journal already has an open plan"))]
     PlanOpen,
-    /// A plan whose steps cannot be told apart.
+    /// No longer returned, because names may repeat in a plan.
     #[snafu(display("the plan has two steps named {name}; step names must be unique"))]
     Twice {
         /// The name.

@@ -6,8 +6,7 @@ use serde::{Deserialize, Serialize};
 use snafu::{ResultExt, ensure};
 
 use super::error::{
-    Error, NoStepsSnafu, OtherStepSnafu, TooLargeSnafu, TwiceSnafu, UnknownStepSnafu,
-    UnwritableSnafu,
+    Error, NoStepsSnafu, OtherStepSnafu, TooLargeSnafu, UnknownStepSnafu, UnwritableSnafu,
 };
 use super::limits::{CAPACITY, FORMAT, worst_case};
 use super::text::text_of;
@@ -59,10 +58,10 @@ pub struct PlannedStep {
 }
 
 impl Plan {
-    /// Freezes the steps of an operation.
+    /// Freezes the steps of an operation. The journal identifies a step by its position, so names may repeat.
     ///
     /// # Errors
-    /// When there is none, two have the same name, one cannot be written, or the journal could
+    /// When there is none, one cannot be written, or the journal could
     /// outgrow its capacity.
     pub fn freeze<S: Step>(
         operation: &dyn Operation<Step = S>,
@@ -74,10 +73,6 @@ impl Plan {
         let mut planned: Vec<PlannedStep> = Vec::with_capacity(steps.len());
         for step in steps {
             let name = step.name();
-            ensure!(
-                planned.iter().all(|other| other.name != name),
-                TwiceSnafu { name }
-            );
             let value = serde_json::to_value(step).context(UnwritableSnafu {
                 name: name.as_str(),
             })?;

@@ -764,11 +764,8 @@ fn a_plan_that_could_outgrow_the_journal_is_refused_before_anything_happens() {
         "{error}"
     );
     let twice = [ToyStep::StoreCopied, ToyStep::StoreCopied];
-    let error = Plan::freeze(&ChangeSetting::to(2), &twice, 1, BEGINNING).unwrap_err();
-    assert!(
-        error.to_string().contains("two steps named store_copied"),
-        "{error}"
-    );
+    let plan = Plan::freeze(&ChangeSetting::to(2), &twice, 1, BEGINNING).unwrap();
+    assert_eq!(plan.decode::<ToyStep>().unwrap().len(), 2);
     let fingerprint = Product::new().fingerprint();
     assert!(fingerprint.contains("listening true"));
 }

@@ -10,7 +10,7 @@ pub(crate) type Assessment = Result<Verdict<Command>>;
 
 /// A condition that a step establishes.
 pub(crate) trait Condition {
-    /// The step's name, unique in its plan.
+    /// The step's name.
     fn name(&self) -> String;
 
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment;

@@ -204,3 +204,21 @@ fn the_administrator_keeps_access_to_a_removed_virtual_host() {
     let access = Id::Permission("shop".to_owned(), "admin".to_owned());
     assert!(release.cluster().definitions.contains_key(&access));
 }
+
+#[test]
+fn an_install_succeeds_whatever_state_its_job_finds_the_nodes_in() {
+    for (late, seconds) in (0..8_u32).flat_map(|late| (0..10).map(move |seconds| (late, seconds))) {
+        let mut release = Release::new(3, V4_3);
+        release.edit_for(seconds, |_| ());
+        // These pods start over while the others boot or join.
+        release.edit_for(0, |cluster| {
+            cluster.pods.retain(|ordinal, _| late >> ordinal & 1 == 0)
+        });
+        assert_eq!(
+            release.job(midships_engine::step::Phase::After),
+            Ok(()),
+            "{late:03b} {seconds}"
+        );
+        assert_eq!(release.ready(), [0, 1, 2]);
+    }
+}

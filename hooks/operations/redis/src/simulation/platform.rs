@@ -11,6 +11,7 @@ use midships_engine::world::CommandFault;
 use midships_model::fields::Bytes;
 
 use super::*;
+use crate::steps::leaving::PRIORITY;
 use crate::vocabulary::{Answer, Command, Query};
 
 const NEVER: Moment = Moment::MAX / 2;
@@ -119,6 +120,10 @@ pub(super) struct Platform {
     /// The addresses of the servers that have the ACL user, and of those that have the function library.
     pub(super) with_user: BTreeSet<String>,
     pub(super) with_library: BTreeSet<String>,
+    /// Draws how long each stage of a pod's start takes, as on a busy machine.
+    pub(super) delays: Option<fastrand::Rng>,
+    /// When the start script of each joining Sentinel server resets the settings that keep it out of its set.
+    joining: BTreeMap<String, Moment>,
     /// The last node ID.
     number: usize,
 }
@@ -159,6 +164,8 @@ impl Platform {
             served: BTreeSet::new(),
             with_user: BTreeSet::new(),
             with_library: BTreeSet::new(),
+            delays: None,
+            joining: BTreeMap::new(),
             number: 100,
         }
     }
@@ -232,6 +239,8 @@ impl Platform {
 
     /// Recreates a pod from the current template.
     fn recreate(&mut self, pod: &str) {
+        let [start, sync, join] =
+            [(); 3].map(|()| self.delays.as_mut().map_or(0, |it| it.u64(..4) * SECOND));
         let cluster = &mut self.cluster;
         let template = cluster.template;
         let is_stuck =
@@ -239,7 +248,7 @@ impl Platform {
         let up_from = if is_stuck {
             NEVER
         } else {
-            cluster.now + STARTING
+            cluster.now + STARTING + start
         };
         if let Some(one) = cluster
             .sentinels
@@ -252,7 +261,12 @@ impl Platform {
         let settings = found.map(|one| cluster.read(&one.server, one.number));
         cluster.change(pod, |one| {
             (one.up_from, one.template, one.pods) = (up_from, template, one.pods + 1);
-            (one.linked_from, one.settings) = (up_from + SECOND, settings.unwrap());
+            (one.linked_from, one.settings) = (up_from + SECOND + sync, settings.unwrap());
+            if self.applied.mode == Mode::Sentinel {
+                one.settings.insert(PRIORITY.to_owned(), "0".to_owned());
+                self.joining
+                    .insert(pod.to_owned(), one.linked_from + SECOND + join);
+            }
             self.with_user.remove(&one.server.address);
         });
     }
@@ -412,6 +426,7 @@ impl Platform {
                 .find(|one| one.server.pod == pod.name)
             {
                 pod.ready &= one.linked_from <= self.cluster.now
+                    && (self.applied.mode != Mode::Sentinel || one.priority() > 0)
                     && (self.applied.mode != Mode::Cluster || one.knows() > 0);
             }
         }
@@ -649,6 +664,13 @@ impl Simulation for Platform {
                 self.drop_stale_claims();
             } else {
                 self.elect();
+            }
+            let now = self.cluster.now;
+            for (pod, _) in self.joining.extract_if(.., |_, joined| *joined <= now) {
+                self.cluster.change(&pod, |one| {
+                    one.settings
+                        .insert(PRIORITY.to_owned(), USUAL_PRIORITY.to_string());
+                });
             }
             self.served.extend(
                 self.pods()

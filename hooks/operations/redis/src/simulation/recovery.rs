@@ -314,6 +314,37 @@ fn members_that_never_started_are_removed() {
 }
 
 #[test]
+fn an_install_succeeds_whatever_state_its_job_finds_the_pods_in() {
+    let mut has_met_two_joining_replicas = false;
+    for (mode, seeds) in [
+        (Mode::Standalone, 1),
+        (Mode::Sentinel, 6),
+        (Mode::Cluster, 1),
+    ] {
+        for (seed, second) in (0..seeds).flat_map(|seed| (0..13).map(move |second| (seed, second)))
+        {
+            let values = Values {
+                replicas: 2,
+                ..Values::of(mode)
+            };
+            let mut platform = Platform::empty(values);
+            platform.delays = Some(fastrand::Rng::with_seed(seed));
+            platform.apply(values, 0);
+            let mut helm = Helm::on(platform);
+            helm.ground().pass(second * SECOND);
+            helm.hook(&values.desired(), Phase::After, PATIENT).unwrap();
+            assert!(helm.ground().simulation.pods().iter().all(|pod| pod.ready));
+            has_met_two_joining_replicas |= helm
+                .log
+                .iter()
+                .any(|line| line.matches("servers_configured").count() > 1);
+            helm.assert_healthy();
+        }
+    }
+    assert!(has_met_two_joining_replicas);
+}
+
+#[test]
 fn a_failed_install_is_fixed_by_an_upgrade() {
     for good in MODES.map(Values::of) {
         Helm::failed_install(Values {

@@ -39,6 +39,8 @@ pub(super) struct Platform {
     pub(super) served: BTreeSet<String>,
     /// Whether the values in effect discard unread messages.
     pub(super) discards: bool,
+    /// When the pods of an install start, in turn, as on a busy machine.
+    pub(super) delays: Vec<Moment>,
     loss: Option<String>,
 }
 
@@ -69,6 +71,7 @@ impl Platform {
             unreachable: BTreeSet::new(),
             served: BTreeSet::new(),
             discards: false,
+            delays: Vec::new(),
             loss: None,
         }
     }
@@ -113,6 +116,13 @@ impl Platform {
                 .claims
                 .entry(format!("data-{}", broker.pod))
                 .or_insert((size, size, 0));
+        }
+        let mut delays = self.delays.iter().map(|delay| now + delay);
+        for (broker, until) in self.cluster.brokers.iter_mut().zip(&mut delays) {
+            broker.state = State::Coming { until };
+        }
+        for (server, start) in self.cluster.name_servers.values_mut().zip(delays) {
+            server.serves_from = start;
         }
         self.run_pods();
     }
@@ -199,6 +209,7 @@ impl Platform {
                 state @ State::Stopping { .. } => state,
                 _ if is_stuck => State::Broken,
                 State::Broken => State::Starting { until: now + TICK },
+                state @ State::Coming { .. } if !self.delays.is_empty() => state,
                 // Quick starts keep the test short.
                 State::Starting { until } | State::Coming { until } => State::Starting {
                     until: until.min(now + 4 * TICK),
