@@ -44,6 +44,16 @@ impl Presence {
         }
     }
 
+    /// Whether it is that of a standby which does not follow the chain that the site with this state has handed over.
+    #[must_use]
+    pub fn follows_another(&self, record: &Record) -> bool {
+        let own = record
+            .handover
+            .as_ref()
+            .map_or("", |handover| &handover.chain);
+        !self.is_promoted && !own.is_empty() && self.follows != own
+    }
+
     /// A site whose recorder has stopped could be promoted without announcing it.
     fn is_current(&self, now: i64) -> bool {
         now - self.updated < 4 * Self::INTERVAL
@@ -105,10 +115,8 @@ pub fn check_promotion(
             "no running standby reports there, so nothing proves that the other site has not been promoted",
             &format!("first correct it with the role Standby: {CHECK_SOURCE}"),
         ),
-        // Without a chain of its own, this site has handed nothing over.
-        (Following::Nothing, Some(other)) if own == Some("") || own == Some(&other.follows) => {
-            Ok(())
-        }
+        // If this site has handed over no chain, a standby that follows one may belong to another cluster.
+        (Following::Nothing, Some(other)) if own == Some(&other.follows) => Ok(()),
         (Following::Nothing, Some(_)) => refuse(
             SOURCE,
             "the standby that reports there does not follow this site",

@@ -104,7 +104,15 @@ fn trouble(seen: &Observation, choice: &Choice) -> Option<Trouble> {
 
 /// An empty source may be a mistyped one.
 fn sees_other_site(seen: &Observation) -> bool {
-    (seen.recording.presence.is_some() || !seen.recording.chains.is_empty()) && !is_own(seen)
+    (seen.recording.presence.is_some() || !seen.recording.chains.is_empty())
+        && !is_own(seen)
+        && !is_unrelated(seen)
+}
+
+/// Whether the source is a standby that could not continue from this site's last write.
+fn is_unrelated(seen: &Observation) -> bool {
+    let presence = seen.recording.presence.as_ref();
+    presence.is_some_and(|other| other.follows_another(seen.record))
 }
 
 /// Whether the source is where this site has recorded its own demotion.
@@ -154,6 +162,8 @@ pub(super) fn without_chain(seen: &Observation) -> Trouble {
                 "this site is demoted and keeps its data, but cannot follow the other one: {} {}",
                 if is_own(seen) {
                     "the source is its own recording,"
+                } else if is_unrelated(seen) {
+                    "another cluster's standby, or one that has not synced this site's last chain yet, reports for"
                 } else {
                     "nothing is stored for"
                 },

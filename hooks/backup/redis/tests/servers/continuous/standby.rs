@@ -317,6 +317,26 @@ fn a_demotion_is_canceled_only_while_the_other_site_reports_that_it_is_a_standby
             "{why}"
         );
     }
+
+    // The other site is the standby of another cluster.
+    other
+        .site
+        .record
+        .lock()
+        .unwrap()
+        .status
+        .get_or_insert_default()
+        .chain = "unrelated".to_owned();
+    until(|| refusal().contains("does not follow this site"));
+    {
+        let mut record = pair.site.record.lock().unwrap();
+        record.stop = None;
+        record.handover.get_or_insert_default().chain = "own".to_owned();
+    }
+    assert_eq!(
+        pair.await_trouble("another cluster's standby").cause,
+        Cause::Misconfigured
+    );
 }
 
 #[test]

@@ -116,8 +116,17 @@ impl Pair {
     fn feed(&mut self, own: usize) {
         let source = if self.has_right_source[own] {
             self.recordings[1 - own].clone()
-        } else {
+        } else if self.chains.is_multiple_of(2) {
             Recording::default()
+        } else {
+            // The standby of another cluster.
+            let mut presence = Presence::default();
+            (presence.follows, presence.updated) =
+                ("unrelated".to_owned(), microseconds(self.sites[own].now));
+            Recording {
+                presence: Some(presence),
+                ..Recording::default()
+            }
         };
         let site = &mut self.sites[own];
         let (record, now, mut status) = (site.record(), site.now, Status::default());
@@ -157,7 +166,10 @@ impl Pair {
                 .layouts
                 .insert(site.followed.clone(), site.slots.clone());
         }
-        let is_visible = source.presence.is_some() || source.newest.is_some();
+        let is_visible = match &source.presence {
+            Some(other) => chain.is_some() || !other.follows_another(&record),
+            None => source.newest.is_some(),
+        };
         status.awaits_promotion = !is_fed && is_visible;
         status.trouble = (!is_visible).then(|| {
             Trouble::new(
