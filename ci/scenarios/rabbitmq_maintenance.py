@@ -85,11 +85,16 @@ def node_drain(trial: Trial) -> None:
         load.verify()
 
 
-def scale_in_while_in_use(release: RabbitMQ) -> None:
-    """Retained messages and an empty queue with a consumer each need confirmation, and the queue is named afterwards."""
+def retain_message(release: RabbitMQ, ordinal: int) -> None:
+    """Publishes an MQTT retained message on one node."""
     release.api("users/m", "PUT", {"password": "m", "tags": ""})
     release.api("permissions/%2F/m", "PUT", {"configure": ".*", "write": ".*", "read": ".*"})
-    release.run(2, "bash", "-c", RETAIN)
+    release.run(ordinal, "bash", "-c", RETAIN)
+
+
+def scale_in_while_in_use(release: RabbitMQ) -> None:
+    """Retained messages and an empty queue with a consumer each need confirmation, and the queue is named afterwards."""
+    retain_message(release, 2)
     release.check_refused({"replicas": 1}, "1 MQTT retained messages")
     add_classic_queue(release, 2)
     with clients.connected(release, "channel.basic_consume('invoices', no_ack=True, callback=id)", release.uri(release.host(0))):

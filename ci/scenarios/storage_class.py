@@ -11,6 +11,7 @@ from .chart_release import ChartRelease, Helm
 from .lanes import in_lanes
 from .load import Load
 from .member_operations import REDIS, act
+from .rabbitmq_maintenance import retain_message
 from .rabbitmq_release import RabbitMQ, declared
 from .redis_load import RedisLoad
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
@@ -78,6 +79,10 @@ def sentinel(trial: Trial, namespace: str) -> None:
     load = RedisLoad(trial, release.target(), rate=300, keys=5_000)
     refuse(release, storage("persistence", className=NEW), "persistence.storage.replaceVolumes")
     refuse(release, storage("persistence", className="typo", replaceVolumes=True), "StorageClass typo does not exist")
+    quota = [*release.bed.kubectl, "--namespace", namespace]
+    output([*quota, "create", "quota", "none", f"--hard={NEW}.storageclass.storage.k8s.io/persistentvolumeclaims=0"])
+    refuse(release, storage("persistence", className=NEW, replaceVolumes=True), "a PVC of it was denied")
+    output([*quota, "delete", "quota", "none"])
     move = storage("persistence", "sentinels", className=NEW, replaceVolumes=True, labels={"backup": "daily"}, annotations={"a/b": "c d"})
     before = uids(release)
     with values_file(merged(release.values, move)) as file:
@@ -128,9 +133,9 @@ def cluster(trial: Trial, namespace: str) -> None:
 
 
 def rabbitmq(trial: Trial, namespace: str) -> None:
-    """Also shrinks the volumes, after refusing a classic queue and a size that is too small."""
+    """Also shrinks the volumes, after refusing a classic queue and a size that is too small. A retained message forbids the way back."""
     queues, streams = ["orders", "payments"], ["audit"]
-    release = RabbitMQ(trial, namespace, values=declared(queues, streams))
+    release = RabbitMQ(trial, namespace, values={**declared(queues, streams), "plugins": ["rabbitmq_mqtt"]})
     release.install()
     load = release.load(queues, streams)
     move = storage("persistence", className=NEW, size="512Mi", replaceVolumes=True)
@@ -145,6 +150,8 @@ def rabbitmq(trial: Trial, namespace: str) -> None:
     trial.equal(shapes(release), {(NEW, "512Mi")}, "classes and sizes")
     load.await_progress()
     load.verify()
+    retain_message(release, 2)
+    refuse(release, storage("persistence", className=OLD), "1 MQTT retained messages")
 
 
 def rocketmq(trial: Trial, namespace: str) -> None:

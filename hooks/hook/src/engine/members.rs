@@ -1,5 +1,6 @@
 //! Connects switchover and rebuild to Kubernetes and to a family's servers.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use futures::future::LocalBoxFuture;
@@ -29,6 +30,11 @@ pub trait Servers {
         Box::pin(async {})
     }
 
+    /// Looks for data that only a pod has, where that takes too long for [`Self::observe`]. It precedes every decision on the pod's volume.
+    fn inspect<'a>(&'a self, _client: &'a Client, _pod: &'a str) -> LocalBoxFuture<'a, ()> {
+        Box::pin(async {})
+    }
+
     /// Carries out an order for the server of a pod.
     fn order<'a>(
         &'a self,
@@ -53,6 +59,18 @@ pub struct Members {
     pub servers: Rc<dyn Servers>,
     /// The pods that the operation may evict.
     pub evicted: Vec<String>,
+    /// What earlier Jobs have seen.
+    pub in_sync: InSync,
+}
+
+/// The start time that each pod's server had when its whole group was last seen in sync.
+pub type InSync = BTreeMap<String, Moment>;
+
+/// Whether a member's server has run without a restart since then.
+pub fn was_seen(in_sync: &InSync, member: &Member) -> bool {
+    member
+        .ready_since
+        .is_some_and(|start| in_sync.get(&member.pod) == Some(&start))
 }
 
 fn moment(time: Option<&Time>) -> Option<Moment> {
@@ -144,6 +162,9 @@ impl Adapter for Members {
             .await
             .map_err(|error| error.unanswered())?;
         self.servers.observe(&mut group).await?;
+        for member in &mut group.members {
+            member.was_seen_in_sync = was_seen(&self.in_sync, member);
+        }
         // This comes last, to be as close as possible to the deletion of the PVC.
         for member in group
             .members

@@ -261,6 +261,20 @@ impl Tenure {
         }
     }
 
+    /// The same, also for a run that has not taken the lease, while no other run has. The write may fail unnoticed.
+    pub fn leave_mark(&self, key: &str, value: &str) {
+        self.set_mark(key, value);
+        let State {
+            runtime,
+            store,
+            hold,
+            ..
+        } = &mut *self.state();
+        if matches!(hold, Hold::Optional(_)) {
+            let _ = runtime.block_on(store.mark_free_lease(key, value));
+        }
+    }
+
     /// Releases the lease. After a successful pre-upgrade Job, it records that Helm is applying the revision.
     pub fn end(&self, has_succeeded: bool) {
         let mut state = self.state();

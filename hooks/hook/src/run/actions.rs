@@ -12,16 +12,19 @@ use midships_engine::runner;
 use midships_engine::step::{Planning, Problem};
 use midships_engine::world::{StoreFault, World};
 use midships_model::desired::Desired;
-use midships_operations_members::{Group, MemberOperation, MemberStep, Request, Role};
+use midships_operations_members::{Group, Kind, MemberOperation, MemberStep, Request, Role};
 use serde_json::Value;
 
 use crate::engine::execution::Execution;
 use crate::engine::log_saver::LogSaver;
-use crate::engine::members::{Members, Servers};
+use crate::engine::members::{InSync, Members, Servers, was_seen};
 use crate::engine::world::RealWorld;
 use crate::input::arguments::job_name;
 use crate::kubernetes::connection::with_client;
 use crate::output::failure::Failure;
+
+/// The lease key with the [`InSync`] record.
+const IN_SYNC: &str = "inSync";
 
 /// The members of one release, as a Job operates on them.
 pub struct Actions<'a> {
@@ -41,6 +44,11 @@ impl Actions<'_> {
                 .into_iter()
                 .map(|(pod, _)| pod.clone())
                 .collect(),
+            in_sync: if request.claims().is_empty() {
+                InSync::new()
+            } else {
+                self.in_sync()
+            },
         };
         let store = |client| Store::new(client, &self.desired.full_name).section(ACTION_JOURNAL);
         RealWorld::connect(
@@ -64,6 +72,7 @@ impl Actions<'_> {
                 let unfinished = unfinished(client, &self.desired.full_name, None).await?;
                 for (pod, _) in request.claims() {
                     self.servers.compare(client, pod).await;
+                    self.servers.inspect(client, pod).await;
                 }
                 Ok(unfinished)
             })?);
@@ -77,6 +86,12 @@ impl Actions<'_> {
 
     /// What a request would do now. It takes no lease and writes nothing.
     pub fn preview(&self, request: &Request) -> Result<Planning<MemberStep>, Failure> {
+        for (pod, _) in request.claims() {
+            with_client(&self.desired.namespace, async |client| {
+                self.servers.inspect(client, pod).await;
+                Ok(())
+            })?;
+        }
         let mut world = self.world(request)?;
         world.glance();
         runner::plan_once(&mut world, &self.operation(request))
@@ -128,18 +143,69 @@ impl Actions<'_> {
         Ok(members.any(|member| matches!(member.role, Role::Replica { .. })))
     }
 
+    /// The groups with only what Kubernetes knows about their members.
+    fn objects(&self, mut groups: Vec<Group>) -> Result<Vec<Group>, Failure> {
+        with_client(&self.desired.namespace, async |client| {
+            Ok(Members::read_objects(client, &self.desired.full_name, &mut groups).await?)
+        })?;
+        Ok(groups)
+    }
+
     /// The members that are not ready.
     pub fn unready(&self) -> Result<BTreeSet<String>, Failure> {
-        with_client(&self.desired.namespace, async |client| {
-            let mut groups: Vec<Group> = self.servers.groups();
-            Members::read_objects(client, &self.desired.full_name, &mut groups).await?;
-            Ok(groups
-                .into_iter()
-                .flat_map(|group| group.members)
-                .filter(|member| !member.is_ready)
-                .map(|member| member.pod)
-                .collect())
-        })
+        let members = self
+            .objects(self.servers.groups())?
+            .into_iter()
+            .flat_map(|group| group.members);
+        Ok(members
+            .filter(|member| !member.is_ready)
+            .map(|member| member.pod)
+            .collect())
+    }
+
+    /// A record that cannot be read is no evidence.
+    fn in_sync(&self) -> InSync {
+        let stored = self
+            .execution
+            .tenure
+            .and_then(|tenure| tenure.mark(IN_SYNC));
+        stored
+            .and_then(|text| serde_json::from_str(&text).ok())
+            .unwrap_or_default()
+    }
+
+    /// Records the groups that are in sync. If a replica is lost later, this proves that it had nothing which a restart has taken from
+    /// its master. Only groups with a server that has started since the last record are queried.
+    pub fn record_in_sync(&self) -> Result<(), Failure> {
+        let mut groups = self.servers.groups();
+        // In these, being connected does not show that a member has the master's data.
+        groups.retain(|group| {
+            group.members.len() > 1 && ![Kind::Fixed, Kind::Voters].contains(&group.kind)
+        });
+        let Some(tenure) = self.execution.tenure.filter(|_| !groups.is_empty()) else {
+            return Ok(());
+        };
+        let (groups, old) = (self.objects(groups)?, self.in_sync());
+        let members = || groups.iter().flat_map(|group| &group.members);
+        let started = members().filter(|member| member.is_ready && !was_seen(&old, member));
+        let observed = self.observe(
+            &started
+                .map(|member| member.pod.as_str())
+                .collect::<Vec<_>>(),
+        )?;
+        let mut new = old.clone();
+        new.retain(|pod, _| members().any(|member| member.pod == *pod));
+        for member in observed
+            .into_iter()
+            .filter(Group::is_in_sync)
+            .flat_map(|group| group.members)
+        {
+            new.extend(member.ready_since.map(|start| (member.pod, start)));
+        }
+        if new != old {
+            tenure.leave_mark(IN_SYNC, &serde_json::json!(new).to_string());
+        }
+        Ok(())
     }
 }
 

@@ -269,6 +269,7 @@ impl<'a> Run<'a> {
             Stage::Operate => self.operate()?,
             Stage::OwnHookObjects => own_hook_objects(self)?,
             Stage::Preflight => self.release.preflight(self.file.values(), self.access)?,
+            Stage::RecordInSync => record_in_sync(self),
             Stage::RecordReconciled => record_reconciled(self),
             Stage::RecordSuccess => record_success(self)?,
             Stage::RecoverControllers => self.release.recover_controllers(
@@ -768,6 +769,17 @@ fn await_components(run: &Run<'_>) -> Result<(), Failure> {
             components::wait(client, &rollout.desired.full_name, succession).await
         },
     )
+}
+
+/// Without the record, a later rebuild only asks for consent, so a failure does not fail the run.
+fn record_in_sync(run: &Run<'_>) {
+    #[allow(
+        clippy::redundant_closure_for_method_calls,
+        reason = "the method is not general over the lifetime"
+    )]
+    if run.act(|actions| actions.record_in_sync()).is_err() {
+        log::note("WARNING: cannot record which replicas are in sync; `reconcile` tries again");
+    }
 }
 
 /// The alert `HooksSkipped` compares the `resourceVersion` of a ConfigMap with that of the applied values.

@@ -37,6 +37,7 @@ pub enum Stage {
     Operate,
     OwnHookObjects,
     Preflight,
+    RecordInSync,
     RecordReconciled,
     RecordSuccess,
     RecoverControllers,
@@ -131,6 +132,7 @@ const POST_UPGRADE: &[Stage] = &[
     RevokePasswordJob,
     CleanUp,
     AwaitComponents,
+    RecordInSync,
     RecordSuccess,
     RecordReconciled,
     CheckZones,
@@ -178,6 +180,7 @@ const SCHEDULE: &[Stage] = &[
     Operate,
     Refill,
     Guards(Guard::Label),
+    RecordInSync,
     LoadCertificate,
     ConnectionSecret(Secret::Pending),
 ];
@@ -189,7 +192,13 @@ const SWITCHOVER: &[Stage] = &[CheckCredentials, RequireNoPlan, Switchover];
 const REBALANCE: &[Stage] = &[CheckCredentials, RequireNoPlan, Operate];
 
 /// `rebuild`. [`Discard`] decides per member whether an unfinished plan forbids it.
-const REBUILD: &[Stage] = &[CheckCredentials, Discard, Refill, Guards(Guard::Label)];
+const REBUILD: &[Stage] = &[
+    CheckCredentials,
+    Discard,
+    Refill,
+    Guards(Guard::Label),
+    RecordInSync,
+];
 
 /// `recover-controllers`. An unfinished plan does not forbid it, since that may be waiting for a master.
 const RECOVER_CONTROLLERS: &[Stage] = &[

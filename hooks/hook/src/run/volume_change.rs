@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
-use midships_client_kubernetes::fields::data_mount;
+use midships_client_kubernetes::fields::{data_mount, has_condition};
 use midships_client_kubernetes::{Apply, Client, Error};
 use midships_engine::step::Problem;
 use midships_model::desired::Desired;
@@ -48,13 +48,13 @@ pub fn check(actions: &Actions<'_>, moves: &[Move], probes_class: bool) -> Resul
         let classes: BTreeSet<_> = moves
             .iter()
             .filter(|one| probes_class && one.new.class != one.old.class)
-            .map(|one| (&one.section, one.new.class.as_str()))
+            .map(|one| (&one.section, one.new.class.as_str(), one.new.mebibytes))
             .collect();
-        for (section, class) in classes
+        for (section, class, mebibytes) in classes
             .into_iter()
-            .filter(|(_, it)| !["", "-"].contains(it))
+            .filter(|(_, it, _)| !["", "-"].contains(it))
         {
-            check_class(client, desired, section, class).await?;
+            check_class(client, desired, section, class, mebibytes).await?;
         }
         Ok(())
     })
@@ -146,23 +146,29 @@ fn needed(desired: &Desired<Value>, used: u64) -> (u64, &'static str) {
     }
 }
 
-/// Refuses a smaller volume for which a pod has too much data.
+/// Refuses a volume for which a pod has too much data. NFS and local volumes can hold more than their nominal size.
 async fn check_fit(client: &Client, desired: &Desired<Value>, one: &Move) -> Result<(), Failure> {
-    if one.new.mebibytes >= one.old.mebibytes {
+    let (field, pod) = (format!("{}.storage.size", one.section), &one.pod);
+    let listed = client.listed_pod(pod).await?;
+    // The check before the apply has measured it, and an interrupted replacement may have stopped the pod since.
+    if one.is_marked
+        && !listed
+            .as_ref()
+            .is_some_and(|pod| has_condition(pod, "Ready"))
+    {
         return Ok(());
     }
-    let (field, pod) = (format!("{}.storage.size", one.section), &one.pod);
-    let used = measure(client, client.listed_pod(pod).await?)
-        .await
-        .map_err(|why| {
-            Problem::new(
-                &field,
-                format!("the data of pod {pod} cannot be measured: {why}"),
-                "get the pod running first; `doctor` shows why it is not",
-            )
-        })?;
+    let used = measure(client, listed).await.map_err(|why| {
+        Problem::new(
+            &field,
+            format!("the data of pod {pod} cannot be measured: {why}"),
+            "get the pod running first; `doctor` shows why it is not",
+        )
+    })?;
+    // A volume that does not shrink needs no more spare room than the old one had.
+    let is_tighter = one.new.mebibytes < one.old.mebibytes || used > one.old.mebibytes;
     match needed(desired, used) {
-        (size, reason) if size > one.new.mebibytes => Err(Problem::new(
+        (size, reason) if is_tighter && size > one.new.mebibytes => Err(Problem::new(
             &field,
             format!(
                 "pod {pod} has {used} MiB of data, which does not fit in {} MiB, because {reason}",
@@ -198,36 +204,47 @@ async fn check_class(
     desired: &Desired<Value>,
     section: &str,
     class: &str,
+    mebibytes: u64,
 ) -> Result<(), Failure> {
     let (name, claims) = (format!("{}-probe", desired.full_name), || {
         client.resources::<PersistentVolumeClaim>()
     });
+    let unconfirmed = |why: String| {
+        Failure::from(Problem::new(
+            format!("{section}.storage.className"),
+            format!("nothing proves that StorageClass {class} can provide the new volumes: {why}"),
+            "retry, after allowing one more PVC of that class and size if a quota denies it; to skip this check, set checkReplacements to false",
+        ))
+    };
     let probe = json!({
         "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name},
         "spec": {
-            "storageClassName": class, "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}},
+            "storageClassName": class, "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": format!("{mebibytes}Mi")}},
             "selector": {"matchLabels": {"midships/probe": "none"}}
         }
     });
     claims().delete_by_uid(&name, None).await?;
     let probe = match claims().apply(probe, Apply::Normal).await {
         Err(Error::Refused { message, .. }) => {
-            log::note(&format!(
-                "could not confirm that StorageClass {class} exists: {message}"
-            ));
-            return Ok(());
+            return Err(unconfirmed(format!("a PVC of it was denied: {message}")));
         }
         probe => probe?,
     };
-    let mut events = Vec::new();
+    let mut events = Ok(Vec::new());
     for _ in 0..POLLS {
-        events = client.events(probe.uid()).await.unwrap_or_default();
-        if !events.is_empty() {
+        events = client.events(probe.uid()).await;
+        if events.as_ref().is_ok_and(|events| !events.is_empty()) {
             break;
         }
         tokio::time::sleep(POLL).await;
     }
     claims().delete_by_uid(&name, None).await?;
+    let events = events.map_err(|error| unconfirmed(error.to_string()))?;
+    if events.is_empty() {
+        return Err(unconfirmed(
+            "Kubernetes reported no Event for a PVC of it".to_owned(),
+        ));
+    }
     let missing = format!("{class:?} not found");
     if events
         .iter()

@@ -72,6 +72,8 @@ pub struct Member {
     pub is_favorite: bool,
     /// The queues that would lose their data or their quorum with it.
     pub sole_copies: Vec<String>,
+    /// Describes the data on its volume that no replication covers and that cannot be drained, if there is any.
+    pub unreplicated: Option<String>,
     /// Whether it responds and has no data, whatever its offset.
     pub is_empty: bool,
     /// Where its log starts, or 0 if it has everything that is still retained.
@@ -86,6 +88,8 @@ pub struct Member {
     pub ready_since: Option<Moment>,
     /// Whether no restart can have taken an acknowledged write from it: it has started only once on its volume, or flushes each write.
     pub has_kept_writes: bool,
+    /// Whether a Job has seen its whole group in sync since its server was started.
+    pub was_seen_in_sync: bool,
     /// Since when the pod has not been ready. That is unknown for a pod that has replaced another one, and has never been ready.
     pub down_since: Option<Moment>,
     /// When its PVC was created.
@@ -135,6 +139,16 @@ impl Group {
     #[must_use]
     pub fn member(&self, pod: &str) -> Option<&Member> {
         self.members.iter().find(|member| member.pod == pod)
+    }
+
+    /// Whether every member is ready, and is the only master or replicates the same data.
+    #[must_use]
+    pub fn is_in_sync(&self) -> bool {
+        let master = self.master().ok();
+        self.members.iter().all(|member| {
+            (member.is_ready && master == Some(member))
+                || (member.follows() && member.lineage == Lineage::Shared)
+        })
     }
 
     /// The members besides this one.

@@ -95,12 +95,22 @@ pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), O
 
 fn check_queues(member: &Member) -> Result<(), Objection> {
     let [first, ..] = &member.sole_copies[..] else {
-        return Ok(());
+        return member.unreplicated.as_ref().map_or(Ok(()), |data| {
+            let remedy =
+                "first clear retained messages, or remove the delayed message plugin once it has delivered all messages";
+            Err(Objection::new(format!("only its volume has {data}"), remedy).acceptable_if(true))
+        });
     };
     Err(Objection::new(
         format!(
-            "{} queues would lose their only copy or their quorum, such as {first}",
-            member.sole_copies.len()
+            "{} queues would lose their only copy or their quorum, such as {first}{}",
+            member.sole_copies.len(),
+            member
+                .unreplicated
+                .as_ref()
+                .map_or_else(String::new, |data| format!(
+                    ", and only its volume has {data}"
+                ))
         ),
         "consume and delete its classic queues, and start or add replicas of the others",
     )
@@ -181,15 +191,15 @@ fn check_silent(group: &Group, member: &Member, holder: &Member) -> Result<(), O
     let is_intact =
         holder.has_kept_writes && holder.volume_created <= member.volume_created + CREATED_TOGETHER;
     let may_be_ahead = match (group.kind, member.down_since) {
-        _ if is_intact => false,
+        _ if is_intact || holder.was_seen_in_sync => false,
         // Nothing resets such a replica, so it may have been ahead since any restart of its master.
         (Kind::Fixed, _) => true,
         // Otherwise a member is reset to the holder when it connects.
         (_, Some(down)) => holder
             .ready_since
             .is_none_or(|start| start + RECONNECTION > down),
-        // A returning member would be reset too, which only an empty holder must not do.
-        (_, None) => holder.extent().end == 0,
+        // The pod was replaced, so its server may have been down since before that restart.
+        (_, None) => true,
     };
     if may_be_ahead {
         return Err(Objection::new(

@@ -12,6 +12,7 @@ pub mod formation;
 pub mod health;
 mod names;
 mod plans;
+pub mod redundancy;
 pub mod release;
 pub mod steps;
 pub mod topology;

@@ -1,24 +1,36 @@
 //! Describes the nodes as one group of voters, each with the queues that depend on it.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
 use futures::future::{LocalBoxFuture, select_ok};
+use midships_client_kubernetes as kubernetes;
 use midships_client_rabbitmq::{Client, Queue};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
-use midships_model::rabbitmq::MANAGEMENT_PORT;
+use midships_model::rabbitmq::{MANAGEMENT_PORT, Values};
 use midships_operations_members::{Group, Kind, Order};
 use midships_operations_rabbitmq::Names;
+use midships_operations_rabbitmq::redundancy::is_unplaced;
 
+use super::nodes::Nodes;
+use super::sole_data::{SoleData, describe};
 use crate::engine::members::{Servers, declined};
 
 /// The nodes of a RabbitMQ release.
 pub struct RabbitmqMembers {
-    pub names: Names,
-    pub replicas: u32,
-    pub client: Client,
+    nodes: Nodes,
+    replicas: u32,
+    plugins: Vec<String>,
+    /// The last inspection of each pod, unless it has failed.
+    inspected: RefCell<BTreeMap<String, SoleData>>,
 }
 
 /// Whether a queue would lose its only copy or its quorum with a node's volume.
 fn depends_on(queue: &Queue, node: &String) -> bool {
+    if is_unplaced(queue) {
+        return true;
+    }
     if !queue.is_replicated() {
         return queue.node == *node && queue.durable && !queue.exclusive;
     }
@@ -26,50 +38,55 @@ fn depends_on(queue: &Queue, node: &String) -> bool {
     queue.members.contains(node) && others * 2 <= queue.members.len()
 }
 
-impl RabbitmqMembers {
-    /// Reads which nodes run, and which queues depend on each. `address` gives the management API of an ordinal.
-    async fn read(
-        &self,
-        group: &mut Group,
-        address: impl Fn(u32) -> String,
-    ) -> Result<(), Unanswered> {
-        let requests = (0..self.replicas).map(&address).map(|address| {
+/// Reads which nodes run, and which queues depend on each. `address` gives the management API of an ordinal.
+async fn read(
+    client: &Client,
+    names: &Names,
+    group: &mut Group,
+    address: impl Fn(u32) -> String,
+) -> Result<(), Unanswered> {
+    let requests = (0..)
+        .take(group.members.len())
+        .map(&address)
+        .map(|address| {
             Box::pin(async move {
-                futures::try_join!(
-                    self.client.nodes(&address),
-                    self.client.queue_placement(&address)
-                )
+                futures::try_join!(client.nodes(&address), client.queue_placement(&address))
             })
         });
-        let unanswered = |error| Unanswered {
-            object: "the nodes".to_owned(),
-            why: format!("{error}"),
-        };
-        let ((nodes, mut queues), _) = select_ok(requests).await.map_err(unanswered)?;
-        let is_running =
-            |name: &String| nodes.iter().any(|node| node.name == *name && node.running);
-        for queue in &mut queues {
-            queue.online.retain(is_running);
+    let unanswered = |error| Unanswered {
+        object: "the nodes".to_owned(),
+        why: format!("{error}"),
+    };
+    let ((nodes, mut queues), _) = select_ok(requests).await.map_err(unanswered)?;
+    let is_running = |name: &String| nodes.iter().any(|node| node.name == *name && node.running);
+    for queue in &mut queues {
+        queue.online.retain(is_running);
+    }
+    for (member, ordinal) in group.members.iter_mut().zip(0..) {
+        let node = names.node(ordinal);
+        member.is_ready &= is_running(&node);
+        let dependent = queues.iter().filter(|queue| depends_on(queue, &node));
+        member.sole_copies = dependent.map(describe).collect();
+        // A replica that is online may still be catching up, which only the node itself reports.
+        if member.is_ready && member.sole_copies.is_empty() {
+            let critical = client.quorum_critical(&address(ordinal)).await;
+            member.sole_copies = critical.map_err(|error| Unanswered {
+                object: member.pod.clone(),
+                why: format!("its quorum check failed: {error}; if that persists, delete the pod"),
+            })?;
         }
-        for (member, ordinal) in group.members.iter_mut().zip(0..) {
-            let node = self.names.node(ordinal);
-            member.is_ready &= is_running(&node);
-            let dependent = queues.iter().filter(|queue| depends_on(queue, &node));
-            member.sole_copies = dependent
-                .map(|queue| format!("{:?} in vhost {:?}", queue.name, queue.vhost))
-                .collect();
-            // A replica that is online may still be catching up, which only the node itself reports.
-            if member.is_ready && member.sole_copies.is_empty() {
-                let critical = self.client.quorum_critical(&address(ordinal)).await;
-                member.sole_copies = critical.map_err(|error| Unanswered {
-                    object: member.pod.clone(),
-                    why: format!(
-                        "its quorum check failed: {error}; if that persists, delete the pod"
-                    ),
-                })?;
-            }
+    }
+    Ok(())
+}
+
+impl RabbitmqMembers {
+    pub fn new(nodes: Nodes, values: &Values) -> Self {
+        Self {
+            nodes,
+            replicas: values.replicas,
+            plugins: values.plugins.clone(),
+            inspected: RefCell::default(),
         }
-        Ok(())
     }
 }
 
@@ -78,14 +95,61 @@ impl Servers for RabbitmqMembers {
         vec![Group::new(
             "the nodes",
             Kind::Voters,
-            (0..self.replicas).map(|ordinal| self.names.pod(ordinal)),
+            (0..self.replicas).map(|ordinal| self.nodes.names.pod(ordinal)),
         )]
     }
 
     fn observe<'a>(&'a self, group: &'a mut Group) -> LocalBoxFuture<'a, Result<(), Unanswered>> {
-        Box::pin(self.read(group, |ordinal| {
-            self.names.address(ordinal, MANAGEMENT_PORT)
-        }))
+        Box::pin(async move {
+            let Nodes { reader, names, .. } = &self.nodes;
+            read(reader, names, group, |ordinal| {
+                names.address(ordinal, MANAGEMENT_PORT)
+            })
+            .await?;
+            for member in &mut group.members {
+                let found = self.inspected.borrow().get(&member.pod).cloned();
+                match found.filter(|found| {
+                    !member.is_ready || member.is_claim_deleted || found.is_recent()
+                }) {
+                    Some(found) => {
+                        member.sole_copies.extend(found.queues);
+                        member.unreplicated = found.unreplicated;
+                    }
+                    None => member.sole_copies.push(
+                        "any stream, because the last check has failed or is outdated; retry"
+                            .to_owned(),
+                    ),
+                }
+            }
+            Ok(())
+        })
+    }
+
+    fn inspect<'a>(
+        &'a self,
+        client: &'a kubernetes::Client,
+        pod: &'a str,
+    ) -> LocalBoxFuture<'a, ()> {
+        Box::pin(async move {
+            let names = &self.nodes.names;
+            let Some(ordinal) = (0..self.replicas).find(|ordinal| names.pod(*ordinal) == pod)
+            else {
+                return;
+            };
+            self.inspected.borrow_mut().remove(pod);
+            let read =
+                async |ordinal, read| Box::pin(self.nodes.read(client, ordinal, &read)).await;
+            let found = SoleData::of(
+                &read,
+                (ordinal, &names.node(ordinal)),
+                self.replicas,
+                &self.plugins,
+            )
+            .await;
+            self.inspected
+                .borrow_mut()
+                .extend(found.map(|found| (pod.to_owned(), found)));
+        })
     }
 
     fn order<'a>(&'a self, pod: &'a str, _: Order) -> LocalBoxFuture<'a, Result<(), CommandFault>> {
@@ -119,14 +183,9 @@ mod tests {
         let address = listener.local_addr().unwrap();
         tokio::spawn(async { axum::serve(listener, routes).await });
         let client = Client::new("admin", "secret".into(), Duration::from_secs(30)).unwrap();
-        let servers = RabbitmqMembers {
-            names,
-            replicas: 1,
-            client,
-        };
-        let mut group = servers.groups().remove(0);
+        let mut group = Group::new("", Kind::Voters, [names.pod(0)]);
         group.members[0].is_ready = true;
-        servers.read(&mut group, |_| address.to_string()).await?;
+        read(&client, &names, &mut group, |_| address.to_string()).await?;
         Ok(group.members.remove(0).sole_copies)
     }
 
@@ -159,6 +218,8 @@ mod tests {
     #[test]
     fn a_node_is_needed_by_its_classic_queues_and_by_queues_without_a_spare_replica() {
         for (queue, expected) in [
+            (json!({"type": "classic"}), true),
+            (json!({"type": "quorum", "members": ""}), true),
             (
                 json!({"type": "classic", "node": "a", "durable": true}),
                 true,

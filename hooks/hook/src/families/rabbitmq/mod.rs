@@ -13,6 +13,7 @@ mod migration;
 mod nodes;
 mod queries;
 mod release;
+mod sole_data;
 mod tls;
 mod volume;
 

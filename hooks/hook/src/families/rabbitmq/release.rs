@@ -106,11 +106,7 @@ impl Release for RabbitmqRelease {
             credentials::directory(access),
             true,
         )?)?;
-        Ok(Rc::new(RabbitmqMembers {
-            names: nodes.names,
-            replicas: self.file.values.replicas,
-            client: nodes.reader,
-        }))
+        Ok(Rc::new(RabbitmqMembers::new(nodes, &self.file.values)))
     }
 
     fn connect(mut self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {

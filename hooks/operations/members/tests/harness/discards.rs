@@ -288,3 +288,36 @@ fn when_every_pvc_is_being_deleted_a_replica_or_a_voter_can_still_be_rebuilt() {
         assert_eq!(refusal(discard("b"), start, None), None, "{kind:?}");
     }
 }
+
+#[test]
+fn a_replica_with_an_unknown_down_time_needs_evidence_from_after_the_restart_of_its_master() {
+    for kind in [Kind::Coordinated, Kind::Monitored, Kind::Elected] {
+        for was_seen in [false, true] {
+            let mut start = servers(kind, 2, |it| down(it.member("b")));
+            start.member("b").down_since = None;
+            let master = start.member("a");
+            (master.has_kept_writes, master.was_seen_in_sync) = (false, was_seen);
+            assert!(!start.group.is_in_sync());
+            assert_eq!(
+                refusal(discard("b"), start, None).is_none(),
+                was_seen,
+                "{kind:?}"
+            );
+        }
+        assert!(Servers::new(kind, 2).group.is_in_sync());
+    }
+}
+
+#[test]
+fn unreplicated_messages_on_a_running_voter_need_consent() {
+    for accepts_loss in [false, true] {
+        let start = servers(Kind::Voters, 3, |it| {
+            it.member("b").unreplicated = Some("7 messages".to_owned())
+        });
+        let problem = refusal(request(&["b"], accepts_loss), start, None);
+        assert_eq!(
+            problem.map(|it| it.why.contains("7 messages")),
+            (!accepts_loss).then_some(true)
+        );
+    }
+}

@@ -8,6 +8,7 @@ use crate::Inspection;
 use crate::agent::Report;
 use crate::cluster::{Pending, refuse};
 use crate::names::{listed, short};
+use crate::redundancy::{UNKNOWN_COUNT, retains_messages, unreplicated};
 use crate::steps::classic::{self, ClassicQueuesMoved, QueuesRestored};
 use crate::steps::credentials::AccessGranted;
 use crate::steps::membership::{JoinsLimited, NodeRemoved, NodesJoined};
@@ -137,7 +138,7 @@ pub(crate) fn remove_nodes(context: &Context<'_>) -> Plan {
     if !discards_messages {
         // The checks of an earlier run do not count, because the node may have received messages since.
         classic::check_empty(cluster, &nodes)?;
-        check_retained(context, &nodes)?;
+        check_unreplicated(context, &nodes)?;
     }
     let growth = ReplicasAdded::of(&desired.values);
     let mut steps = vec![
@@ -163,36 +164,27 @@ pub(crate) fn remove_nodes(context: &Context<'_>) -> Plan {
     Ok(steps)
 }
 
-/// MQTT retained messages exist only on the node that received them.
-fn check_retained(
+/// Refuses to remove a node on which a plugin stores messages.
+fn check_unreplicated(
     Context {
         desired, cluster, ..
     }: &Context<'_>,
     nodes: &[String],
 ) -> Result<(), Pending> {
-    if !desired
-        .values
-        .plugins
-        .iter()
-        .any(|plugin| plugin.contains("_mqtt"))
-    {
-        return Ok(());
-    }
+    let plugins = &desired.values.plugins;
     for node in nodes.iter().filter(|node| !cluster.is_blank(node)) {
         let count = match cluster.names.ordinal(node) {
+            _ if !retains_messages(plugins) => None,
             Some(ordinal) if cluster.entry()?.server.sees(node) => cluster
                 .inspect(ordinal, Inspection::RetainedMessages)?
                 .first()
                 .map(String::as_str),
-            _ => Some("an unknown number of"),
+            _ => Some(UNKNOWN_COUNT),
         };
-        if let Some(count) = count {
+        if let Some(data) = unreplicated(plugins, count) {
             return refuse(
                 "replicas",
-                format!(
-                    "the scale-in would delete {count} MQTT retained messages on {}",
-                    short(node)
-                ),
+                format!("the scale-in would delete {data} on {}", short(node)),
                 format!(
                     "publish them again on a remaining node, then set `scaleIn.discardMessages=true`; {}",
                     classic::START_TO_COUNT

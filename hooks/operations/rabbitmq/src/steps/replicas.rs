@@ -13,6 +13,7 @@ use super::condition::{Assessment, Condition, pause, require};
 use crate::cli::Cli;
 use crate::cluster::{Broker, Cluster, Pending, prefetch};
 use crate::names::{listed, short};
+use crate::redundancy::{can_spare, is_unplaced, keeps_quorum, leader_offset};
 use crate::{Inspection, Read, Write};
 
 /// How many queues are inspected or changed between two observations.
@@ -138,18 +139,6 @@ pub(crate) struct ReplicasRemoved {
 }
 
 impl ReplicasRemoved {
-    /// Whether the up-to-date replicas are a majority of those that remain.
-    fn keeps_quorum<'a>(
-        &self,
-        queue: &Queue,
-        current: impl IntoIterator<Item = &'a String>,
-    ) -> bool {
-        let remaining = current
-            .into_iter()
-            .filter(|node| **node != self.node && queue.members.contains(node));
-        2 * remaining.count() >= queue.members.len()
-    }
-
     fn shrink_stream(
         &self,
         cluster: &Cluster<'_>,
@@ -158,21 +147,13 @@ impl ReplicasRemoved {
     ) -> Assessment {
         let name = id(stream).to_string();
         let replicas = entry.stream_replicas(stream)?;
-        let writer = replicas.iter().find(|replica| replica.role == "writer");
-        let writer = writer.ok_or_else(|| {
+        let written = leader_offset(replicas).ok_or_else(|| {
             Pending::Wait(format!(
                 "{name} has no leader; start its nodes, or run `rabbitmq-streams restart_stream`"
             ))
         })?;
-        // Replicas always trail a busy writer, so they are compared with the offset that it had at first.
-        let offset = cluster
-            .seen
-            .memory
-            .get(&name)
-            .copied()
-            .unwrap_or(writer.offset);
-        let current = replicas.iter().filter(|replica| replica.offset >= offset);
-        if self.keeps_quorum(stream, current.map(|replica| &replica.node)) {
+        let offset = cluster.seen.memory.get(&name).copied().unwrap_or(written);
+        if can_spare(stream, &self.node, replicas, offset) {
             let why = format!("removing the replica of {name} from {}", short(&self.node));
             return Ok(act([removal(stream, &self.node).on(entry.ordinal)], why));
         }
@@ -193,9 +174,11 @@ impl Condition for ReplicasRemoved {
         // Clients can declare queues at any time.
         require!(self.growth.assess(cluster)?);
         let entry = cluster.entry()?;
-        // A queue that is down may report no members, and may have its only replica on this node.
-        let is_unplaced = |queue: &&Queue| queue.is_replicated() && queue.members.is_empty();
-        if let Some(queue) = entry.queues()?.iter().find(is_unplaced) {
+        if let Some(queue) = entry
+            .queues()?
+            .iter()
+            .find(|queue| queue.is_replicated() && is_unplaced(queue))
+        {
             return Ok(wait(format!(
                 "{} does not report its replicas; start its nodes, or delete it",
                 id(queue)
@@ -222,7 +205,7 @@ impl Condition for ReplicasRemoved {
         let safe = queues.iter().filter(|queue| {
             entry
                 .names(voters(queue))
-                .is_ok_and(|voters| self.keeps_quorum(queue, voters))
+                .is_ok_and(|voters| keeps_quorum(queue, &self.node, voters))
         });
         require!(act(
             safe.map(|queue| removal(queue, &self.node).on(entry.ordinal)),
