@@ -348,6 +348,9 @@ brokers:
     readinessProbe: {}
     # Overrides the timing and thresholds of the main container's liveness probe, such as `failureThreshold`.
     livenessProbe: {}
+  # Numbers of the groups whose messages `discardUnreadMessages` gives up after the loss of a volume. Required
+  # if several groups cannot be restored. It does not affect a scale-in.
+  discardGroups: []
 
 # Topics to create or update on every broker group. Removing an entry does not delete the topic.
 topics: []
@@ -1063,7 +1066,7 @@ hook:
     repository: midships/hook
     # Image tag, optionally followed by a digest (`TAG@sha256:…`). Allowed: a tag with an optional @sha256:
     # digest.
-    tag: "0.5.0"
+    tag: "0.6.0"
     # When the kubelet pulls the image (`imagePullPolicy`). Allowed: Always, IfNotPresent, Never.
     pullPolicy: IfNotPresent
   # CPU and memory of each hook Job.

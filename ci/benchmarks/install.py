@@ -12,15 +12,14 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing, contextmanager
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 from release_check.releases import RELEASES
 from scenarios.bed import Bed, output
-from scenarios.chart_release import ChartRelease
 from scenarios.compatibility import released_chart
+from scenarios.default_installs import IMAGES, Default
 from scenarios.kubernetes import ready
 from scenarios.trial import Trial
 
@@ -29,13 +28,6 @@ from .measure import wait_for
 
 NAME = "bench-install"
 MOST_RUNS = 3
-IMAGES = {
-    "redis": "redis:7.0",
-    "redis-sentinel": "redis:7.0",
-    "redis-cluster": "redis:7.0",
-    "rabbitmq": "rabbitmq:4.3",
-    "rocketmq": "rocketmq:5.4.0",
-}
 UPGRADES: dict[str, dict[str, Any]] = {
     "adding a shard": {"shards": {"count": 4}},
     "rolling restart": {"server": {"pod": {"annotations": {"bench": "restarted"}}}},
@@ -43,13 +35,6 @@ UPGRADES: dict[str, dict[str, Any]] = {
 RELEASED = RELEASES[-1]
 CREATED, RUNNING, READY, JOB_ENDED, WRITTEN, DONE = "Pods created", "Pods running", "Pods ready", "Job ended", "First write", "Done"
 Timeline = dict[str, float]
-
-
-@dataclass
-class Default(ChartRelease):
-    """A release of any chart."""
-
-    chart_name: str = ""  # type: ignore[misc]
 
 
 def servers_of(pods: list[dict[str, Any]]) -> list[dict[str, Any]]:

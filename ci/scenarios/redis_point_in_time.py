@@ -86,7 +86,12 @@ def point_in_time(trial: Trial) -> None:
 @scenario("redis-replay-versions", alone=True, needs_program="micromamba")
 def replay_versions(trial: Trial) -> None:
     """On loopback, every write command of Redis 7.4, Redis 8.8 and Valkey 9.1 restores to what the server held."""
-    tests = ["cargo", "test", "--locked", "-p", "midships-backup-redis", "--test=servers", "--", "--ignored", "continuous::"]
+    on_each_server(trial, "-p", "midships-backup-redis", "--test=servers", "--", "--ignored", "continuous::")
+
+
+def on_each_server(trial: Trial, *arguments: str) -> None:
+    """Runs `cargo test` with each of the newer servers from conda-forge."""
+    tests = ["cargo", "test", "--locked", *arguments]
     for package in REPLAYED_SERVERS:
         trial.note(package)
         with TemporaryDirectory() as directory:

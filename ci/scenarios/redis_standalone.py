@@ -19,7 +19,7 @@ from .trial import Trial, scenario, until
 NODE_PORT = 30_385  # beside those of HAProxy's scenarios
 METRICS_PORT = 9121
 # Begins a script: finds the file at whose end the server writes.
-LAST_FILE = 'cd /data && . /scripts/aof.sh && . /scripts/repair.sh && file="$(last_file)" && '
+LAST_FILE = 'cd /data && . /scripts/aof.sh && { read_manifest || true; } && file="$aof_last" && '
 
 
 @scenario("redis-standalone-5-0-6")
@@ -89,7 +89,9 @@ def check_end_repaired(release: RedisRelease, pod: str) -> None:
     trial = release.trial
     until("no file is being written anew", lambda: release.information(pod, "persistence")["aof_rewrite_in_progress"] == "0", 60)
     keys = release.cli(pod, "DBSIZE")
-    damaged = release.run(pod, LAST_FILE + r"""printf '*3\r\n$3\r\nSET\r\n$4\r\nha' >>"$file" && sha256sum <"$file" """)
+    # A crash tears a write at a block boundary. The stopped server would get no further probe, so its record is kept as it is.
+    torn = r"""printf '*3\r\n$3\r\nSET\r\n$999\r\n' >>"$file" && printf "%0$((512 - $(wc -c <"$file") % 512))d" 0 >>"$file" """
+    damaged = release.run(pod, f'{LAST_FILE}chmod a-w "$had_aof" && {torn} && sha256sum <"$file"')
     replace(trial, release, pod)
     trial.equal(release.cli(pod, "DBSIZE"), keys, "keys after the end was cut off")
     trial.equal(release.run(pod, LAST_FILE + 'sha256sum <"$file.damaged-1"'), damaged, "digest of the file that is kept")

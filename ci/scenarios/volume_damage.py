@@ -16,6 +16,7 @@ from .member_operations import REDIS
 from .on_call_engineer import Engineer
 from .rabbitmq_release import RabbitMQ, declared
 from .redis_load import Filling
+from .redis_point_in_time import on_each_server
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
 from .release import Release
 from .rocketmq_lost_master import count_messages, send_to_new_topic
@@ -36,6 +37,12 @@ def volume_damage(trial: Trial) -> None:
     """In each family, a volume is filled, loses its permissions or has a file damaged. Following `doctor` ends with all the data."""
     trial.note(f"MIDSHIPS_SEED={commit_seed()}")
     in_lanes(trial, "accept-damage", (rabbitmq, standalone, cluster, sentinel, rocketmq))
+
+
+@scenario("redis-damage-versions", alone=True, needs_program="micromamba")
+def damage_versions(trial: Trial) -> None:
+    """On loopback, Redis 7.4, Redis 8.8 and Valkey 9.1 have exact data or stay down, whichever one or two files are damaged."""
+    on_each_server(trial, "-p", "midships-generate", "--test=redis_damage_scripts", "--", "--ignored")
 
 
 def shell(release: ChartRelease, pod: dict[str, Any], script: str) -> str:
@@ -83,6 +90,9 @@ def damaged(release: ChartRelease, component: str, check: Callable[[], None], *,
             release.trial.note(f"{name}: `{script}`: followed {follow(engineer, name)}")
             release.await_ready()
             check()
+            if release.chart_name == SENTINEL:
+                # The next rebuild needs the evidence that the servers were in sync after this restart.
+                engineer.cli("reconcile")
         yield engineer
 
 
@@ -125,13 +135,20 @@ def cluster(trial: Trial, namespace: str) -> None:
 
 
 def sentinel(trial: Trial, namespace: str) -> None:
-    """Also makes a replica unready with a setting."""
+    """Also makes a replica unready with a setting, and rebuilds one that is down after every server has restarted."""
     release, check = redis(trial, namespace, SENTINEL, {})
     with damaged(release, "server", check) as engineer:
         replica = next(pod for pod in release.pod_names() if release.information(pod, "replication")["role"] != "master")
         release.cli(replica, "CONFIG", "SET", "replica-priority", "0")
         until("doctor names the setting", lambda: "replica-priority is 0" in str(engineer.diagnose()["findings"]), 90, 3)
         trial.equal(follow(engineer, replica)[:1], ["server-drift"], "the finding that was followed")
+        release.succeed("upgrade", {"server": {"pod": {"annotations": {"restarted": "once"}}}})
+        replica = next(pod for pod in release.pod_names() if release.information(pod, "replication")["role"] != "master")
+        release.cli(replica, "CONFIG", "SET", "appendonly", "no")
+        release.run(replica, "rm -r /data/appendonlydir")
+        restart(release, replica)
+        trial.equal(follow(engineer, replica), ["data-damaged"], "the findings after the loss of the AOF")
+        check()
 
 
 def rabbitmq(trial: Trial, namespace: str) -> None:
@@ -151,9 +168,17 @@ def rabbitmq(trial: Trial, namespace: str) -> None:
 
 
 def rocketmq(trial: Trial, namespace: str) -> None:
-    """A master and a synchronous replica."""
+    """A master and a synchronous replica. Also rebuilds a consume queue from the commit log."""
     release = Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replication": "Synchronous", **SMALL}})
     release.install()
     send_to_new_topic(release, "orders")
-    with damaged(release, "broker", lambda: trial.equal(count_messages(release, "orders"), 1, "messages")):
+    with damaged(release, "broker", lambda: trial.equal(count_messages(release, "orders"), 1, "messages")) as engineer:
+        master = next(pod for pod in release.pods("broker") if "-master-" in pod["metadata"]["name"])
+        name = master["metadata"]["name"]
+        shell(release, master, "rm store/consumequeue/orders/*/0*")
+        restart(release, name)
+        until("doctor names the queue", lambda: "damaged consume queue" in str(engineer.diagnose()["findings"]), 120, 3)
+        shell(release, master, "sh /scripts/salvage.sh")
+        release.await_ready(300)
+        trial.equal(count_messages(release, "orders"), 1, "messages in the rebuilt queue")
         release.helm_test()

@@ -13,7 +13,7 @@ data:
   connection.json: {{ toJson . | quote }}
   {{- end }}
   {{- end }}
-  desired.json: {{ dict "format" 1 "chart" "nfs-storage" "chartVersion" "0.5.0" "release" .Release.Name "namespace"
+  desired.json: {{ dict "format" 1 "chart" "nfs-storage" "chartVersion" "0.6.0" "release" .Release.Name "namespace"
       .Release.Namespace "fullName" $.name "templates" $.digests "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ pick .midships "legacyDefaults" "fastStartup" | merge (dict "values" .midships.manifestValues) | toJson | quote }}

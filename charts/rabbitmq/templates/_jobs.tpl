@@ -13,12 +13,12 @@ data:
   connection.json: {{ toJson . | quote }}
   {{- end }}
   {{- end }}
-  desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.5.0" "release" .Release.Name "namespace"
+  desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.6.0" "release" .Release.Name "namespace"
       .Release.Namespace "fullName" $.name "templates" $.digests "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ pick .midships "legacyDefaults" "fastStartup" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: {{ "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.5.0\",\"pullPolicy\":\"IfNotPresent\"}}}" | quote }}
+  defaults.json: {{ "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.6.0\",\"pullPolicy\":\"IfNotPresent\"}}}" | quote }}
 {{- end }}
 
 {{/* The spec of a Job that runs the hook program. It takes the arguments of hookPod. */}}

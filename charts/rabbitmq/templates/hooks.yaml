@@ -162,6 +162,7 @@ rules:
   {{- end }}
   {{- if $isOffline }}
   {{- $_ := set $rendering "podLabels" $labels }}
+  {{- $_ := set $rendering "subchart" (ternary "" $.Chart.Name $.Chart.IsRoot) }}
   # To find other systems' Services that would select the new pods.
   - apiGroups: [""]
     resources: [services]

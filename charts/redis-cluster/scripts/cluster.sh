@@ -96,12 +96,13 @@ copy_nodes_file() {
   fi
 }
 
-# Replaces a missing or damaged nodes.conf with its copy. Other servers correct what has changed since.
-restore_nodes_file() {
-  if is_complete_nodes_file "$nodes_copy" && ! is_complete_nodes_file "$nodes" && { [ ! -e "$nodes" ] || [ -r "$nodes" ]; }; then
-    cat "$nodes_copy" >"$nodes"
-    echo "restored $nodes from $nodes_copy"
-  fi
+has_lost_nodes_file() {
+  [ ! -e "$forgotten" ] && is_complete_nodes_file "$nodes_copy" && ! is_complete_nodes_file "$nodes" && { [ ! -e "$nodes" ] || [ -r "$nodes" ]; }
+}
+
+# Only an operator restores the copy. It may predate a failover or a slot migration, and the server would then drop its keys.
+nodes_fault() {
+  ! has_lost_nodes_file || describe_damage "$nodes is damaged or missing" server
 }
 
 # Has a server that the others had forgotten begin as a new one: without what it had copied, since servers that begin with keys in slots
@@ -110,10 +111,8 @@ begin_anew() {
   if [ -e "$forgotten" ]; then
     echo 'this server was removed from the cluster; deleting its replicated data and starting as a new node'
     rm -f "$nodes_copy" "$nodes"
-    if has_append_only_file; then
-      remove_append_only_file
-    fi
-    rm -f "$snapshot" "$forgotten"
+    remove_data
+    rm -f "$forgotten"
   fi
 }
 

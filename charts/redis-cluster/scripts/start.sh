@@ -36,8 +36,8 @@ check_volume /data
 record_usage /data "$run/volume-usage"
 kept="$(kept_passwords)"
 cd /data
-restore_nodes_file
 take_site_role
+await_sound_files nodes_fault
 (umask 077 && : >"$configuration")
 cat /config/server/redis.conf >"$configuration"
 rm -f "$used_password"
@@ -69,7 +69,6 @@ user_lines >>"$configuration"
 close_gate
 module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 
-cd /data
 if is_standby; then
   MIDSHIPS_KEEPS=snapshots
 fi

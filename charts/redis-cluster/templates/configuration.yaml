@@ -125,6 +125,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/modules.sh" | trimSuffix "\n") "    ${1}" }}
   namespace.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/namespace.sh" | trimSuffix "\n") "    ${1}" }}
+  salvage.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/salvage.sh" | trimSuffix "\n") "    ${1}" }}
   site.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/site.sh" | trimSuffix "\n") "    ${1}" }}
   users.sh: |

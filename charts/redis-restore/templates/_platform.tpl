@@ -71,18 +71,28 @@
 {{- $_ := set .Release "midshipsNames" (set $taken $name .Chart.Name) }}
 {{- end }}
 
-{{/* A new name prefix would make Helm delete the servers and start empty ones. */}}
+{{/* A new name prefix or another chart would make Helm delete the servers and start empty ones. */}}
 {{- define "redis-restore.refuseRename" -}}
-{{- range .midships.configMaps }}
+{{- $own := include "redis-restore.fullName" . }}
+{{- $empty := "because Helm would delete the existing objects and start empty ones" }}
+{{- $uninstall := "To start empty, uninstall the release or remove the subchart first." }}
+{{- $migrate := print "Install this chart under another release name. " $uninstall }}
+{{- range ternary (append .midships.configMaps .midships.installed) (list) .Release.IsUpgrade }}
 {{- $old := dig "data" "desired.json" "{}" . | fromJson }}
 {{- $name := get $old "fullName" | toString }}
-{{- $isOurs := and (has .metadata.name (list (print $name "-after") (print $name "-desired")))
-    (eq (toString $old.chart) "redis-restore") (eq (toString $old.release) $.Release.Name) }}
-{{- if and $.Release.IsUpgrade $isOurs (not (hasKey (default (dict) $.Release.midshipsNames) $name)) }}
-{{- fail (printf (print
-        "nameOverride, fullnameOverride: cannot rename %s to %s, because Helm would delete the existing objects and start empty "
-        "ones. Restore the previous value or set fullnameOverride to %s. To start empty, uninstall the release or remove the "
-        "subchart first.") $name (include "redis-restore.fullName" $) $name) }}
+{{- if and $name (has .metadata.name (list (print $name "-after") (print $name "-desired"))) (eq (toString $old.release) $.Release.Name) }}
+  {{- $isRemoved := not (hasKey (default (dict) $.Release.midshipsNames) $name) }}
+  {{- if eq (toString $old.chart) "redis-restore" }}
+    {{- if and $isRemoved (ne $name $own) }}
+    {{- fail (printf "nameOverride, fullnameOverride: cannot rename %s to %s, %s. Restore the previous value or set fullnameOverride to %s. %s"
+          $name $own $empty $name $uninstall) }}
+    {{- end }}
+  {{- else if has $old.chart (list "rabbitmq" "redis" "redis-cluster" "redis-sentinel" "rocketmq") }}
+    {{- /* The subcharts of the first release have no manifest.json, and do not register their names. */}}
+    {{- if or (eq $name $own) (and $isRemoved (or $.Chart.IsRoot (hasKey .data "manifest.json"))) }}
+    {{- fail (printf "chart: cannot change %s from the chart %s to redis-restore, %s. %s" $name $old.chart $empty $migrate) }}
+    {{- end }}
+  {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -36,6 +36,9 @@ done
 check_volume /data
 record_usage /data "$run/volume-usage"
 kept="$(kept_passwords)"
+cd /data
+# The decisions below depend on whether the volume has data.
+await_complete_data
 upstream="$(standby_upstream)"
 (umask 077 && : >"$configuration")
 cat /config/server/redis.conf >"$configuration"
@@ -74,9 +77,10 @@ user_lines >>"$configuration"
 close_gate
 module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 
-cd /data
 # Before the data are touched, since their age counts where nothing was recorded.
 known="$(known_until)"
+# An empty server creates files at once. After another restart, their age would make it the server with the newest data.
+[ "$known" != 0 ] || echo 0 >"$history" || true
 prepare_data
 if grep -q '^tls-port ' "$configuration"; then
   # Beside the server, which takes the place of this shell.

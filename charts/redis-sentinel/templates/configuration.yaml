@@ -110,6 +110,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/modules.sh" | trimSuffix "\n") "    ${1}" }}
   namespace.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/namespace.sh" | trimSuffix "\n") "    ${1}" }}
+  salvage.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/salvage.sh" | trimSuffix "\n") "    ${1}" }}
   standby.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/standby.sh" | trimSuffix "\n") "    ${1}" }}
   users.sh: |

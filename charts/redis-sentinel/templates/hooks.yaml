@@ -131,7 +131,7 @@ rules:
     verbs: [create, patch, delete]
   {{- end }}
   {{- if $replaces }}
-  # To measure whether the data fits in a smaller volume.
+  # To measure whether the data fits in the new volume.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
@@ -186,6 +186,7 @@ rules:
   {{- end }}
   {{- if $isOffline }}
   {{- $_ := set $rendering "podLabels" $labels }}
+  {{- $_ := set $rendering "subchart" (ternary "" $.Chart.Name $.Chart.IsRoot) }}
   # To find other systems' Services that would select the new pods.
   - apiGroups: [""]
     resources: [services]
@@ -342,7 +343,7 @@ rules:
     verbs: {{ toJson . }}
   {{- end }}
   {{- if $replaces }}
-  # To measure whether the data fits in a smaller volume.
+  # To measure whether the data fits in the new volume.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:

@@ -21,9 +21,11 @@ case "$answer" in
     if [ -e /data/midships-awaiting-restore ]; then
       (. /scripts/users.sh && . /scripts/gate.sh && follow_gate) || true
     fi
-    if [ "$1" = alive ] && [ "${MIDSHIPS_KEEPS:-}" = append-only ]; then
-      (. /scripts/aof.sh && cd /data && rewrite_deleted_files) || true
-    fi
+    case "$1 ${MIDSHIPS_KEEPS:-}" in
+      ready*) ;;
+      *append-only) (. /scripts/aof.sh && cd /data && rewrite_deleted_files) || true ;;
+      *snapshots) (. /scripts/aof.sh && cd /data && rewrite_deleted_snapshot) || true ;;
+    esac
     if [ "$1" = alive ] && [ -e "$exporter_password" ]; then
       # Whatever becomes of metrics, the server lives.
       sh /scripts/exporter.sh || true

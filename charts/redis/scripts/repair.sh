@@ -3,21 +3,10 @@
 # Only an end is cut off, and the file as it was stays beside. Damage before sound writes is for people to judge: the program of the
 # product would cut off all that follows, however much that is.
 
-# There while a server has been started and has not served yet. Probes take it away.
-starting=/data/midships-starting
 # The most copies of damaged files that are kept beside each other.
 most_copies=20
 # Seconds for which a start waits for people at most; the kubelet may end it before.
 most_wait=3600
-
-# The file at whose end the server writes.
-last_file() {
-  if [ -s "$manifest" ]; then
-    sed -n 's,^file \([^ ]*\) seq [0-9]* type i.*$,appendonlydir/\1,p' "$manifest" | tail -n 1
-  else
-    echo "$single"
-  fi
-}
 
 # Whether a file is sound; what was found is in `report`. Valkey's program does not know the snapshots of Valkey 9.
 is_sound() {
@@ -59,6 +48,13 @@ is_end() {
   [ "$begins" = '*1$5MULTI' ] && ! lines_of "$1" "$2" | grep -q '^EXEC$'
 }
 
+# Whether a crash explains the incomplete write in the file $1 after $2 bytes. The kernel stores whole blocks, so a crash leaves a file that
+# ends at a block boundary or in zeros. Any other cut, or one before the size at the last probe, may have removed acknowledged writes.
+is_torn_by_crash() {
+  [ "$2" -ge "$(recorded_size "$1")" ] &&
+    { [ $(($(size_of "$1") % 512)) -eq 0 ] || [ "$(tail -c 4 "$1" | tr -d '\000' | wc -c)" -eq 0 ]; }
+}
+
 # A name for the copy of a file that is not taken.
 copy_of() {
   number=1
@@ -86,7 +82,7 @@ cut_end() {
 
 # Waits until somebody has made a damaged file sound.
 await_repair() {
-  say_why "/data/$1 is corrupt at byte $2 of $(size_of "$1"), and valid writes follow. The file is unchanged and the server is not running. \
+  say_why "/data/$1 is corrupt at byte $2 of $(size_of "$1"), and $3. The file is unchanged and the server is not running. \
 Restore the volume from a backup, or discard all writes from that byte on: kubectl exec $MIDSHIPS_POD_NAME -c server -- sh -c \
 'cp /data/$1 /data/$1.before && echo y | $check --fix /data/$1'. The server starts as soon as the file is valid."
   waited=0
@@ -106,12 +102,17 @@ Restore the volume from a backup, or discard all writes from that byte on: kubec
   exit 1
 }
 
-# Looks at the end of the append-only file, if the last start did not come to serve.
+# Checks the files that hold commands, if the last start failed.
 repair() {
-  file="$(last_file)"
-  if [ ! -e "$starting" ] || [ ! -s "$file" ]; then
-    return 0
-  fi
+  [ -e "$starting" ] || return 0
+  read_manifest || true
+  files="${aof_increments:-${aof_base:-$single}}"
+  for file in $files; do
+    [ ! -s "$file" ] || repair_file
+  done
+}
+
+repair_file() {
   # The checker opens the file for writing, and reports a failure to do so like damage.
   if ! refusal="$( (exec 3<>"$file") 2>&1)"; then
     stop "cannot open /data/$file: $refusal"
@@ -121,9 +122,11 @@ repair() {
     return 0
   fi
   sound="$(printf '%s\n' "$report" | sed -n 's/^AOF analyzed: .*ok_up_to=\([0-9]*\).*$/\1/p' | tail -n 1)"
-  if [ -n "$sound" ] && is_end "$file" "$sound"; then
+  if [ -z "$sound" ] || ! is_end "$file" "$sound"; then
+    await_repair "$file" "${sound:-0}" 'valid writes follow'
+  elif [ "$file" = "${files##* }" ] && is_torn_by_crash "$file" "$sound"; then
     cut_end "$file" "$sound"
   else
-    await_repair "$file" "${sound:-0}"
+    await_repair "$file" "$sound" 'acknowledged writes may have been cut off'
   fi
 }

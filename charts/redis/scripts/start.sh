@@ -34,6 +34,9 @@ done
 check_volume /data
 record_usage /data "$run/volume-usage"
 kept="$(kept_passwords)"
+cd /data
+# The decisions below depend on whether the volume has data.
+await_complete_data
 upstream="$(standby_upstream)"
 (umask 077 && : >"$configuration")
 cat /config/server/redis.conf >"$configuration"
@@ -72,7 +75,6 @@ user_lines >>"$configuration"
 close_gate
 module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 
-cd /data
 prepare_data
 if grep -q '^tls-port ' "$configuration"; then
   # Beside the server, which takes the place of this shell.

@@ -130,17 +130,41 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
 {{- $_ := set .Release "midshipsNames" (set $taken $name .Chart.Name) }}
 {{- end }}
 
-{{/* A new name prefix would make Helm delete the servers and start empty ones. */}}
+{{/* A new name prefix or another chart would make Helm delete the servers and start empty ones. */}}
 {{- define "redis.refuseRename" -}}
-{{- range .midships.configMaps }}
+{{- $own := include "redis.fullName" . }}
+{{- $empty := "because Helm would delete the existing objects and start empty ones" }}
+{{- $uninstall := "To start empty, uninstall the release or remove the subchart first." }}
+{{- $migrate := print "Install this chart under another release name, and migrate the data to it (docs/redis/migrate.md). " $uninstall }}
+{{- range ternary (append .midships.configMaps .midships.installed) (list) .Release.IsUpgrade }}
 {{- $old := dig "data" "desired.json" "{}" . | fromJson }}
 {{- $name := get $old "fullName" | toString }}
-{{- $isOurs := and (has .metadata.name (list (print $name "-after") (print $name "-desired"))) (eq (toString $old.chart) "redis") (eq (toString $old.release) $.Release.Name) }}
-{{- if and $.Release.IsUpgrade $isOurs (not (hasKey (default (dict) $.Release.midshipsNames) $name)) }}
-{{- fail (printf (print
-        "nameOverride, fullnameOverride: cannot rename %s to %s, because Helm would delete the existing objects and start empty "
-        "ones. Restore the previous value or set fullnameOverride to %s. To start empty, uninstall the release or remove the "
-        "subchart first.") $name (include "redis.fullName" $) $name) }}
+{{- if and $name (has .metadata.name (list (print $name "-after") (print $name "-desired"))) (eq (toString $old.release) $.Release.Name) }}
+  {{- $isRemoved := not (hasKey (default (dict) $.Release.midshipsNames) $name) }}
+  {{- if eq (toString $old.chart) "redis" }}
+    {{- if and $isRemoved (ne $name $own) }}
+    {{- fail (printf "nameOverride, fullnameOverride: cannot rename %s to %s, %s. Restore the previous value or set fullnameOverride to %s. %s"
+          $name $own $empty $name $uninstall) }}
+    {{- end }}
+  {{- else if has $old.chart (list "rabbitmq" "redis" "redis-cluster" "redis-sentinel" "rocketmq") }}
+    {{- /* The subcharts of the first release have no manifest.json, and do not register their names. */}}
+    {{- if or (eq $name $own) (and $isRemoved (or $.Chart.IsRoot (hasKey .data "manifest.json"))) }}
+    {{- fail (printf "chart: cannot change %s from the chart %s to redis, %s. %s" $name $old.chart $empty $migrate) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+{{- /* A subchart cannot see its siblings. It may replace a chart of the same name or product. */}}
+{{- if and .Release.IsUpgrade (not .midships.installed) }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+  {{- $labels := .metadata.labels | default (dict) }}
+  {{- $annotations := .metadata.annotations | default (dict) }}
+  {{- $isForeign := not (or (get $labels "midships/cluster") .metadata.ownerReferences .metadata.deletionTimestamp) }}
+  {{- $isReplaced := or $.Chart.IsRoot (regexMatch (printf "^(%s-v?[0-9]|redis|valkey)" $.Chart.Name) (or (get $labels "helm.sh/chart") (get $labels "chart"))) }}
+  {{- if and $isForeign $isReplaced (eq (get $annotations "meta.helm.sh/release-name") $.Release.Name) (ne (get $annotations "midships/shared") "true") }}
+  {{- fail (printf "chart: cannot change StatefulSet %s from another chart to redis, %s. %s If the StatefulSet stays in the release, annotate it with midships/shared=true."
+        .metadata.name $empty $migrate) }}
+  {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

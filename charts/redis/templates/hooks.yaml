@@ -123,7 +123,7 @@ rules:
     verbs: [create, patch, delete]
   {{- end }}
   {{- if $replaces }}
-  # To measure whether the data fits in a smaller volume.
+  # To measure whether the data fits in the new volume.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
@@ -178,6 +178,7 @@ rules:
   {{- end }}
   {{- if $isOffline }}
   {{- $_ := set $rendering "podLabels" $labels }}
+  {{- $_ := set $rendering "subchart" (ternary "" $.Chart.Name $.Chart.IsRoot) }}
   # To find other systems' Services that would select the new pods.
   - apiGroups: [""]
     resources: [services]
@@ -312,7 +313,7 @@ rules:
     verbs: {{ toJson . }}
   {{- end }}
   {{- if $replaces }}
-  # To measure whether the data fits in a smaller volume.
+  # To measure whether the data fits in the new volume.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:

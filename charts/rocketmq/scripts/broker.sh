@@ -20,7 +20,9 @@ discard_marked_store
 mark_new_replica
 merge_seed
 await_sound_files commit_log_fault
-rebuild_damaged_queues
+: >/var/rocketmq/checking-queues
+await_sound_files queue_fault
+rm /var/rocketmq/checking-queues
 await_restore
 # Controllers know a broker by its address, and shared name servers would route the original's clients to the copy.
 if [ -z "${MIDSHIPS_BROKER_ID:-}" ] || ! grep -q -F "${MIDSHIPS_HOST%-broker-*}-name-server" /config/brokers/name-servers; then
@@ -123,5 +125,6 @@ fi
 end_own_epoch
 mkdir -p /data/store/commitlog
 pause_retention
+touch /data/queues-checked || true
 record_version "$broker_version" "$configuration" &
 become org.apache.rocketmq.broker.BrokerStartup -c "$configuration"

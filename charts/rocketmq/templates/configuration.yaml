@@ -98,6 +98,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/remoting.bash" | trimSuffix "\n") "    ${1}" }}
   remoting.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/remoting.sh" | trimSuffix "\n") "    ${1}" }}
+  salvage.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/salvage.sh" | trimSuffix "\n") "    ${1}" }}
   store.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/store.sh" | trimSuffix "\n") "    ${1}" }}
   volume.sh: |

@@ -163,7 +163,7 @@ rules:
     verbs: [create, patch, delete]
   {{- end }}
   {{- if $replaces }}
-  # To measure whether the data fits in a smaller volume.
+  # To measure whether the data fits in the new volume.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
@@ -178,6 +178,12 @@ rules:
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.brokers.storage.mode "EmptyDir") false | empty | not) }}
   {{- if and $.Values.stopped $.midships.hasOlderHook }}
   {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+  {{- end }}
+  {{- if and $.Values.brokers.enabled $.Values.brokers.discardUnreadMessages $.Values.brokers.discardGroups
+      (or $.midships.hasOlderHook (has $.midships.hookVersion (list "0.3" "0.4" "0.5"))) }}
+  {{- fail (print
+        "brokers.discardGroups: the hook image is too old for it, and would give up other groups too. Upgrade with "
+        "--reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it.") }}
   {{- end }}
   {{- if $rendering.keepsPods }}
   # To label pods as up to date when only the chart has changed, or after a resize.
@@ -220,6 +226,7 @@ rules:
   {{- end }}
   {{- if $isOffline }}
   {{- $_ := set $rendering "podLabels" $labels }}
+  {{- $_ := set $rendering "subchart" (ternary "" $.Chart.Name $.Chart.IsRoot) }}
   # To find other systems' Services that would select the new pods.
   - apiGroups: [""]
     resources: [services]
@@ -435,7 +442,7 @@ rules:
     verbs: {{ toJson . }}
   {{- end }}
   {{- if $replaces }}
-  # To measure whether the data fits in a smaller volume.
+  # To measure whether the data fits in the new volume.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:

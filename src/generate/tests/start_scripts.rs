@@ -582,6 +582,7 @@ fn take_site_role(order: &str, saved: Option<i32>, answered: Option<i32>) -> Pod
     let commands = format!(
         "run=. configuration=redis.conf snapshot=data/rdb nodes=data/nodes nodes_copy=data/copy forgotten=data/forgotten
         remove_append_only_file() {{ rm data/aof; }}; has_append_only_file() {{ [ -e data/aof ]; }}; sync() {{ :; }}
+        remove_data() {{ remove_append_only_file; }}
         touch -d @1000 redis.conf\n{}\n{}\ntake_site_role",
         touch("data/rdb", saved),
         touch("answered", answered)
@@ -612,23 +613,28 @@ fn only_a_shutdown_that_follows_an_order_changes_the_role_and_the_aof_goes_only_
 }
 
 #[test]
-fn an_aof_manifest_that_is_cut_off_anywhere_is_rebuilt() {
-    let manifest = "file appendonly.aof.2.base.rdb seq 2 type b\nfile appendonly.aof.10.incr.aof seq 10 type i\n";
+fn a_server_waits_for_an_aof_manifest_that_is_cut_off_anywhere() {
+    let manifest = "file appendonly.aof.2.base.rdb seq 2 type b\nfile appendonly.aof.9.incr.aof seq 9 type i\n\
+                    file appendonly.aof.10.incr.aof seq 10 type i startoffset 7\n";
     let path = "appendonlydir/appendonly.aof.manifest";
     for length in 0..=manifest.len() {
         let pod = Pod::new(&[
             (path, &manifest[..length]),
             ("appendonlydir/appendonly.aof.2.base.rdb", "REDIS"),
+            ("appendonlydir/appendonly.aof.9.incr.aof", "*1"),
             ("appendonlydir/appendonly.aof.10.incr.aof", "*1"),
             ("appendonlydir/appendonly.aof.10.incr.aof.damaged-1", "*"),
         ]);
         let fault = pod.run(
             "charts/redis/scripts/aof.sh",
             None,
-            "starting=none; aof_fault",
+            "starting=none; find_damage; echo $damage",
         );
-        assert_eq!(printed(&fault).trim(), "");
-        assert_eq!(pod.read(path), manifest, "{length}");
+        assert_eq!(
+            printed(&fault).trim().is_empty(),
+            length == manifest.len(),
+            "{length}"
+        );
     }
 }
 
@@ -659,24 +665,29 @@ fn a_server_waits_for_a_file_of_its_aof_that_is_missing_or_empty() {
         let fault = Pod::new(&files).run(
             "charts/redis/scripts/aof.sh",
             None,
-            "starting=failed; aof_fault",
+            "starting=failed; find_damage; echo $damage",
         );
         assert!(printed(&fault).contains(expected), "{fault:?}");
     }
 }
 
 #[test]
-fn a_nodes_file_that_is_cut_off_anywhere_is_restored_from_its_copy() {
+fn a_server_waits_for_a_nodes_file_that_is_cut_off_anywhere() {
     let nodes =
         "a :0@0 myself,master - 0 0 1 connected 0-99\nvars currentEpoch 12 lastVoteEpoch 10\n";
-    for length in 0..nodes.len() {
+    for length in 0..=nodes.len() {
         let pod = Pod::new(&[("data/nodes.conf", nodes), ("config/server/redis.conf", "")]);
         let commands = format!(
-            "copy_nodes_file; head -c {length} $nodes_copy >$nodes; ask() {{ :; }}; copy_nodes_file; restore_nodes_file"
+            "copy_nodes_file; head -c {length} $nodes_copy >$nodes; ask() {{ :; }}; copy_nodes_file; has_lost_nodes_file"
         );
         let script = "charts/redis-cluster/scripts/cluster.sh";
         let output = pod.run_with("run=.", script, None, &commands);
-        assert_eq!(pod.read("data/nodes.conf"), nodes, "{length}: {output:?}");
+        assert_eq!(
+            output.status.success(),
+            length < nodes.len(),
+            "{length}: {output:?}"
+        );
+        assert_eq!(pod.read("data/midships-nodes.conf"), nodes);
     }
 }
 
@@ -697,6 +708,28 @@ fn a_broker_waits_for_a_commit_log_file_that_is_cut_off_but_not_for_an_empty_las
             fault.trim().ends_with(expected) && fault.is_empty() == expected.is_empty(),
             "{fault}"
         );
+    }
+}
+
+#[test]
+fn a_broker_repairs_a_consume_queue_only_if_it_has_lost_no_entry() {
+    let [damaged, healthy] =
+        [0, 1].map(|id| format!("data/store/consumequeue/orders/{id}/{:020}", 0));
+    let (whole, large) = ("e".repeat(40) + &"\0".repeat(60), "x".repeat(999));
+    for length in (0..=whole.len()).step_by(10) {
+        let pod = Pod::new(&[
+            (&damaged, &whole[..length]),
+            (&healthy, &whole),
+            ("data/store/consumequeue/000004.log", &large),
+        ]);
+        let commands = "file_size() { [ ! -s $1 ] || wc -c <$1; }; describe_damage() { echo $1; }; touch -d @1 data/store/lock; queue_fault";
+        let fault = printed(&pod.run("charts/rocketmq/scripts/damage.sh", None, commands));
+        assert_eq!(fault.is_empty(), length >= 80, "{length}: {fault}");
+        assert_eq!(
+            pod.read(&damaged),
+            whole[..if fault.is_empty() { 100 } else { length }]
+        );
+        assert_eq!(pod.read(&healthy), whole);
     }
 }
 

@@ -186,7 +186,7 @@ impl Consent {
         let path = field.path;
         Some(if field.covers_loss {
             format!(
-                "`{path}` is set already, but it gives up only data that was lost before the upgrade that turns it on. To use it, \
+                "`{path}` is set already, but it gives up only data that was lost before the upgrade that turns it on. For a later loss, \
                  {Upgrade} with it off, which may fail, and then with it on"
             )
         } else {

@@ -98,7 +98,7 @@ pub async fn read_settled(client: &Client, rollout: &Rollout) -> Result<Snapshot
     ))
 }
 
-/// Refuses the first sync under a new name.
+/// Refuses the first sync under a new name, or of another chart.
 pub async fn check_rename(
     client: &Client,
     rollout: &Rollout,

@@ -43,6 +43,7 @@ macro_rules! family_sources {
             "scripts/preflight.sh",
             "scripts/probe.sh",
             "scripts/repair.sh",
+            "scripts/salvage.sh",
             "scripts/server.sh",
             "scripts/start.sh",
             "scripts/modules.sh",
@@ -114,7 +115,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": false,
         "scripts": [
-            "aof.sh", "cli.sh", "logs.sh", "modules.sh", "namespace.sh", "standby.sh", "users.sh", "volume.sh",
+            "aof.sh", "cli.sh", "logs.sh", "modules.sh", "namespace.sh", "salvage.sh", "standby.sh", "users.sh", "volume.sh",
             "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
     })))

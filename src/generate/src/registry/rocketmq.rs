@@ -47,6 +47,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/controller.sh",
         "scripts/credentials.sh",
         "scripts/damage.sh",
+        "scripts/salvage.sh",
         "scripts/drain.sh",
         "scripts/empty-master.sh",
         "scripts/epoch.sh",

@@ -52,10 +52,22 @@ fn every_chart_adapts_to_openshift_cri_o_and_istio() {
 /// A checkout whose `redis` chart serves `lookup` from `global`, by name; the empty name is the list.
 fn checkout_with_cluster() -> tempfile::TempDir {
     let root = checkout();
-    let file = root.path().join("charts/redis/templates/_platform.tpl");
-    let lookup = r#"lookup "v1" "ConfigMap" .Release.Namespace"#;
-    let source = fs::read_to_string(&file).unwrap();
-    fs::write(file, source.replace(lookup, "get .Values.global")).unwrap();
+    for model in models() {
+        let file = root
+            .path()
+            .join(format!("charts/{}/templates/_platform.tpl", model.chart));
+        let source = fs::read_to_string(&file)
+            .unwrap()
+            .replace(
+                r#"lookup "v1" "ConfigMap" .Release.Namespace"#,
+                "get .Values.global",
+            )
+            .replace(
+                r#"lookup "apps/v1" "StatefulSet" .Release.Namespace """#,
+                ".Values.global.sets",
+            );
+        fs::write(file, source).unwrap();
+    }
     root
 }
 
@@ -71,6 +83,7 @@ fn deploy(
         .filter(|object| object["data"]["desired.json"].is_string())
         .collect();
     values["global"][""] = json!({ "items": maps });
+    values["global"]["sets"] = json!({ "items": stateful_sets(installed) });
     for map in maps {
         values["global"][map["metadata"]["name"].as_str().unwrap()] = map.clone();
     }
@@ -239,6 +252,16 @@ fn aliases_need_distinct_names_and_cannot_be_renamed() {
         "{error}"
     );
 
+    let only_cache = || json!({"queue": {"enabled": false}});
+    deploy(&[foreign_set("orders", "postgresql-16.0.0")], only_cache()).unwrap();
+    for chart in ["cache-19.0.0", "redis-ha-4.0.0"] {
+        let mut set = foreign_set("orders", chart);
+        let error = deploy(std::slice::from_ref(&set), only_cache()).unwrap_err();
+        assert!(error.contains("cannot change StatefulSet old"), "{error}");
+        set["metadata"]["annotations"]["midships/shared"] = json!("true");
+        deploy(&[set], only_cache()).unwrap();
+    }
+
     let app = parent.join("charts/app");
     fs::create_dir_all(app.join("charts")).unwrap();
     fs::write(
@@ -252,7 +275,53 @@ fn aliases_need_distinct_names_and_cannot_be_renamed() {
     )
     .unwrap();
     let nested = json!({"queue": {"enabled": false}, "app": {"redis": {"nameOverride": "nested"}}});
-    assert_eq!(stateful_sets(&deploy(&one, nested).unwrap()).len(), 2);
+    assert_eq!(
+        stateful_sets(&deploy(&one, nested.clone()).unwrap()).len(),
+        2
+    );
+
+    fs::rename(
+        root.path().join("charts/rabbitmq"),
+        parent.join("charts/rabbitmq"),
+    )
+    .unwrap();
+    assert_eq!(stateful_sets(&deploy(&one, nested).unwrap()).len(), 3);
+}
+
+/// A StatefulSet that Helm has created from a chart of another project.
+fn foreign_set(release: &str, chart: &str) -> Value {
+    let annotations = json!({"meta.helm.sh/release-name": release});
+    json!({"kind": "StatefulSet", "metadata": {"name": "old", "labels": {"helm.sh/chart": chart}, "annotations": annotations}})
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn no_upgrade_replaces_the_servers_of_another_chart() {
+    let root = checkout_with_cluster();
+    let charts = [
+        "rabbitmq",
+        "redis",
+        "redis-cluster",
+        "redis-sentinel",
+        "rocketmq",
+    ];
+    for (index, old) in charts.into_iter().enumerate() {
+        let name = ["", "same"][index % 2];
+        let values = json!({"hook": {"image": {"pullPolicy": "Never"}}, "fullnameOverride": name});
+        let deploy =
+            |chart, installed: &[Value]| deploy(root.path(), chart, installed, values.clone());
+        let installed = deploy(old, &[foreign_set("other", "redis-19.0.0")]).unwrap();
+        let error = deploy(old, &[foreign_set("orders", "valkey-1.0.0")]).unwrap_err();
+        assert!(error.contains("migrate.md"), "{error}");
+        for new in charts.into_iter().filter(|new| *new != old) {
+            let error = deploy(new, &installed).unwrap_err();
+            assert!(
+                error.contains(&format!("from the chart {old} to {new}"))
+                    && error.contains("migrate.md"),
+                "{error}"
+            );
+        }
+    }
 }
 
 #[test]

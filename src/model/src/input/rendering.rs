@@ -36,6 +36,9 @@ pub struct Rendering {
     pub connection: Option<Connection>,
     /// The full names of all midships charts in the release.
     pub siblings: Vec<String>,
+    /// The chart's name in its parent chart, or empty without a parent. Present if the templates could not look for the StatefulSets of
+    /// other charts.
+    pub subchart: Option<String>,
     /// Present if the templates cannot tell whether the release is from an older chart.
     pub legacy: Option<Legacy>,
     /// The new pod template of each component; empty after the apply. Absent if replacements are not checked.

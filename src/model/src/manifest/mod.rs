@@ -38,7 +38,7 @@ pub use self::fleet::describe_fleet_pattern;
 pub use self::kubernetes::MANIFEST_PATTERN;
 use self::log_files::LogFilesRoot;
 use self::moving::ExtraNameServers;
-use self::operating::{HealingRestarts, Resize, Stop};
+use self::operating::{HealingRestarts, LostGroups, Resize, Stop};
 use self::servers::{EnvironmentSources, Liveness, Readiness, ServerRoot};
 use crate::fields::quantity::BYTES_OR_ZERO_PATTERN;
 
@@ -99,6 +99,7 @@ impl Extension {
                 Self::of::<MessageDrill>("retention"),
             ],
             "backup" => vec![Self::of::<ContinuousBackup>("drill")],
+            "brokers" => vec![Self::of::<LostGroups>("discardDeadLetters")],
             "thresholds" => vec![Self::of::<CertificateThresholds>("backupAgeHours")],
             "selfHealing" => vec![Self::of::<HealingRestarts>("schedule")],
             "server" => {

@@ -43,3 +43,15 @@ pub(super) struct Resize {
     #[schemars(extend("x-title-zh" = "原地扩容", "x-help-zh" = "在 Kubernetes 支持时，不重启即可为运行中的 Pod 增加 CPU 或内存。启用此项需要 pods/resize 的 patch 权限。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
     resize_in_place: bool,
 }
+
+/// Fields of `brokers`.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct LostGroups {
+    /// Numbers of the groups whose messages `discardUnreadMessages` gives up after the loss of a volume. Required if several groups
+    /// cannot be restored. It does not affect a scale-in.
+    #[schemars(title = "Groups to give up", length(max = 32), inner(range(min = 0, max = 31)), extend("uniqueItems" = true))]
+    #[schemars(extend("x-visible-if" = ".enabled == true && .discardUnreadMessages == true", "x-title-zh" = "要放弃的组", "x-help-zh" = "存储卷丢失后，discardUnreadMessages 要放弃其消息的组的编号。多个组无法恢复时必须填写。不影响缩容。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.6.0"))]
+    pub discard_groups: Vec<u32>,
+}

@@ -9,7 +9,7 @@ pub use super::claims::Claims;
 pub use super::cluster_replication::{ClusterReplication, TIME_PATTERN};
 pub use super::continuous::{Continuous, ContinuousBackup};
 pub use super::moving::ExtraNameServers;
-pub use super::operating::{HealingRestarts, Stop};
+pub use super::operating::{HealingRestarts, LostGroups, Stop};
 
 /// The typed values of `manifest.json`. A field that a chart lacks has its default.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -21,6 +21,9 @@ pub struct ManifestValues {
     pub stop: Stop,
     /// Fields of `backup`.
     pub backup: ContinuousBackup,
+    /// Fields of `brokers`.
+    #[serde(default)]
+    pub brokers: LostGroups,
     /// Fields of `nameServers`.
     pub name_servers: ExtraNameServers,
     /// `replication` of `redis-cluster`.

@@ -1,5 +1,6 @@
 //! Tells the recorder where the brokers are.
 
+use std::net::ToSocketAddrs;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -12,12 +13,15 @@ use midships_model::rocketmq;
 use crate::backup::job::{Settings, mismatch};
 use crate::families::rocketmq::backup;
 use crate::input::arguments::Access;
+use crate::output::log;
 
 const REFRESH: Duration = Duration::from_secs(3);
 
 /// The brokers of a release.
 pub struct OfRelease<'a> {
     file: Arc<Mutex<rocketmq::Desired>>,
+    /// Why the last read of the applied values has failed, if it has.
+    failure: Arc<Mutex<Option<Problem>>>,
     access: &'a Access,
 }
 
@@ -26,26 +30,55 @@ impl<'a> OfRelease<'a> {
     pub fn follow(settings: &Settings, access: &'a Access) -> Result<Self, Problem> {
         let file = Arc::new(Mutex::new(settings.file.typed().map_err(mismatch)?));
         let (shared, release) = (file.clone(), settings.release.clone());
+        let failure = Arc::new(Mutex::new(None));
+        let outcome = failure.clone();
+        let update = move || -> Result<(), Problem> {
+            // Without that ConfigMap, no revision has been applied that could add a group.
+            if let Some(applied) = release.applied()? {
+                *locked(&shared) = applied.file.typed().map_err(mismatch)?;
+            }
+            Ok(())
+        };
         std::thread::spawn(move || {
             loop {
-                if let Some(applied) = release
-                    .applied()
-                    .ok()
-                    .flatten()
-                    .and_then(|it| it.file.typed().ok())
-                {
-                    *locked(&shared) = applied;
+                match update() {
+                    Ok(()) => *locked(&outcome) = None,
+                    Err(problem) => {
+                        let said = log::told(&problem);
+                        if locked(&outcome).replace(problem).is_none() {
+                            log::note(&format!("WARNING: cannot read the applied values: {said}"));
+                        }
+                    }
                 }
                 std::thread::sleep(REFRESH);
             }
         });
-        Ok(Self { file, access })
+        Ok(Self {
+            file,
+            failure,
+            access,
+        })
+    }
+
+    /// Whether the next group has a Service. DNS still responds while the API server is down, which must not stop the recording.
+    fn has_unknown_group(&self) -> bool {
+        let mut grown = locked(&self.file).clone();
+        grown.values.brokers.groups += 1;
+        let brokers = midships_operations_rocketmq::Desired::of(&grown, None).brokers;
+        brokers
+            .last()
+            .is_some_and(|broker| broker.address.to_socket_addrs().is_ok())
     }
 }
 
 impl Site for OfRelease<'_> {
     fn brokers(&self) -> Result<Brokers, Problem> {
-        backup::brokers(&locked(&self.file), self.access)
+        let brokers = backup::brokers(&locked(&self.file), self.access)?;
+        let problem = locked(&self.failure).clone();
+        match problem {
+            Some(problem) if self.has_unknown_group() => Err(problem),
+            _ => Ok(brokers),
+        }
     }
 
     fn accounts(&self) -> Result<Option<String>, Problem> {

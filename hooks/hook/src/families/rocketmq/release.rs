@@ -1,6 +1,5 @@
 //! What `run`, `plan` and `backup` need to know about a RocketMQ release.
 
-use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use midships_engine::runner::Surveys;
@@ -167,9 +166,8 @@ impl Release for Wanted {
         }
         let place = desired.place();
         let (namespace, full_name) = (place.0.to_owned(), place.1.to_owned());
-        let given_up = context.given_up.cloned();
-        let consents_to_loss = given_up.is_some();
-        let stores = store_operations(&desired, family.clone(), given_up);
+        let consents_to_loss = context.given_up.is_some();
+        let stores = store_operations(&desired, family.clone(), Some(context));
         let session = context.session((&namespace, &full_name), family, move |phase| {
             work(&desired, phase, consents_to_loss)
         })?;
@@ -199,13 +197,19 @@ impl Release for Wanted {
 fn store_operations(
     wanted: &Wanted,
     servers: Rocketmq,
-    given_up: Option<BTreeSet<String>>,
+    context: Option<&Context<'_>>,
 ) -> Option<StoreOperations> {
     let Wanted::Rocketmq { file, revision, .. } = wanted else {
         return None;
     };
     Some(StoreOperations {
-        restores: Restores::new(Desired::of(file, *revision), given_up),
+        restores: Restores::new(
+            Desired::of(file, *revision),
+            context.and_then(|context| context.given_up.cloned()),
+            context.map_or_else(Vec::new, |context| {
+                context.manifest.brokers.discard_groups.clone()
+            }),
+        ),
         namespace: file.namespace.clone(),
         servers,
         retention: long_stop::retention(&serde_json::json!(file.values)),

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use super::copies::{BROKERS, Copies};
 use super::release::{Ask, Ending, Other, Release};
 use super::servers::Pod;
-use super::world::{Members, Process, Stage as World, Stores, Vocabulary, master_pod};
+use super::world::{Members, Process, Stage as World, Stores, Vocabulary, broker_pod};
 use crate::engine::succession::{Succession, Trigger};
 use crate::engine::tenure::Hold;
 use crate::families::registration::Scope;
@@ -170,7 +170,7 @@ impl Job<'_> {
             let mut desired = BROKERS.clone();
             desired.drain.discard_unread = is_set;
             desired.digest.clone_from(&self.process.identity);
-            let restores = Restores::new(desired, self.consent.given_up.clone());
+            let restores = Restores::new(desired, self.consent.given_up.clone(), Vec::new());
             if self.phase == Phase::After && !is_scheduled {
                 restores.finish(|restore| self.run::<Stores, _>(restore, false))?;
             } else {
@@ -331,12 +331,7 @@ impl Job<'_> {
         let found = Circumstances {
             mark: &|key| release.marks.borrow().get(key).cloned(),
             now: release.clock.get(),
-            down: release
-                .servers()
-                .down()
-                .filter(|it| it.is_master)
-                .map(master_pod)
-                .collect(),
+            down: release.servers().down().map(broker_pod).collect(),
         };
         self.consent = Consent::of(release.family.chart, &self.values, origin, &found);
         let marks = self

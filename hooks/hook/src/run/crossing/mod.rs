@@ -315,7 +315,9 @@ fn giving_up_one_rocketmq_group_never_erases_another_nor_delays_its_restore() {
     let give_up = Ask::Upgrade(Some((pointer, json!(true))));
     let mut cases = Cases::default();
     for (lost, other) in [(0, 1), (1, 0)] {
-        for (is_later, is_replica_down) in [(false, false), (true, false), (true, true)] {
+        for (is_later, is_replica_down) in
+            [(false, false), (false, true), (true, false), (true, true)]
+        {
             cases.run(&format!("g{lost} {is_later} {is_replica_down}"), || {
                 let release = Release::new(family, State::Healthy, None, false).unwrap();
                 let lose = |group: usize, is_replica_down| {
@@ -331,7 +333,7 @@ fn giving_up_one_rocketmq_group_never_erases_another_nor_delays_its_restore() {
                     release.run(&give_up);
                 }
                 lose(other, is_replica_down);
-                if !is_later {
+                if !is_later && !is_replica_down {
                     assert!(matches!(
                         release.run(&Ask::Action(Action::Reconcile)),
                         Ending::Failed(_)
@@ -352,5 +354,5 @@ fn giving_up_one_rocketmq_group_never_erases_another_nor_delays_its_restore() {
             });
         }
     }
-    cases.finish(6);
+    cases.finish(8);
 }

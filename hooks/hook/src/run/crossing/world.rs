@@ -114,9 +114,14 @@ pub fn server<'a>(servers: &'a mut Servers, broker: &Broker) -> &'a mut Server {
     servers.get(&format!("g{group}-{}", broker.id.unwrap()))
 }
 
-/// The name that the RocketMQ chart gives the pod of a master.
-pub fn master_pod(server: &Server) -> String {
-    format!("r-broker-{}-master-0", server.group)
+/// The name that the RocketMQ chart gives the pod of a broker.
+pub fn broker_pod(server: &Server) -> String {
+    match server.name.rsplit_once('-') {
+        Some((_, number)) if !server.is_master => {
+            format!("r-broker-{}-replica-{number}-0", server.group)
+        }
+        _ => format!("r-broker-{}-master-0", server.group),
+    }
 }
 
 impl Vocabulary for Stores {
@@ -136,7 +141,7 @@ impl Vocabulary for Stores {
                 .down()
                 .filter(|it| it.is_master)
                 .map(|master| Unready {
-                    pod: master_pod(master),
+                    pod: broker_pod(master),
                     has_new_volume: master.is_blank,
                 });
             return Ok(Answer::Unready(unready.collect()));

@@ -1,4 +1,4 @@
-//! Refuses a new name prefix, which the templates can detect only with `lookup`.
+//! Refuses a new name prefix or another chart, which the templates can detect only with `lookup`.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::batch::v1::Job;
@@ -18,12 +18,63 @@ fn application(object: &dyn Object) -> &str {
         .map_or_else(|| object.label(RELEASE_LABEL), |(name, _)| name)
 }
 
-/// The label selector of the StatefulSets that the same chart has created under other names.
+/// The label selector of the StatefulSets that do not have this chart's name prefix.
 #[must_use]
 pub fn selector(rollout: &Rollout) -> String {
-    format!(
-        "app.kubernetes.io/name={},{CLUSTER_LABEL},{CLUSTER_LABEL}!={}",
-        rollout.desired.chart, rollout.desired.full_name
+    format!("{CLUSTER_LABEL}!={}", rollout.desired.full_name)
+}
+
+/// Whether the first sync of this chart takes the place of a StatefulSet of the same Application.
+fn is_replaced(rollout: &Rollout, set: &StatefulSet) -> bool {
+    let name = set.label(CLUSTER_LABEL);
+    if set.annotation("midships/shared") == "true" {
+        return false;
+    }
+    if !name.is_empty() {
+        return !rollout
+            .rendering
+            .siblings
+            .iter()
+            .any(|sibling| sibling == name);
+    }
+    // A subchart cannot see its siblings. It may replace a chart of the same name or product.
+    let has_name = |subchart: &str| {
+        ["helm.sh/chart", "chart"].into_iter().any(|key| {
+            let version = set.label(key).strip_prefix(&format!("{subchart}-"));
+            version.is_some_and(|version| {
+                version
+                    .trim_start_matches('v')
+                    .starts_with(char::is_numeric)
+            }) || set
+                .label(key)
+                .replace("valkey", "redis")
+                .starts_with(family(rollout))
+        })
+    };
+    set.metadata.owner_references.is_none()
+        && !application(set).is_empty()
+        && rollout
+            .rendering
+            .subchart
+            .as_deref()
+            .is_some_and(|subchart| subchart.is_empty() || has_name(subchart))
+}
+
+fn family(rollout: &Rollout) -> &str {
+    let chart = &rollout.desired.chart;
+    chart.split('-').next().unwrap_or(chart)
+}
+
+fn chart_change(rollout: &Rollout, old: &str, otherwise: &str) -> Problem {
+    let chart = &rollout.desired.chart;
+    let family = family(rollout);
+    Problem::new(
+        "chart",
+        format!("cannot change {old} to {chart}, because the new servers would start empty"),
+        format!(
+            "restore the previous chart, install this one as another Application and release, and migrate the data to it \
+             (docs/{family}/migrate.md). {otherwise}"
+        ),
     )
 }
 
@@ -31,26 +82,48 @@ pub fn selector(rollout: &Rollout) -> String {
 /// also block the way back.
 ///
 /// # Errors
-/// When this is the first sync under a new name.
+/// When this is the first sync under a new name, or of another chart.
 pub fn check(
     rollout: &Rollout,
     live: &Snapshot,
     job: &Job,
     others: &[StatefulSet],
 ) -> Result<Option<String>, Problem> {
-    let former = others
+    let chart = rollout.desired.chart.as_str();
+    let has_chart = |set: &StatefulSet| set.label("app.kubernetes.io/name") == chart;
+    let applied = rollout
+        .applied
+        .as_ref()
+        .and_then(|applied| applied.desired.as_ref());
+    if let Some(applied) = applied.filter(|applied| applied.chart != chart)
+        && !live.sets.iter().any(has_chart)
+    {
+        return Err(chart_change(
+            rollout,
+            &format!("{} from the chart {}", applied.full_name, applied.chart),
+            "To start empty, delete the Application first",
+        ));
+    }
+    let (renamed, changed): (Vec<_>, Vec<_>) = others
         .iter()
         .filter(|set| !set.is_terminating() && application(*set) == application(job))
-        .filter(|set| template(set).label(RELEASE_LABEL) == rollout.desired.release)
+        .filter(|set| is_replaced(rollout, set))
+        .partition(|set| has_chart(set) && !set.label(CLUSTER_LABEL).is_empty());
+    if let Some(set) = changed
+        .first()
+        .filter(|_| live.sets.is_empty() && applied.is_none())
+    {
+        return Err(chart_change(
+            rollout,
+            &format!("StatefulSet {} from another chart", set.name()),
+            "To start empty, delete the StatefulSet first. If it stays in the Application, annotate it with midships/shared=true",
+        ));
+    }
+    let Some(old) = renamed
+        .iter()
+        .find(|set| template(set).label(RELEASE_LABEL) == rollout.desired.release)
         .map(|set| set.label(CLUSTER_LABEL))
-        .find(|name| {
-            rollout
-                .rendering
-                .siblings
-                .iter()
-                .all(|sibling| sibling != name)
-        });
-    let Some(old) = former else {
+    else {
         return Ok(None);
     };
     let delete = format!(
@@ -82,10 +155,66 @@ mod tests {
     use crate::objects::parse;
 
     #[test]
+    fn another_chart_is_refused_unless_its_stateful_set_stays() {
+        let mut rollout = crate::rollout::tests::example(1, &Value::Null);
+        rollout.applied = None;
+        rollout.rendering.siblings = vec!["sibling".to_owned()];
+        let job = parse(json!({"metadata": {"labels": {RELEASE_LABEL: "shop"}}}));
+        for (subchart, mut metadata, is_refused) in [
+            ("", json!({}), true),
+            (
+                "",
+                json!({"annotations": {"midships/shared": "true"}}),
+                false,
+            ),
+            (
+                "",
+                json!({"annotations": {"argocd.argoproj.io/tracking-id": "other:x"}}),
+                false,
+            ),
+            ("cache", json!({}), false),
+            (
+                "cache",
+                json!({"labels": {"helm.sh/chart": "cache-19.0.1"}}),
+                true,
+            ),
+            (
+                "cache",
+                json!({"labels": {"helm.sh/chart": "cache-ha-4.0.0"}}),
+                false,
+            ),
+            ("cache", json!({"labels": {CLUSTER_LABEL: "removed"}}), true),
+            (
+                "cache",
+                json!({"labels": {CLUSTER_LABEL: "sibling"}}),
+                false,
+            ),
+        ] {
+            rollout.rendering.subchart = Some(subchart.to_owned());
+            metadata["labels"][RELEASE_LABEL] = json!("shop");
+            let set = parse(json!({"metadata": metadata}));
+            let refusal = check(&rollout, &Snapshot::default(), &job, &[set]).err();
+            assert_eq!(
+                refusal.map(|problem| problem.remedy.contains("migrate.md")),
+                is_refused.then_some(true),
+                "{subchart} {metadata}"
+            );
+        }
+        let mut applied = rollout.desired.clone();
+        applied.chart = "rabbitmq".to_owned();
+        rollout.applied.get_or_insert_default().desired = Some(applied);
+        let refusal = check(&rollout, &Snapshot::default(), &job, &[]).unwrap_err();
+        assert!(refusal.why.contains("from the chart rabbitmq"));
+    }
+
+    #[test]
     fn other_releases_applications_and_subcharts_are_not_renames() {
+        let chart = crate::rollout::tests::example(1, &Value::Null)
+            .desired
+            .chart;
         let object = |application: &str, release, name| {
             json!({
-                "metadata": {"labels": {CLUSTER_LABEL: name}, "annotations": {"argocd.argoproj.io/tracking-id": format!("{application}:x")}},
+                "metadata": {"labels": {CLUSTER_LABEL: name, "app.kubernetes.io/name": chart}, "annotations": {"argocd.argoproj.io/tracking-id": format!("{application}:x")}},
                 "spec": {"template": {"metadata": {"labels": {RELEASE_LABEL: release}}}},
             })
         };

@@ -27,8 +27,10 @@ pub struct RestoreMasters {
     desired: Desired,
     phase: Phase,
     is_patient: bool,
-    /// The masters whose groups `brokers.discardUnreadMessages` covers, if not all.
+    /// The pods that `brokers.discardUnreadMessages` covers, if not all.
     covered: Option<BTreeSet<String>>,
+    /// `brokers.discardGroups`.
+    named: Vec<u32>,
 }
 
 /// The masters that are not ready. Controllers elect another master instead, and a master without replicas has no other copy.
@@ -75,6 +77,7 @@ impl RestoreMasters {
             phase,
             is_patient: false,
             covered: None,
+            named: Vec::new(),
         }
     }
 
@@ -86,41 +89,81 @@ impl RestoreMasters {
             phase: Phase::After,
             is_patient: true,
             covered: None,
+            named: Vec::new(),
         }
     }
 
-    /// Limits `brokers.discardUnreadMessages` to the groups whose masters are among these pods.
+    /// Limits `brokers.discardUnreadMessages` to these pods, which were down when the user set it.
     #[must_use]
     pub fn covering(mut self, pods: BTreeSet<String>) -> Self {
         self.covered = Some(pods);
         self
     }
 
-    fn may_give_up(&self, master: &Broker) -> bool {
+    /// Limits it further to the groups with these numbers, unless there are none.
+    #[must_use]
+    pub fn naming(mut self, groups: Vec<u32>) -> Self {
+        self.named = groups;
+        self
+    }
+
+    fn is_covered(&self, broker: &Broker) -> bool {
         self.desired.drain.discard_unread
             && self
                 .covered
                 .as_ref()
-                .is_none_or(|pods| pods.contains(&master.pod))
+                .is_none_or(|pods| pods.contains(&broker.pod))
+    }
+
+    /// The number of a master's group.
+    fn number(&self, master: &Broker) -> Option<u32> {
+        let position = self.desired.masters().position(|other| other == master)?;
+        position.try_into().ok()
+    }
+
+    /// Whether the user may have set the field because of this group: a replica was down too, or the group cannot be restored now.
+    fn may_be_meant(&self, master: &Broker, facts: Facts<'_>) -> bool {
+        let had_no_replica = self.covered.is_some()
+            && replicas(master, &self.desired).any(|replica| self.is_covered(replica));
+        self.is_covered(master)
+            && (had_no_replica
+                || (facts.is_empty(master) == Ok(true) && self.source(master, facts).is_err()))
+    }
+
+    /// Whether the consent gives up what this group cannot restore.
+    fn may_give_up(&self, master: &Broker, facts: Facts<'_>) -> bool {
+        let is_meant = if self.named.is_empty() {
+            let mut others = self.desired.masters().filter(|other| *other != master);
+            !others.any(|other| self.may_be_meant(other, facts))
+        } else {
+            self.number(master)
+                .is_some_and(|number| self.named.contains(&number))
+        };
+        // An unanswered query says nothing about a replica's data. Only one that the user saw down is passed over.
+        let is_known = |replica| match facts.log_end(replica) {
+            Ok(_) => facts.parts(replica).is_ok(),
+            Err(_) => self.is_covered(replica),
+        };
+        self.is_covered(master) && is_meant && replicas(master, &self.desired).all(is_known)
     }
 
     /// The unready masters that may be waiting for a restore, each with whether its volume is newer than the group.
-    fn suspects<'a>(&'a self, facts: Facts<'a>) -> impl Iterator<Item = (&'a Broker, bool)> {
-        facts
-            .unready()
-            .unwrap_or_default()
-            .iter()
-            .filter_map(move |unready| {
-                let master = self
-                    .desired
-                    .masters()
-                    .find(|master| master.pod == unready.pod)?;
-                // During an install the replicas do not respond yet either, and there is nothing to restore.
-                let doubts = unready.has_new_volume || self.may_give_up(master);
-                let may_have_messages = replicas(master, &self.desired)
-                    .any(|replica| facts.log_end(replica).map_or(doubts, |end| end > 0));
-                may_have_messages.then_some((master, unready.has_new_volume))
-            })
+    fn suspects<'a>(
+        &'a self,
+        unready: &'a [Unready],
+        facts: Facts<'a>,
+    ) -> impl Iterator<Item = (&'a Broker, bool)> {
+        unready.iter().filter_map(move |unready| {
+            let master = self
+                .desired
+                .masters()
+                .find(|master| master.pod == unready.pod)?;
+            // During an install the replicas do not respond yet either, and there is nothing to restore.
+            let doubts = unready.has_new_volume || self.is_covered(master);
+            let may_have_messages = replicas(master, &self.desired)
+                .any(|replica| facts.log_end(replica).map_or(doubts, |end| end > 0));
+            may_have_messages.then_some((master, unready.has_new_volume))
+        })
     }
 
     fn steps(
@@ -149,7 +192,7 @@ impl RestoreMasters {
         let (source, cleared) = match self.source(master, facts) {
             Ok(None) => return Ok(Vec::new()),
             Ok(source) => (source, Vec::new()),
-            Err(_) if self.may_give_up(master) => self.salvage(master, facts),
+            Err(_) if self.may_give_up(master, facts) => self.salvage(master, facts),
             Err(problem) => return Err(problem),
         };
         let (master, log_end) = (master.clone(), source.as_ref().map_or(0, |it| it.log_end));
@@ -223,8 +266,9 @@ impl RestoreMasters {
                 format!("it lost its volume, and {why}"),
                 format!(
                     "{remedy}, then {Reapply}. To give up the messages of group {} that cannot be restored, upgrade with \
-                     `brokers.discardUnreadMessages: true`",
-                    master.name
+                     `brokers.discardUnreadMessages: true` and `brokers.discardGroups: {:?}`",
+                    master.name,
+                    self.number(master).as_slice()
                 ),
             )
         };
@@ -328,7 +372,7 @@ impl Operation for RestoreMasters {
         if !log_ends.is_empty() {
             return log_ends;
         }
-        seen.unasked(self.suspects(facts).flat_map(|(master, _)| {
+        seen.unasked(self.suspects(unready, facts).flat_map(|(master, _)| {
             let sources =
                 replicas(master, &self.desired).filter(move |_| facts.is_empty(master) == Ok(true));
             sources
@@ -340,24 +384,39 @@ impl Operation for RestoreMasters {
 
     fn plan(&self, seen: &Observation) -> Planning<RestoreStep> {
         let facts = Facts(seen);
+        let wait = |problem: Problem| Planning::Wait {
+            why: format!("{}: {}", problem.object, problem.why),
+            otherwise: problem,
+        };
+        let unready = match facts.unready() {
+            Ok(unready) => unready,
+            Err(Unanswered { object, why }) => {
+                return wait(Problem::new(
+                    object,
+                    why,
+                    format!("check the Kubernetes API server, then {Reapply}"),
+                ));
+            }
+        };
         let (mut groups, mut obstacle) = (Vec::new(), None);
-        for (master, has_new_volume) in self.suspects(facts) {
+        for (master, has_new_volume) in self.suspects(unready, facts) {
             match self.steps(master, has_new_volume, facts) {
-                Ok(own) => groups.push(own),
+                Ok(own) if own.is_empty() => {}
+                Ok(own) => groups.push((self.source(master, facts).is_ok(), own)),
                 Err(problem) => drop(obstacle.get_or_insert(problem)),
             }
         }
-        // Restores precede discards, and a master that fails to load its copy does not hold up another's copy.
-        groups.sort_by_key(|steps| !matches!(steps.first(), Some(RestoreStep::StoreCopied { .. })));
-        let mut steps = groups.concat();
+        // A copy can take hours, in which a replica may return. Groups are therefore given up only in a plan without lossless restores.
+        if groups.iter().any(|(is_lossless, _)| *is_lossless) {
+            groups.retain(|(is_lossless, _)| *is_lossless);
+        }
+        // A master that fails to load its copy does not hold up another's copy.
+        let mut steps: Vec<_> = groups.into_iter().flat_map(|(_, steps)| steps).collect();
         steps.sort_by_key(|step| matches!(step, RestoreStep::MasterStarted { .. }));
         // One group's obstacle does not hold up the others. The next plan meets it again.
         match obstacle.filter(|_| self.is_patient) {
             _ if !steps.is_empty() => Planning::Steps(steps),
-            Some(problem) => Planning::Wait {
-                why: format!("{}: {}", problem.object, problem.why),
-                otherwise: problem,
-            },
+            Some(problem) => wait(problem),
             None => Planning::Nothing {
                 why: "no master is waiting for a restore".to_owned(),
             },

@@ -43,6 +43,8 @@ struct Group {
     stores: BTreeMap<String, Store>,
     staged: Option<(Source, BTreeSet<String>)>,
     down: Option<&'static str>,
+    /// A query that is never answered.
+    unanswered: Option<Query>,
     /// A replica that cannot serve this many bytes at the end of its log.
     diverged: Option<(&'static str, u64)>,
     /// Where the log of the most advanced replica starts, if it is partial.
@@ -114,6 +116,12 @@ impl Simulation for Group {
     type Command = Command;
 
     fn ask(&mut self, _: Moment, query: &Query) -> Result<Answer, Unanswered> {
+        if self.unanswered.as_ref() == Some(query) {
+            return Err(Unanswered {
+                object: "query".to_owned(),
+                why: "timed out".to_owned(),
+            });
+        }
         let is_empty = |pod: &str| !self.stores.contains_key(pod);
         Ok(match query {
             Query::UnreadyMasters => {
@@ -403,5 +411,61 @@ fn a_partial_replica_is_the_source_only_if_no_other_can_give_it_the_older_messag
         };
         let (outcome, end) = run(start, &RestoreMasters::patiently(desired(false)));
         assert_eq!(end.stores.contains_key(MASTER), is_restored, "{outcome}");
+    }
+}
+
+#[test]
+fn consent_discards_nothing_because_of_an_unanswered_query() {
+    let desired = desired(true);
+    let replicas = desired.brokers.iter().filter(|broker| !broker.is_master());
+    let queries = replicas.flat_map(|replica| {
+        [
+            Query::LogEnd(replica.clone()),
+            Query::Parts(replica.clone()),
+        ]
+    });
+    for query in queries.chain([Query::UnreadyMasters]) {
+        let start = Group {
+            unanswered: Some(query.clone()),
+            ..Group::lost()
+        };
+        let operation = RestoreMasters::patiently(desired.clone())
+            .covering([MASTER.to_owned()].into())
+            .naming(vec![0]);
+        let (outcome, end) = run(start.clone(), &operation);
+        assert!(
+            outcome.problem().is_some() && end.stores == start.stores,
+            "{query:?}: {outcome}"
+        );
+    }
+}
+
+#[test]
+fn of_several_groups_that_cannot_be_restored_only_the_named_ones_are_given_up() {
+    let (desired, second) = (with_groups(2, true), "r-broker-1-master-0");
+    let down: BTreeSet<_> = desired
+        .brokers
+        .iter()
+        .map(|broker| broker.pod.clone())
+        .collect();
+    for (named, expected) in [(vec![], vec![]), (vec![1], vec![second])] {
+        let start = Group {
+            second_master: Some(second),
+            ..Group::default()
+        };
+        let operation = RestoreMasters::patiently(desired.clone())
+            .covering(down.clone())
+            .naming(named);
+        let (_, end) = run(start, &operation);
+        let (outcome, end) = run(end, &operation);
+        assert!(end.stores.keys().eq(expected), "{:?}", end.stores);
+        assert!(
+            outcome
+                .problem()
+                .unwrap()
+                .remedy
+                .contains("discardGroups: [0]"),
+            "{outcome}"
+        );
     }
 }

@@ -8,7 +8,7 @@ use midships_client_kubernetes::fields::data_mount;
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
-use super::start_failure::Cause;
+use super::start_failure::{Cause, SALVAGE};
 use crate::details::{has_condition, running_containers};
 
 /// How long a crash remains a finding.
@@ -80,14 +80,21 @@ fn recent_crashes(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
 
 fn repair(seen: &Observation, pod: &Pod, cause: Cause, line: &str) -> (Kind, Remedy) {
     let name = pod.name_any();
+    let remains = data_mount(pod)
+        .filter(|_| line.ends_with(SALVAGE))
+        .map(|(container, _)| seen.exec(&name, container, SALVAGE));
     let rebuild = || {
-        seen.has_ready_peer(&name).then(|| {
-            Remedy::fix(
-                "Replace its volume from its peers. The Job refuses, and names the data, if that would lose any.",
-                seen.cli("rebuild", &name),
-            )
-        })
+        let mut advice = "Replace its volume from its peers. The Job refuses, and names the data, if that would lose any.".to_owned();
+        if let Some(command) = &remains {
+            advice = format!(
+                "{advice} In that case, `{command}` starts the pod from its remaining files."
+            );
+        }
+        seen.has_ready_peer(&name)
+            .then(|| Remedy::fix(advice, seen.cli("rebuild", &name)))
     };
+    let rebuild_or_accept =
+        |advice: &str| rebuild().or_else(|| Some(Remedy::fix(advice, remains.clone()?)));
     match cause {
         Cause::Full => (Kind::DiskFull, seen.expand(&name)),
         Cause::ReadOnly => (
@@ -102,12 +109,16 @@ fn repair(seen: &Observation, pod: &Pod, cause: Cause, line: &str) -> (Kind, Rem
             let advice = "The data may be intact, so keep the volume. Restore the file that the log names from a snapshot of the volume. RabbitMQ creates an empty meta.dets again once it is deleted.";
             (
                 Kind::MetadataDamaged,
-                rebuild().unwrap_or_else(|| seen.read_log(advice, &name)),
+                rebuild_or_accept(
+                    "The data may be intact, but nothing proves that. Restore a backup, or run this to start from the remaining files, and then check the data.",
+                ).unwrap_or_else(|| seen.read_log(advice, &name)),
             )
         }
         Cause::Data => (
             Kind::DataDamaged,
-            rebuild().unwrap_or_else(|| salvage(seen, &name, line)),
+            rebuild_or_accept(
+                "No other pod has the data. Restore a backup, or run this to start WITHOUT the writes that only the lost file had.",
+            ).unwrap_or_else(|| salvage(seen, &name, line)),
         ),
     }
 }
@@ -160,6 +171,7 @@ fn salvage(seen: &Observation, pod: &str, line: &str) -> Remedy {
                 ". /scripts/server.sh && cp {file} {file}.before && echo y | \"$check\" --fix {file}"
             ),
         ),
+        // The scripts of chart 0.5.0 rebuild a deleted manifest.
         (Some(file), _) if file.starts_with("/data/appendonlydir/") => (
             "server",
             "start WITHOUT the writes in that file",

@@ -11,6 +11,9 @@ pub(super) enum Cause {
     Data,
 }
 
+/// The command that a start script names when it waits for an operator to accept the remaining files.
+pub(super) const SALVAGE: &str = "sh /scripts/salvage.sh";
+
 /// What the start scripts, Redis, Erlang and Java log for each cause, in lower case.
 const PHRASES: [(Cause, &[&str]); 5] = [
     (
@@ -33,6 +36,8 @@ const PHRASES: [(Cause, &[&str]); 5] = [
         &[
             "corrupted cluster config file",
             "aof.manifest is damaged",
+            "nodes.conf is damaged",
+            " is a damaged consume queue",
             "invalid aof manifest",
             "cannot use the data volume",
             "corrupt_or_missing_cluster_files",
@@ -45,6 +50,7 @@ const PHRASES: [(Cause, &[&str]); 5] = [
     (
         Cause::Data,
         &[
+            SALVAGE,
             " is corrupt at byte ",
             " is missing from the aof",
             ".rdb is truncated",

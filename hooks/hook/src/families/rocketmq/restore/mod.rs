@@ -11,7 +11,7 @@ use midships_client_kubernetes::Store;
 use midships_engine::journal::Journal;
 use midships_engine::runner::{self, Surveys};
 use midships_engine::step::{Operation, Planning, Problem, Step};
-use midships_engine::world::World;
+use midships_engine::world::{StoreFault, World};
 use midships_operations_rocketmq::copies::{CopyOperation, Task};
 use midships_operations_rocketmq::restore_masters::{RestoreMasters, restorable};
 use midships_operations_rocketmq::{Desired, Phase, release};
@@ -36,20 +36,25 @@ use crate::output::log;
 pub struct Restores {
     desired: Desired,
     given_up: BTreeSet<String>,
+    /// `brokers.discardGroups`.
+    groups: Vec<u32>,
 }
 
 impl Restores {
-    pub fn new(mut desired: Desired, given_up: Option<BTreeSet<String>>) -> Self {
+    pub fn new(mut desired: Desired, given_up: Option<BTreeSet<String>>, groups: Vec<u32>) -> Self {
         desired.drain.discard_unread &= given_up.is_some();
         Self {
             desired,
             given_up: given_up.unwrap_or_default(),
+            groups,
         }
     }
 
     /// Restores the masters that can be restored now.
     pub fn now(&self, phase: Phase) -> RestoreMasters {
-        RestoreMasters::now(self.desired.clone(), phase).covering(self.given_up.clone())
+        RestoreMasters::now(self.desired.clone(), phase)
+            .covering(self.given_up.clone())
+            .naming(self.groups.clone())
     }
 
     /// Runs `restore` until no master is left. Each plan restores the groups that it can, so only the last reports the others.
@@ -61,7 +66,9 @@ impl Restores {
     }
 
     fn patiently(&self) -> RestoreMasters {
-        RestoreMasters::patiently(self.desired.clone()).covering(self.given_up.clone())
+        RestoreMasters::patiently(self.desired.clone())
+            .covering(self.given_up.clone())
+            .naming(self.groups.clone())
     }
 }
 
@@ -89,10 +96,16 @@ pub struct StoreOperations {
 
 type NewAdapter<F> = fn(Rocketmq, Desired, Duration) -> F;
 
-/// The operation whose plan is unfinished, if the journal can be read.
-fn open_operation<F: Adapter>(world: &mut RealWorld<F>) -> Option<String> {
-    let journal = Journal::verify(&world.read_journal().ok()?).ok()?;
-    journal.open().map(|open| open.plan.operation.clone())
+/// The operation whose plan is unfinished.
+fn open_operation<F: Adapter>(world: &mut RealWorld<F>) -> Result<Option<String>, Failure> {
+    let unreadable = |why| Failure::Crash(format!("cannot read the journal: {why}"));
+    let stored = match world.read_journal() {
+        Ok(stored) => stored,
+        Err(StoreFault::Missing { .. }) => return Ok(None),
+        Err(fault) => return Err(unreadable(format!("{fault:?}"))),
+    };
+    let journal = Journal::verify(&stored).map_err(|error| unreadable(error.to_string()))?;
+    Ok(journal.open().map(|open| open.plan.operation.clone()))
 }
 
 /// Whether an operation has work or is waiting for some. It takes the lease only then.
@@ -102,7 +115,8 @@ where
     O: Operation<Step: Step<Query = F::Query, Answer = F::Answer, Command = F::Command>>,
 {
     world.glance();
-    open_operation(&mut world).is_some()
+    // The runner retries a journal that cannot be read, and reports one that is damaged.
+    !matches!(open_operation(&mut world), Ok(None))
         || !matches!(
             runner::plan_once(&mut world, operation),
             Ok(Planning::Nothing { .. })
@@ -178,7 +192,7 @@ impl StoreOperations {
             self.restores.desired.clone(),
         );
         let mut world = self.world((COPIES_JOURNAL, Brokers::new), execution)?;
-        if open_operation(&mut world).as_deref() == Some(recovery.name()) {
+        if open_operation(&mut world)?.as_deref() == Some(recovery.name()) {
             Err(Problem::new(
                 "controllers",
                 "their recovery was interrupted, and may have left brokers stopped",

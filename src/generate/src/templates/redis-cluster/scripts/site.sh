@@ -36,11 +36,12 @@ take_site_role() {
       ;;
     join)
       echo 'deleting the data of the standby, to replicate from the promoted master'
-      remove_append_only_file
-      rm -f "$snapshot" "$nodes_copy" "$nodes" "$standby_marker"
+      remove_data
+      rm -f "$nodes_copy" "$nodes" "$standby_marker"
       ;;
     *)
-      if [ -e /config/server/standby ] && [ ! -s "$configuration" ] && [ ! -s "$nodes" ] && [ ! -s "$snapshot" ] && ! has_append_only_file; then
+      if [ -e /config/server/standby ] && [ ! -s "$configuration" ] && [ ! -s "$nodes" ] && [ ! -s "$nodes_copy" ] &&
+        [ ! -s "$snapshot" ] && ! has_append_only_file; then
         : >"$standby_marker"
       fi
       return 0

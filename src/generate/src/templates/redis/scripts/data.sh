@@ -3,7 +3,6 @@
 # A server that keeps an append-only file reads that one alone, and one that does not reads a snapshot alone: each would begin
 # without data where only the other is there, and then write down that there are none.
 
-snapshot=dump.rdb
 # How long a second server may take to read everything, and to write it.
 most_tenths=864000
 # The RDB file that the temporary server writes. It replaces the real one only after it has been verified.
@@ -12,10 +11,6 @@ converted=midships-converted.rdb
 last_databases=midships-databases
 # The write commands that were disabled at the last start, and so are not in the AOF.
 last_disabled=midships-disabled-commands
-
-has_append_only_file() {
-  [ -s "$manifest" ] || [ -s "$single" ]
-}
 
 # The first number of the server's version.
 major() {
@@ -34,7 +29,8 @@ empty: restore the previous value of version"
 refuse_unknown_format() {
   ! grep -q '^rdb-version-check .*relaxed' /config/server/redis.conf || return 0
   if [ -s "$manifest" ]; then
-    base="$(sed -n 's,^file \([^ ]*\) seq [0-9]* type b.*$,appendonlydir/\1,p' "$manifest")"
+    read_manifest || true
+    base="$aof_base"
   elif [ -s "$single" ]; then
     base="$single"
   else
@@ -83,13 +79,36 @@ has_gone() {
   ! kill -0 "$second" 2>/dev/null
 }
 
-# Removes the AOF, and leaves the copies of damaged files. While the renamed manifest exists, none is rebuilt from what remains.
+# Removes the AOF, and leaves the copies of damaged files. The renamed manifest lets the next start finish an interrupted removal.
 remove_append_only_file() {
+  rm -f "$had_aof"
   if [ -e "$manifest" ]; then
     mv "$manifest" "$manifest.replaced"
   fi
   rm -f appendonlydir/*.aof appendonlydir/*.rdb
   rm -f "$manifest.replaced" "$single"
+}
+
+remove_data() {
+  remove_append_only_file
+  rm -f "$had_rdb" "$snapshot"
+}
+
+await_complete_data() {
+  [ "$MIDSHIPS_KEEPS" != nothing ] || return 0
+  if [ -e "$manifest.replaced" ]; then
+    has_append_only_file || remove_append_only_file
+    rm -f "$manifest.replaced"
+  fi
+  # BGREWRITEAOF writes an AOF although it is turned off. The server never appends to that one, so it must not replace the RDB file.
+  if { [ -e "$had_rdb" ] || [ "$MIDSHIPS_KEEPS" = snapshots ]; } && [ ! -e "$had_aof" ] && ! read_manifest &&
+    [ -z "$(increment_files)" ] && (starting=/data && ! is_truncated "$snapshot"); then
+    [ -z "$aof_base" ] || set_aside appendonlydir
+    [ -z "$(find "$snapshot" -newer "$single" 2>/dev/null)" ] || set_aside "$single"
+  fi
+  await_sound_files data_fault
+  # From 7.0, the server would make an empty file the base of its AOF, where it looks truncated.
+  [ ! -e "$single" ] || [ -s "$single" ] || rm "$single"
 }
 
 # The number of databases needed to replay the AOF. A server with fewer ignores the failed SELECT and applies the following commands,
@@ -182,13 +201,11 @@ prepare_data() {
   if [ "$MIDSHIPS_KEEPS" = nothing ]; then
     return 0
   fi
-  await_sound_files aof_fault
+  await_complete_data
   refuse_directory_of_newer
   refuse_unknown_format
   repair
-  if [ "$MIDSHIPS_KEEPS" = append-only ] || has_append_only_file; then
-    : >"$starting"
-  fi
+  true >"$starting" || true
   databases="$(sed -n 's/^databases //p' /config/server/redis.conf)"
   if has_append_only_file; then
     needed="$(databases_in_append_only_file)"
@@ -199,6 +216,9 @@ prepare_data() {
   if [ "$MIDSHIPS_KEEPS" = append-only ] && [ -s "$snapshot" ] && ! has_append_only_file; then
     snapshot_becomes_append_only_file
   fi
+  # The server is about to move this file, so its recorded size no longer applies.
+  [ ! -s "$single" ] || [ "$(major)" -lt 7 ] || rm -f "$had_aof"
+  mark_files
   # On a full volume the server must still start; without the record, the next start searches the AOF.
   echo "$databases" >"$last_databases" || rm -f "$last_databases"
   disabled_writes >"$last_disabled" || rm -f "$last_disabled"

@@ -50,11 +50,13 @@ done
 check_volume /data
 record_usage /data "$run/volume-usage"
 kept="$(kept_passwords)"
-<% if isCluster %>
 cd /data
-restore_nodes_file
+<% if isCluster %>
 take_site_role
+await_sound_files nodes_fault
 <% else %>
+# The decisions below depend on whether the volume has data.
+await_complete_data
 upstream="$(standby_upstream)"
 <% endif %>
 (umask 077 && : >"$configuration")
@@ -98,7 +100,6 @@ user_lines >>"$configuration"
 close_gate
 module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 
-cd /data
 <% if isCluster %>
 if is_standby; then
   MIDSHIPS_KEEPS=snapshots
@@ -110,6 +111,8 @@ rm -f "$refreshed"
 <% if isSentinel %>
 # Before the data are touched, since their age counts where nothing was recorded.
 known="$(known_until)"
+# An empty server creates files at once. After another restart, their age would make it the server with the newest data.
+[ "$known" != 0 ] || echo 0 >"$history" || true
 <% endif %>
 prepare_data
 if grep -q '^tls-port ' "$configuration"; then

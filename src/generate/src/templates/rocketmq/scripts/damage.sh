@@ -1,10 +1,13 @@
 # Finds store files that were cut off or deleted, which a broker would start without. Sourced by broker.sh, which has store.sh and orders.sh.
 # shellcheck shell=sh
 
+# The name of a store file is an offset of 20 digits. RocksDB's files have shorter names.
+store_file='0???????????????????'
+
 # Prints the size in bytes of the largest store file below a directory. All have that size.
 largest_size() {
   size=0
-  while larger="$(find "$1" -type f -name '0*' -size "+${size}c" 2>/dev/null | head -n 1)" && [ -n "$larger" ]; do
+  while larger="$(find "$1" -type f -name "$store_file" -size "+${size}c" 2>/dev/null | head -n 1)" && [ -n "$larger" ]; do
     size="$(file_size "$larger")"
   done
   echo "$size"
@@ -31,21 +34,34 @@ commit_log_fault() {
   done
 }
 
-# Has crash recovery rebuild the consume queues whose files were cut off or deleted since the last start. Their messages would stay
-# invisible, although the commit log has them.
-rebuild_damaged_queues() {
-  [ -e /data/store/lock ] || return 0
-  damaged="$(
-    whole="$(largest_size /data/store/consumequeue)"
-    find /data/store/consumequeue -mindepth 2 -newer /data/store/lock \
-      \( -type d -empty -o -type f -name '0*' \( -empty -o ! -size "${whole}c" \) \) 2>/dev/null | sed 's,/0[0-9]\{19\}$,,' | sort -u
-  )"
-  [ -n "$damaged" ] || return 0
-  : >/data/reindex
-  : >/data/store/abort
-  rm -f /data/store/checkpoint
-  echo "$damaged" | while read -r queue; do
-    echo "rebuilding the damaged consume queue $queue from the commit log"
-    rm -rf "$queue"
+# Prints the consume queue files that were cut off, and the queues whose files were deleted, since the last start.
+damaged_queue_files() {
+  # The queues of a seed or a restore are incomplete until crash recovery has run.
+  [ -e /data/store/lock ] && [ ! -e /data/reindex ] && [ ! -e /data/store/consumequeue/CURRENT ] || return 0
+  # A former master can empty a queue when it drops its unreplicated messages. It records the new epoch afterwards.
+  since=/data/store/lock
+  # shellcheck disable=SC3013
+  [ ! /data/store/epochFileCheckpoint -nt "$since" ] || since=/data/store/epochFileCheckpoint
+  # So can crash recovery, in a start that ended before the broker locked the store.
+  # shellcheck disable=SC3013
+  if [ /data/queues-checked -nt /data/store/lock ] && touch /var/rocketmq/checking-queues; then
+    since=/var/rocketmq/checking-queues
+  fi
+  find /data/store/consumequeue -mindepth 2 -newer /data/store/lock \( -type d -empty -newer "$since" -o \
+    -type f -name "$store_file" \( -empty -o ! -size "$(largest_size /data/store/consumequeue)c" \) \) 2>/dev/null || true
+}
+
+# Prints the first consume queue that has lost entries. The commit log cannot restore them exactly: it still has the messages of deleted
+# topics, and no longer has the offsets of expired ones.
+queue_fault() {
+  damaged_queue_files | while read -r file; do
+    # Entries have 20 bytes and no gaps. If an unused one remains, the cut has removed only zeros.
+    if [ "$(file_size "$file")" -ge 40 ] 2>/dev/null && [ "$(tail -c 40 "$file" | tr -d '\0' | wc -c)" -eq 0 ] &&
+      dd if=/dev/null of="$file" bs=1 seek="$(largest_size /data/store/consumequeue)" 2>/dev/null; then
+      echo "restored the unused end of $file" >&2
+    else
+      describe_damage "$file is a damaged consume queue, so its messages would be invisible" broker
+      break
+    fi
   done
 }

@@ -26,6 +26,12 @@ record_usage() {
   done </dev/null >/dev/null 2>&1 &
 }
 
+# Prints the fault $1 with the command that an operator can run in the container $2.
+describe_damage() {
+  echo "$1. No file was changed. Restore it, or start from the remaining files, which may lack data:" \
+    "kubectl exec ${MIDSHIPS_POD_NAME:-POD} -c $2 -- sh /scripts/salvage.sh"
+}
+
 # Waits for as long as the function $1 prints a fault. Unlike an exit, this leaves a container in which the fault can be repaired.
 await_sound_files() {
   reported_fault=

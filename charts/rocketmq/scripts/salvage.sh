@@ -1,0 +1,23 @@
+# Has a broker rebuild its damaged consume queues from the commit log. Only an operator runs it, because messages of deleted topics can
+# return, and a queue whose messages have all expired restarts at offset 0. It deletes no file.
+# shellcheck shell=sh
+# shellcheck disable=SC1091
+set -eu
+. /scripts/store.sh
+. /scripts/damage.sh
+
+if [ ! -e /var/rocketmq/checking-queues ]; then
+  echo 'the broker is not waiting for a consume queue, so nothing was changed' >&2
+  exit 1
+fi
+kept="/data/before-$(date +%s)"
+mkdir -p "$kept"
+: >/data/store/abort
+[ ! -e /data/store/checkpoint ] || mv /data/store/checkpoint "$kept"
+damaged_queue_files | sed 's,/0[0-9]\{19\}$,,' | sort -u | while read -r queue; do
+  place="$kept/${queue#/data/store/}"
+  mkdir -p "${place%/*}"
+  mv "$queue" "$place"
+  echo "rebuilding $queue from the commit log; its files are kept in $place"
+done
+: >/data/reindex
