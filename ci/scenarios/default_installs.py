@@ -31,7 +31,7 @@ class Default(ChartRelease):
 
 @contextmanager
 def busy_machine() -> Iterator[None]:
-    """Runs loops that compete with the pods. Each ends with this process at the latest."""
+    """Runs loops that end with this process at the latest. On the test bed, pods have a higher CPU weight."""
     with ExitStack() as stack:
         for _ in range(BUSY_LOOPS):
             loop = stack.enter_context(subprocess.Popen(["sh", "-c", 'while kill -0 "$PPID"; do :; done']))

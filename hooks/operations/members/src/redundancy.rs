@@ -192,14 +192,12 @@ fn check_silent(group: &Group, member: &Member, holder: &Member) -> Result<(), O
         holder.has_kept_writes && holder.volume_created <= member.volume_created + CREATED_TOGETHER;
     let may_be_ahead = match (group.kind, member.down_since) {
         _ if is_intact || holder.was_seen_in_sync => false,
-        // Nothing resets such a replica, so it may have been ahead since any restart of its master.
-        (Kind::Fixed, _) => true,
+        // Nothing resets a replica with a fixed role, and a replaced pod may have been down since before the restart.
+        (Kind::Fixed, _) | (_, None) => true,
         // Otherwise a member is reset to the holder when it connects.
         (_, Some(down)) => holder
             .ready_since
             .is_none_or(|start| start + RECONNECTION > down),
-        // The pod was replaced, so its server may have been down since before that restart.
-        (_, None) => true,
     };
     if may_be_ahead {
         return Err(Objection::new(

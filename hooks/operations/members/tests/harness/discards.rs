@@ -312,7 +312,7 @@ fn a_replica_with_an_unknown_down_time_needs_evidence_from_after_the_restart_of_
 fn unreplicated_messages_on_a_running_voter_need_consent() {
     for accepts_loss in [false, true] {
         let start = servers(Kind::Voters, 3, |it| {
-            it.member("b").unreplicated = Some("7 messages".to_owned())
+            it.member("b").unreplicated = Some("7 messages".to_owned());
         });
         let problem = refusal(request(&["b"], accepts_loss), start, None);
         assert_eq!(

@@ -212,7 +212,7 @@ fn an_install_succeeds_whatever_state_its_job_finds_the_nodes_in() {
         release.edit_for(seconds, |_| ());
         // These pods start over while the others boot or join.
         release.edit_for(0, |cluster| {
-            cluster.pods.retain(|ordinal, _| late >> ordinal & 1 == 0)
+            cluster.pods.retain(|ordinal, _| late >> ordinal & 1 == 0);
         });
         assert_eq!(
             release.job(midships_engine::step::Phase::After),

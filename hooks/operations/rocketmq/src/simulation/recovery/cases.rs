@@ -22,7 +22,7 @@ fn an_install_succeeds_whichever_of_its_pods_start_late() {
     for late in 0..1 << 6 {
         let mut helm = Helm::new(Shortage::Nodes);
         helm.meanwhile(|platform| {
-            platform.delays = (0..6).map(|pod| (late >> pod & 1) * 9_000).collect()
+            platform.delays = (0..6).map(|pod| (late >> pod & 1) * 9_000).collect();
         });
         assert_eq!(helm.upgrade(&values(2, 2, 1)), Ok(()), "{late:06b}");
         helm.assert_healthy();
