@@ -36,7 +36,7 @@ HARMLESS = ("pod-crashed", "single-node", "consumers-missing")
 def volume_damage(trial: Trial) -> None:
     """In each family, a volume is filled, loses its permissions or has a file damaged. Following `doctor` ends with all the data."""
     trial.note(f"MIDSHIPS_SEED={commit_seed()}")
-    in_lanes(trial, "accept-damage", (rabbitmq, standalone, cluster, sentinel, rocketmq))
+    in_lanes(trial, "accept-damage", (rabbitmq, standalone, cluster, sentinel, rocketmq, restarted))
 
 
 @scenario("redis-damage-versions", alone=True, needs_program="micromamba")
@@ -135,14 +135,21 @@ def cluster(trial: Trial, namespace: str) -> None:
 
 
 def sentinel(trial: Trial, namespace: str) -> None:
-    """Also makes a replica unready with a setting, and rebuilds one that is down after every server has restarted."""
+    """Also makes a replica unready with a setting."""
     release, check = redis(trial, namespace, SENTINEL, {})
     with damaged(release, "server", check) as engineer:
         replica = next(pod for pod in release.pod_names() if release.information(pod, "replication")["role"] != "master")
         release.cli(replica, "CONFIG", "SET", "replica-priority", "0")
         until("doctor names the setting", lambda: "replica-priority is 0" in str(engineer.diagnose()["findings"]), 90, 3)
         trial.equal(follow(engineer, replica)[:1], ["server-drift"], "the finding that was followed")
-        release.succeed("upgrade", {"server": {"pod": {"annotations": {"restarted": "once"}}}})
+
+
+def restarted(trial: Trial, namespace: str) -> None:
+    """After a rolling restart, a replica that stays down without its AOF is rebuilt without consent."""
+    release, check = redis(trial, namespace, SENTINEL, {})
+    release.succeed("upgrade", {"server": {"pod": {"annotations": {"restarted": "once"}}}})
+    with workstation(release.bed) as laptop:
+        engineer = Engineer(release, laptop, has_tls=False)
         replica = next(pod for pod in release.pod_names() if release.information(pod, "replication")["role"] != "master")
         release.cli(replica, "CONFIG", "SET", "appendonly", "no")
         release.run(replica, "rm -r /data/appendonlydir")
