@@ -1,7 +1,7 @@
 # Lets a server start from what remains of its damaged files, which may lack writes. Only an operator runs it. It deletes no data file.
 # The argument `aof` or `rdb` overrides its choice between the two.
 # shellcheck shell=sh
-# shellcheck disable=SC1091,SC2154
+# shellcheck disable=SC1091,SC2034,SC2154
 set -eu
 . /scripts/server.sh
 . /scripts/aof.sh
