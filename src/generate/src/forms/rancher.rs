@@ -231,7 +231,7 @@ mod tests {
             .into_iter()
             .chain(of_pods.map(|name| format!("nameServers.pod.{name}")))
             .chain(of_pods.map(|name| format!("brokers.pod.{name}")))
-            .chain(["topics", "consumerGroups"].map(String::from))
+            .chain(["brokers.discardGroups", "topics", "consumerGroups"].map(String::from))
             .chain(of_pods.map(|name| format!("controllers.pod.{name}")))
             .chain(of_pods.map(|name| format!("proxy.pod.{name}")))
             .chain(of_pods.map(|name| format!("console.pod.{name}")))
