@@ -221,6 +221,7 @@ mod tests {
         for (index, (path, default)) in defaults.iter().enumerate() {
             let value = match default {
                 Value::Bool(is_set) => json!(!is_set),
+                Value::Array(_) if path == "brokers.discardGroups" => json!([1]),
                 Value::Array(_) => json!(["host:9876"]),
                 Value::String(text) => match text.as_str() {
                     "None" => json!("Primary"),
