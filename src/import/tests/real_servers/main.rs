@@ -30,7 +30,8 @@ const LINES: &[&str] = &[
     "save 6N 1000",
     "maxmemory-policy allkeys-lru|maxmemory-policy volatile-lru|maxmemory-policy noeviction",
     "maxmemory 1N0mb|maxmemory 1gb",
-    "timeout N|tcp-keepalive N|maxclients 1N|databases N|hz N",
+    // A short timeout would close the connection of the test on a busy machine.
+    "timeout N000|tcp-keepalive N|maxclients 1N|databases N|hz N",
     "loglevel warning|loglevel notice|rdbcompression no|rdbchecksum no|activerehashing no",
     "notify-keyspace-events Ex|notify-keyspace-events \"\"",
     "slowlog-log-slower-than N|slowlog-max-len N|latency-monitor-threshold N|lua-time-limit N",
