@@ -5,13 +5,14 @@ from __future__ import annotations
 import base64
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager
+from dataclasses import dataclass, field
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from judges.comparison import Difference, report
-from judges.judge import Judge
+from judges.comparison import Difference, Excuse, Observation, report
+from judges.judge import Judge, Part
 from judges.rocketmq_brokers import Witness
-from judges.rocketmq_client import RocketMQ
+from judges.rocketmq_client import RocketMQ, due
 from judges.worker import REQUIREMENTS, Worker
 
 from .bed import Bed
@@ -27,6 +28,10 @@ REDIS_CLIENT, RABBITMQ_CLIENT = "judges.redis_client:Redis", "judges.rabbitmq_cl
 # The names that `Load` and `RedisLoad` use by default. A RabbitMQ load uses the queues that its scenario names.
 LOAD_NAMES = ("load", "load-*", "load:*")
 RABBITMQ_PLUGINS = ["rabbitmq_mqtt", "rabbitmq_stream"]
+# What makes RabbitMQ refuse to discard a volume.
+UNREPLICATED: tuple[Part, ...] = ("classic queues", "retained messages")
+# One group, which saves its timer progress as often as by default.
+JUDGED_BROKERS = {"brokers": {"groups": 1, "configuration": {"timerFlushIntervalMs": 1_000}}}
 # Without and with TLS.
 RABBITMQ_PORTS = {"amqp": (5672, 5671), "http": (15672, 15671), "mqtt": (1883, 8883), "stream": (5552, 5551)}
 
@@ -47,6 +52,35 @@ def judge_of(release: ChartRelease, ignore: Collection[str] = (), pending_second
             yield Judge(lambda: rabbitmq_client(release), ignore)
         case _:
             raise TypeError(f"the chart {release.chart_name} has no judge")
+
+
+@dataclass
+class Baseline:
+    """What clients saw after the fill."""
+
+    judge: Judge
+    before: Observation
+    excuses: list[Excuse] = field(default_factory=list)
+
+    def check(self, when: str) -> None:
+        """Expects that clients still see the same."""
+        expect_none(self.judge.compare(self.before, self.judge.observe(), self.excuses), when)
+
+    def excuse_scheduled(self, start: float, end: float) -> None:
+        """Allows a second delivery of the RocketMQ messages that were due during a change of master, in Unix seconds."""
+        keys = [key for subject, items in self.before.items() if subject.kind == "scheduled message" for key, _ in items]
+        pending = [key for key in keys if key.startswith("pending") and start <= due(key) <= end]
+        self.excuses += [Excuse("limits.md: a change of master", "repeated", "scheduled message", item=key) for key in pending]
+
+
+@contextmanager
+def judged(release: ChartRelease, ignore: Collection[str] = LOAD_NAMES, without: Collection[Part] = ()) -> Iterator[Baseline]:
+    """Fills a release, and expects that it looks the same and works on after the block."""
+    with judge_of(release, ignore, pending_seconds=240) as judge:
+        baseline = Baseline(judge, judge.fill(without))
+        yield baseline
+        baseline.check("in the end")
+        expect_none(judge.finish(baseline.before, baseline.excuses), "when they continue")
 
 
 def expect_none(differences: list[Difference], when: str) -> None:

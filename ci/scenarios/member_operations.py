@@ -5,11 +5,13 @@ from __future__ import annotations
 import json
 import signal
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from .bed import command_result, merged, output, program
 from .chart_release import ChartRelease
 from .console import account, browsing, reached, screenshots, token
+from .judging import JUDGED_BROKERS, RABBITMQ_PLUGINS, UNREPLICATED, judged
 from .kubernetes import lives
 from .lanes import in_lanes
 from .load import Load
@@ -27,7 +29,7 @@ REDIS = "Redis 8.8"
 @scenario("member-operations", needs_power=True, alone=True)
 def member_operations(trial: Trial) -> None:
     """Each family switches over, rebuilds and restarts under load without a loss. One Job is killed, and one starts in Chromium."""
-    in_lanes(trial, "accept-members", (rocketmq, sentinel, cluster, rabbitmq))
+    in_lanes(trial, "accept-members", (rocketmq, sentinel, cluster, rocketmq4, rabbitmq))
 
 
 def attempt(release: ChartRelease, command: str, *words: str) -> subprocess.CompletedProcess[str]:
@@ -86,80 +88,98 @@ def sentinel(trial: Trial, namespace: str) -> None:
     """Also starts a switchover in Chromium, and lets self-healing perform a `kubectl rollout restart`."""
     release = RedisRelease(trial, namespace, REDIS, chart_name=SENTINEL)
     release.install()
-    load = RedisLoad(trial, release.target(), rate=500, keys=5_000)
-    refuse(release, "nowhere", "switchover", "--to", "nowhere")
-    first = next(pod for pod in release.pod_names() if pod not in masters(release))
-    act(release, "switchover", "--to", first)
-    trial.equal(masters(release), [first], "the master after the switchover")
-    rebuild(release, first)
+    with judged(release):
+        load = RedisLoad(trial, release.target(), rate=500, keys=5_000)
+        refuse(release, "nowhere", "switchover", "--to", "nowhere")
+        first = next(pod for pod in release.pod_names() if pod not in masters(release))
+        act(release, "switchover", "--to", first)
+        trial.equal(masters(release), [first], "the master after the switchover")
+        rebuild(release, first)
 
-    second = next(pod for pod in release.pod_names() if pod not in masters(release))
-    console = reached(trial, namespace)
-    account(trial, namespace, "editor", "edit")
-    with browsing(trial, "console-actions.mjs", f"http://{console.host}/", release.full_name, second, screenshots("actions")) as (_, tell):
-        tell(token(trial, namespace, "editor"))
-    trial.equal(masters(release), [second], "the master after the switchover from the console")
+        second = next(pod for pod in release.pod_names() if pod not in masters(release))
+        console = reached(trial, namespace)
+        account(trial, namespace, "editor", "edit")
+        with browsing(trial, "console-actions.mjs", f"http://{console.host}/", release.full_name, second, screenshots("actions")) as (_, tell):
+            tell(token(trial, namespace, "editor"))
+        trial.equal(masters(release), [second], "the master after the switchover from the console")
 
-    release.succeed("upgrade", {"selfHealing": {"enabled": True, "schedule": "* * * * *", "restarts": True}})
-    before, servers = lives(release.pods()), sorted(release.pod_names())
-    output([*release.bed.kubectl, "rollout", "restart", "-n", namespace, f"statefulset/{release.full_name}-server"])
-    until("self-healing has restarted the servers", lambda: replaced(release, before) == servers, 420, 3)
-    release.await_ready()
-    load.finish(failed=None, least_rate=0)
+        release.succeed("upgrade", {"selfHealing": {"enabled": True, "schedule": "* * * * *", "restarts": True}})
+        before, servers = lives(release.pods()), sorted(release.pod_names())
+        output([*release.bed.kubectl, "rollout", "restart", "-n", namespace, f"statefulset/{release.full_name}-server"])
+        until("self-healing has restarted the servers", lambda: replaced(release, before) == servers, 420, 3)
+        release.await_ready()
+        load.finish(failed=None, least_rate=0)
 
 
 def cluster(trial: Trial, namespace: str) -> None:
     """Also kills the Job of a switchover."""
     release = RedisRelease(trial, namespace, REDIS, chart_name=CLUSTER)
     release.install()
-    load = RedisLoad(trial, release.target(), rate=500, keys=5_000)
-    old = masters(release)
-    with ThreadPoolExecutor() as threads:
-        switchover = threads.submit(act, release, "switchover")
-        until("the plan is stored", lambda: "actions.plan" in release.journal() or switchover.done(), 120, 0.05)
-        [job] = pod_processes(release, "job-name", "midships-hook")
-        job.signal(signal.SIGKILL)
-        switchover.result()
-    trial.equal(sorted(masters(release) + old), sorted(release.pod_names()), "each shard has switched exactly once")
-    rebuild(release, masters(release)[0])
-    restart(release, masters(release)[1])
-    load.finish(failed=None, least_rate=0)
+    with judged(release):
+        load = RedisLoad(trial, release.target(), rate=500, keys=5_000)
+        old = masters(release)
+        with ThreadPoolExecutor() as threads:
+            switchover = threads.submit(act, release, "switchover")
+            until("the plan is stored", lambda: "actions.plan" in release.journal() or switchover.done(), 120, 0.05)
+            [job] = pod_processes(release, "job-name", "midships-hook")
+            job.signal(signal.SIGKILL)
+            switchover.result()
+        trial.equal(sorted(masters(release) + old), sorted(release.pod_names()), "each shard has switched exactly once")
+        rebuild(release, masters(release)[0])
+        restart(release, masters(release)[1])
+        load.finish(failed=None, least_rate=0)
 
 
 def rocketmq(trial: Trial, namespace: str) -> None:
-    """One group with controllers."""
-    release = Release(trial, namespace, "5.4.0", values=merged(ELECTED, {"brokers": {"groups": 1}}))
+    """One group with controllers, whose replica still has the deleted topics."""
+    release = Release(trial, namespace, "5.4.0", values=merged(ELECTED, JUDGED_BROKERS))
     release.install()
-    load = Load(release, watched=1)
-    first, second = sorted(release.broker_lives())
-    for pod in (first, second):
-        act(release, "switchover", "--to", pod)
-        settings = ["exec", "-n", namespace, pod, "-c", "broker", "--", "bash", "/scripts/remoting.bash", "127.0.0.1", "26", ""]
-        trial.check("\nbrokerId=0\n" in command_result([*release.bed.kubectl, *settings], errors="replace").stdout, f"{pod} is no master")
-    rebuild(release, second)
-    restart(release, first)
-    load.finish(send_errors=None)
+    with judged(release, without=["several files"]) as baseline:
+        load = Load(release, watched=1)
+        first, second = sorted(release.broker_lives())
+        for pod in (first, second):
+            act(release, "switchover", "--to", pod)
+            baseline.excuse_scheduled(time.time() - 30, time.time())
+            baseline.check(f"after the switchover to {pod}")
+            words = ["exec", "-n", namespace, pod, "-c", "broker", "--", "bash", "/scripts/remoting.bash", "127.0.0.1", "26", ""]
+            trial.check("\nbrokerId=0\n" in command_result([*release.bed.kubectl, *words], errors="replace").stdout, f"{pod} is no master")
+        baseline.excuse_scheduled(time.time(), time.time() + 45)
+        rebuild(release, second)
+        begun = time.time()
+        restart(release, first)
+        baseline.excuse_scheduled(begun, time.time())
+        load.finish(send_errors=None)
+
+
+def rocketmq4(trial: Trial, namespace: str) -> None:
+    """Without controllers, an idle master is rebuilt from a replica that still has the deleted topics."""
+    release = Release(trial, namespace, "4.9.7", values={"brokers": {"groups": 1}})
+    release.install()
+    with judged(release, without=["several files"]) as baseline:
+        rebuild(release, f"{release.full_name}-broker-0-master-0")
+        baseline.excuse_scheduled(time.time() - 90, time.time())
 
 
 def rabbitmq(trial: Trial, namespace: str) -> None:
     """Also refuses to discard a classic queue."""
     queues = [f"orders-{number}" for number in range(6)]
-    release = RabbitMQ(trial, namespace, values=declared(queues))
+    release = RabbitMQ(trial, namespace, values={**declared(queues), "plugins": RABBITMQ_PLUGINS})
     release.install()
-    load = release.load(queues)
-    refuse(release, "rebalance", "switchover")
-    release.api("queues/%2F/single", "PUT", {"durable": True, "node": release.node(2), "arguments": {"x-queue-type": "classic"}}, 2)
-    until("the classic queue is listed", lambda: "single" in json.dumps(release.api("queues")), 30)
-    refuse(release, "single", "rebuild", release.pod(2))
-    release.api("queues/%2F/single", "DELETE")
-    rebuild(release, release.pod(2))
-    restart(release, release.pod(1))
-    for command in ("drain", "revive"):
-        release.run(0, "rabbitmq-upgrade", command)
-    act(release, "rebalance")
-    until("every node leads a queue", lambda: len({queue.get("leader") for queue in release.api("queues")} - {None}) == 3, 60, 3)
-    load.await_progress()
-    load.verify()
+    with judged(release, queues, UNREPLICATED):
+        load = release.load(queues)
+        refuse(release, "rebalance", "switchover")
+        release.api("queues/%2F/single", "PUT", {"durable": True, "node": release.node(2), "arguments": {"x-queue-type": "classic"}}, 2)
+        until("the classic queue is listed", lambda: "single" in json.dumps(release.api("queues")), 30)
+        refuse(release, "single", "rebuild", release.pod(2))
+        release.api("queues/%2F/single", "DELETE")
+        rebuild(release, release.pod(2))
+        restart(release, release.pod(1))
+        for command in ("drain", "revive"):
+            release.run(0, "rabbitmq-upgrade", command)
+        act(release, "rebalance")
+        until("every node leads a queue", lambda: len({queue.get("leader") for queue in release.api("queues")} - {None}) == 3, 60, 3)
+        load.await_progress()
+        load.verify()
 
 
 @scenario("redis-resize")

@@ -7,6 +7,7 @@
 . /scripts/empty-master.sh
 . /scripts/epoch.sh
 . /scripts/orders.sh
+. /scripts/continuity.sh
 # As process 1, the shell would ignore the signal while it waits.
 trap 'exit 143' TERM
 require_data_node brokers
@@ -19,6 +20,8 @@ await_registration
 discard_marked_store
 mark_new_replica
 merge_seed
+prune_queues
+index_everything
 await_sound_files commit_log_fault
 : >/var/rocketmq/checking-queues
 await_sound_files queue_fault
@@ -123,6 +126,7 @@ fi
 
 : >/var/rocketmq/unlisted
 end_own_epoch
+watch_start "$configuration"
 mkdir -p /data/store/commitlog
 pause_retention
 touch /data/queues-checked || true

@@ -1,11 +1,18 @@
 # Has a broker rebuild its damaged consume queues from the commit log. Only an operator runs it, because messages of deleted topics can
-# return, and a queue whose messages have all expired restarts at offset 0. It deletes no file.
+# return, and a queue whose messages have all expired restarts at offset 0. It deletes no message or queue.
 # shellcheck shell=sh
 # shellcheck disable=SC1091
 set -eu
 . /scripts/store.sh
 . /scripts/damage.sh
 
+# A broker starts without a queue whose whole directory is gone, so it is running.
+if [ "${1:-}" = reindex ]; then
+  : >/data/index-everything
+  echo 'restarting the broker to index its whole commit log'
+  kill 1
+  exit 0
+fi
 if [ ! -e /var/rocketmq/checking-queues ]; then
   echo 'the broker is not waiting for a consume queue, so nothing was changed' >&2
   exit 1

@@ -68,6 +68,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/broker.sh" | trimSuffix "\n") "    ${1}" }}
   cli.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/cli.sh" | trimSuffix "\n") "    ${1}" }}
+  continuity.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/continuity.sh" | trimSuffix "\n") "    ${1}" }}
   controller.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/controller.sh" | trimSuffix "\n") "    ${1}" }}
   credentials.sh: |

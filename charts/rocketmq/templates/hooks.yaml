@@ -78,11 +78,9 @@ rules:
       {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
     verbs: [get]
   {{- end }}
-  {{- if and $.Values.brokers.enabled (not $.Values.controllers.enabled)
-      (or (int $.Values.brokers.replicasPerGroup) (not $.midships.isLive)
-        (lookup "apps/v1" "StatefulSet" $.Release.Namespace (print $name "-broker-0-replica-1"))) }}
-  # To copy a replica's files to a master that has lost its volume, and to compare them before either is deleted. WebSocket requests
-  # need both verbs.
+  {{- if and $.Values.brokers.enabled (or $.Values.controllers.enabled (int $.Values.brokers.replicasPerGroup)
+        (not $.midships.isLive) (lookup "apps/v1" "StatefulSet" $.Release.Namespace (print $name "-broker-0-replica-1"))) }}
+  # To copy files between the brokers of a group, and to compare them before one is deleted. WebSocket requests need both verbs.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
@@ -345,9 +343,8 @@ rules:
       {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
     verbs: [get]
   {{- end }}
-  {{- if and $.Values.brokers.enabled (not $.Values.controllers.enabled) (int $.Values.brokers.replicasPerGroup) }}
-  # To copy a replica's files to a master that has lost its volume, and to compare them before either is deleted. WebSocket requests
-  # need both verbs.
+  {{- if and $.Values.brokers.enabled (or $.Values.controllers.enabled (int $.Values.brokers.replicasPerGroup)) }}
+  # To copy files between the brokers of a group, and to compare them before one is deleted. WebSocket requests need both verbs.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:

@@ -88,6 +88,13 @@ pub enum MessageRequest {
         /// Whether it asks for the offset of the next message, instead of the first one's.
         is_end: bool,
     },
+    /// 32: when the first message of a queue was stored.
+    FirstStored {
+        /// The topic, which need not be configured.
+        topic: String,
+        /// The queue ID.
+        queue: u32,
+    },
 }
 
 /// The response to a [`MessageRequest`].
@@ -102,12 +109,16 @@ pub enum MessageReply {
     Stored,
     /// For `IsOrdered`.
     IsOrdered(bool),
+    /// For `FirstStored`: Unix milliseconds, or -1 if the queue has no message.
+    Time(i64),
 }
 
 impl fmt::Display for MessageRequest {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Pull { topic, .. } | Self::Bound { topic, .. } => {
+            Self::Pull { topic, .. }
+            | Self::Bound { topic, .. }
+            | Self::FirstStored { topic, .. } => {
                 write!(formatter, "reading topic `{topic}`")
             }
             Self::Query { topic, .. } | Self::Search { topic, .. } => {
@@ -214,6 +225,9 @@ impl MessageRequest {
                 if *is_end { 30 } else { 31 },
                 &[("topic", topic), ("queueId", queue)],
             ),
+            Self::FirstStored { topic, queue } => {
+                frame(32, &[("topic", topic), ("queueId", queue)])
+            }
             Self::View { log_offset } => frame(33, &[("offset", log_offset)]),
             Self::Search { topic, queue, time } => frame(
                 29,
@@ -262,6 +276,11 @@ impl MessageRequest {
                     .and_then(|text| text.parse::<i64>().ok());
                 offset.map(|offset| MessageReply::Offset(offset.try_into().unwrap_or(0)))
             }
+            (0, Self::FirstStored { .. }) => frame
+                .fields
+                .get("timestamp")
+                .and_then(|text| text.parse().ok())
+                .map(MessageReply::Time),
             (0, Self::Send(_) | Self::ResetOffset { .. }) => Some(MessageReply::Stored),
             (0, Self::IsOrdered { .. }) => Some(MessageReply::IsOrdered(
                 frame

@@ -30,6 +30,16 @@ pub trait Servers {
         Box::pin(async {})
     }
 
+    /// Compares what a pod's group keeps outside its log. The pod `is_leaving` if it is a master that is about to hand over.
+    fn compare_state<'a>(
+        &'a self,
+        _client: &'a Client,
+        _pod: &'a str,
+        _is_leaving: bool,
+    ) -> LocalBoxFuture<'a, ()> {
+        Box::pin(async {})
+    }
+
     /// Looks for data that only a pod has, where that takes too long for [`Self::observe`]. It precedes every decision on the pod's volume.
     fn inspect<'a>(&'a self, _client: &'a Client, _pod: &'a str) -> LocalBoxFuture<'a, ()> {
         Box::pin(async {})
@@ -61,16 +71,21 @@ pub struct Members {
     pub evicted: Vec<String>,
     /// What earlier Jobs have seen.
     pub in_sync: InSync,
+    /// Whether replicas count as repaired, as they will be when the request runs.
+    pub is_preview: bool,
 }
 
-/// The start time that each pod's server had when its whole group was last seen in sync.
+/// The [`unbroken_since`] of each pod when its whole group was last seen in sync.
 pub type InSync = BTreeMap<String, Moment>;
 
-/// Whether a member's server has run without a restart since then.
+/// Since when no restart can have taken data from a member.
+pub fn unbroken_since(member: &Member) -> Option<Moment> {
+    member.intact_since.or(member.ready_since)
+}
+
+/// Whether a member has kept all its data since its group was seen in sync.
 pub fn was_seen(in_sync: &InSync, member: &Member) -> bool {
-    member
-        .ready_since
-        .is_some_and(|start| in_sync.get(&member.pod) == Some(&start))
+    unbroken_since(member).is_some_and(|start| in_sync.get(&member.pod) == Some(&start))
 }
 
 fn moment(time: Option<&Time>) -> Option<Moment> {
@@ -164,6 +179,7 @@ impl Adapter for Members {
         self.servers.observe(&mut group).await?;
         for member in &mut group.members {
             member.was_seen_in_sync = was_seen(&self.in_sync, member);
+            member.mismatch.take_if(|_| self.is_preview);
         }
         // This comes last, to be as close as possible to the deletion of the PVC.
         for member in group

@@ -201,6 +201,16 @@ pub trait Release {
         Ok(())
     }
 
+    /// Repairs the replicas of these `masters`, where replication alone does not make them respond like their master.
+    fn align_replicas(
+        &self,
+        _access: &Access,
+        _masters: &[String],
+        _execution: &Execution<'_>,
+    ) -> Result<(), Failure> {
+        Ok(())
+    }
+
     /// Registers the servers with controllers that have lost their volumes.
     fn recover_controllers(
         &self,

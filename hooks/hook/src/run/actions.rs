@@ -1,7 +1,6 @@
 //! Runs a switchover, a rebuild or a write stop under the lease, in a journal section of its own.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 use std::rc::Rc;
 
 use midships_actions::ACTION_JOURNAL;
@@ -17,26 +16,32 @@ use serde_json::Value;
 
 use crate::engine::execution::Execution;
 use crate::engine::log_saver::LogSaver;
-use crate::engine::members::{InSync, Members, Servers, was_seen};
+use crate::engine::members::{InSync, Members, Servers, unbroken_since, was_seen};
 use crate::engine::world::RealWorld;
-use crate::input::arguments::job_name;
+use crate::families::registration::Release;
+use crate::input::arguments::{Access, job_name};
 use crate::kubernetes::connection::with_client;
 use crate::output::failure::Failure;
+use crate::output::log;
 
 /// The lease key with the [`InSync`] record.
 const IN_SYNC: &str = "inSync";
+/// The longest log that a Job with a short deadline reads for that record.
+const QUICK_COMPARISON: u64 = 4 << 30;
 
 /// The members of one release, as a Job operates on them.
 pub struct Actions<'a> {
     pub desired: &'a Desired<Value>,
     pub servers: Rc<dyn Servers>,
-    pub credentials: Option<&'a Path>,
+    pub release: &'a dyn Release,
+    pub access: &'a Access,
     pub execution: Execution<'a>,
 }
 
 impl Actions<'_> {
-    fn world(&self, request: &Request) -> Result<RealWorld<Members>, Failure> {
+    fn world(&self, request: &Request, is_preview: bool) -> Result<RealWorld<Members>, Failure> {
         let members = Members {
+            is_preview,
             cluster: self.desired.full_name.clone(),
             servers: self.servers.clone(),
             evicted: request
@@ -64,21 +69,84 @@ impl Actions<'_> {
         MemberOperation::new(request.clone(), self.servers.groups(), &job)
     }
 
-    /// Carries out a request.
-    pub fn run(&self, request: &Request) -> Result<(), Failure> {
-        let mut operation = self.operation(request);
-        if !request.claims().is_empty() {
-            operation = operation.during(with_client(&self.desired.namespace, async |client| {
-                let unfinished = unfinished(client, &self.desired.full_name, None).await?;
-                for (pod, _) in request.claims() {
-                    self.servers.compare(client, pod).await;
-                    self.servers.inspect(client, pod).await;
-                }
-                Ok(unfinished)
-            })?);
+    /// The pods of the masters whose place a request may give to a replica.
+    fn leaving(&self, request: &Request) -> Result<Vec<String>, Failure> {
+        let is_claimed = |pod: &String| request.claims().iter().any(|(named, _)| *named == pod);
+        let is_leaving = |group: &Group, master: &String| match (request, group.kind) {
+            (Request::Switchover(None) | Request::Stop, Kind::Elected) => true,
+            (Request::Switchover(Some(to)), Kind::Elected) => {
+                to != master && group.member(to).is_some()
+            }
+            // In the other kinds, the log holds everything.
+            (_, kind) => matches!(kind, Kind::Elected | Kind::Fixed) && is_claimed(master),
+        };
+        let find = |groups: Vec<Group>, role| -> Vec<String> {
+            let members = groups.iter().flat_map(|group| {
+                group
+                    .members
+                    .iter()
+                    .filter(|it| it.role == role && is_leaving(group, &it.pod))
+            });
+            members.map(|member| member.pod.clone()).collect()
+        };
+        let candidates = find(self.servers.groups(), Role::Unknown);
+        if candidates.is_empty() {
+            return Ok(candidates);
         }
-        let mut world = self.world(request)?;
-        world.log_saver = Some(LogSaver::new(&self.desired.full_name, self.credentials));
+        Ok(find(
+            self.observe(&candidates.iter().map(String::as_str).collect::<Vec<_>>())?,
+            Role::Master,
+        ))
+    }
+
+    /// Carries out a request, after the repairs and comparisons that it depends on.
+    pub fn run(&self, request: &Request) -> Result<(), Failure> {
+        let (namespace, claims) = (&self.desired.namespace, request.claims());
+        let open_plan = if claims.is_empty() {
+            None
+        } else {
+            with_client(namespace, async |client| {
+                unfinished(client, &self.desired.full_name, None).await
+            })?
+        };
+        let leaving = self.leaving(request)?;
+        // The operation itself refuses a replica that could not be repaired, unless the user accepts that.
+        if !leaving.is_empty()
+            && open_plan.is_none()
+            && let Err(failure) =
+                self.release
+                    .align_replicas(self.access, &leaving, &self.execution)
+        {
+            let Some(problem) = failure.problem() else {
+                return Err(failure);
+            };
+            log::note(&format!("WARNING: {}", log::told(problem)));
+        }
+        with_client(namespace, async |client| {
+            for (pod, _) in &claims {
+                self.servers.compare(client, pod).await;
+                self.servers.inspect(client, pod).await;
+            }
+            for pod in claims
+                .iter()
+                .map(|(pod, _)| *pod)
+                .chain(&leaving)
+                .collect::<BTreeSet<_>>()
+            {
+                self.servers
+                    .compare_state(client, pod, leaving.contains(pod))
+                    .await;
+            }
+            Ok(())
+        })?;
+        let (operation, mut world) = (
+            self.operation(request).during(open_plan),
+            self.world(request, false)?,
+        );
+        world.log_saver = Some(LogSaver::new(
+            &self.desired.full_name,
+            self.access.credentials.as_deref(),
+        ));
         self.execution.supervise(world, |world, identity| {
             runner::run(world, &operation, identity)
         })
@@ -92,7 +160,7 @@ impl Actions<'_> {
                 Ok(())
             })?;
         }
-        let mut world = self.world(request)?;
+        let mut world = self.world(request, true)?;
         world.glance();
         runner::plan_once(&mut world, &self.operation(request))
             .map_err(|interrupted| Failure::Crash(interrupted.why))
@@ -101,7 +169,7 @@ impl Actions<'_> {
     /// Reopens the masters that a request has left fenced, and abandons the plan of an interrupted replacement of volumes, which a
     /// later upgrade makes again. A release whose journal has no request needs no query.
     pub fn reopen(&self) -> Result<(), Failure> {
-        let stored = self.world(&Request::Reopen)?.read_journal().ok();
+        let stored = self.world(&Request::Reopen, false)?.read_journal().ok();
         let Some(stored) = stored.filter(|stored| !stored.data.is_empty()) else {
             return Ok(());
         };
@@ -120,6 +188,7 @@ impl Actions<'_> {
     pub fn compare(&self, pod: &str) -> Result<(), Failure> {
         with_client(&self.desired.namespace, async |client| {
             self.servers.compare(client, pod).await;
+            self.servers.compare_state(client, pod, false).await;
             Ok(())
         })
     }
@@ -130,7 +199,7 @@ impl Actions<'_> {
         groups.retain(|group| pods.iter().any(|pod| group.member(pod).is_some()));
         let names: Vec<_> = groups.into_iter().map(|group| group.name).collect();
         let observed = self
-            .world(&Request::Reopen)?
+            .world(&Request::Reopen, false)?
             .ask(&names)
             .map_err(|interrupted| Failure::Crash(interrupted.why))?;
         Ok(observed.into_iter().flatten().collect())
@@ -174,18 +243,51 @@ impl Actions<'_> {
             .unwrap_or_default()
     }
 
+    /// Compares the logs of a group with fixed roles, unless its master has provably lost nothing since the `old` record.
+    fn compare_after_restart(
+        &self,
+        group: &Group,
+        old: &InSync,
+        is_thorough: bool,
+    ) -> Result<(), Failure> {
+        let Some(pod) = group
+            .members
+            .iter()
+            .find(|it| !it.has_kept_writes)
+            .map(|it| &it.pod)
+        else {
+            return Ok(());
+        };
+        with_client(&self.desired.namespace, async |client| {
+            self.servers.inspect(client, pod).await;
+            let mut group = group.clone();
+            let is_whole = group.members.iter().all(|it| it.is_ready)
+                && self.servers.observe(&mut group).await.is_ok();
+            let master = group
+                .members
+                .iter()
+                .find(|it| is_whole && it.role == Role::Master);
+            if let Some(master) = master.filter(|it| {
+                !was_seen(old, it) && (is_thorough || it.log_bytes <= QUICK_COMPARISON)
+            }) {
+                self.servers.compare(client, &master.pod).await;
+            }
+            Ok(())
+        })
+    }
+
     /// Records the groups that are in sync. If a replica is lost later, this proves that it had nothing which a restart has taken from
     /// its master. Only groups with a server that has started since the last record are queried.
-    pub fn record_in_sync(&self) -> Result<(), Failure> {
+    pub fn record_in_sync(&self, is_thorough: bool) -> Result<(), Failure> {
         let mut groups = self.servers.groups();
-        // In these, being connected does not show that a member has the master's data.
-        groups.retain(|group| {
-            group.members.len() > 1 && ![Kind::Fixed, Kind::Voters].contains(&group.kind)
-        });
+        groups.retain(|group| group.members.len() > 1 && group.kind != Kind::Voters);
         let Some(tenure) = self.execution.tenure.filter(|_| !groups.is_empty()) else {
             return Ok(());
         };
         let (groups, old) = (self.objects(groups)?, self.in_sync());
+        for group in groups.iter().filter(|group| group.kind == Kind::Fixed) {
+            self.compare_after_restart(group, &old, is_thorough)?;
+        }
         let members = || groups.iter().flat_map(|group| &group.members);
         let started = members().filter(|member| member.is_ready && !was_seen(&old, member));
         let observed = self.observe(
@@ -200,7 +302,7 @@ impl Actions<'_> {
             .filter(Group::is_in_sync)
             .flat_map(|group| group.members)
         {
-            new.extend(member.ready_since.map(|start| (member.pod, start)));
+            new.extend(unbroken_since(&member).map(|start| (member.pod, start)));
         }
         if new != old {
             tenure.leave_mark(IN_SYNC, &serde_json::json!(new).to_string());

@@ -448,7 +448,8 @@ impl<'a> Run<'a> {
             servers: self
                 .release
                 .members(self.access, self.file.rendering.is_stopped())?,
-            credentials: self.access.credentials.as_deref(),
+            release: &*self.release,
+            access: self.access,
             execution,
         }))
     }
@@ -773,11 +774,11 @@ fn await_components(run: &Run<'_>) -> Result<(), Failure> {
 
 /// Without the record, a later rebuild only asks for consent, so a failure does not fail the run.
 fn record_in_sync(run: &Run<'_>) {
-    #[allow(
-        clippy::redundant_closure_for_method_calls,
-        reason = "the method is not general over the lifetime"
-    )]
-    if run.act(|actions| actions.record_in_sync()).is_err() {
+    let is_thorough = run.requested.action.is_some();
+    if run
+        .act(|actions| actions.record_in_sync(is_thorough))
+        .is_err()
+    {
         log::note("WARNING: cannot record which replicas are in sync; `reconcile` tries again");
     }
 }

@@ -74,10 +74,22 @@ pub struct Member {
     pub sole_copies: Vec<String>,
     /// Describes the data on its volume that no replication covers and that cannot be drained, if there is any.
     pub unreplicated: Option<String>,
+    /// Describes how this replica would respond differently from its master, although their logs are equal.
+    pub mismatch: Option<String>,
+    /// Describes what this replica has, outside its log, that its master has lost.
+    pub surplus: Option<String>,
+    /// Describes the metadata of its fenced master that this replica has not fetched yet.
+    pub backlog: Option<String>,
+    /// Whether this replica needs an [`Order::Prefer`] to get the consumer offsets of its fenced master.
+    pub lacks_offsets: bool,
+    /// If its server keeps such evidence: since when all its restarts have followed a clean stop and kept its whole log.
+    pub intact_since: Option<Moment>,
     /// Whether it responds and has no data, whatever its offset.
     pub is_empty: bool,
     /// Where its log starts, or 0 if it has everything that is still retained.
     pub log_start: u64,
+    /// The size of its log, if a comparison has to read all of it.
+    pub log_bytes: u64,
     /// How its log relates to that of the master, or without one, to that of the most advanced other member.
     pub lineage: Lineage,
     /// Whether it is a master that acknowledges a write only after a replica has it.
@@ -88,7 +100,7 @@ pub struct Member {
     pub ready_since: Option<Moment>,
     /// Whether no restart can have taken an acknowledged write from it: it has started only once on its volume, or flushes each write.
     pub has_kept_writes: bool,
-    /// Whether a Job has seen its whole group in sync since its server was started.
+    /// Whether a Job has seen its whole group in sync since its server was started, or since `intact_since`.
     pub was_seen_in_sync: bool,
     /// Since when the pod has not been ready. That is unknown for a pod that has replaced another one, and has never been ready.
     pub down_since: Option<Moment>,
@@ -146,8 +158,11 @@ impl Group {
     pub fn is_in_sync(&self) -> bool {
         let master = self.master().ok();
         self.members.iter().all(|member| {
+            // Nothing resets a replica with a fixed role that is ahead.
+            let is_ahead =
+                self.kind == Kind::Fixed && member.offset > master.and_then(|it| it.offset);
             (member.is_ready && master == Some(member))
-                || (member.follows() && member.lineage == Lineage::Shared)
+                || (member.follows() && member.lineage == Lineage::Shared && !is_ahead)
         })
     }
 
@@ -173,7 +188,7 @@ impl Group {
     pub(crate) fn successor(&self) -> Result<&Member, String> {
         let followers = self.members.iter().filter(|member| member.follows());
         followers
-            .max_by_key(|member| member.offset)
+            .max_by_key(|member| (member.mismatch.is_none(), member.offset))
             .ok_or_else(|| format!("{} has no ready replica in sync", self.name))
     }
 }
@@ -189,6 +204,13 @@ impl Member {
         self.is_durable() && self.role == Role::Replica { is_in_sync: true }
     }
 
+    /// Why clients would notice if it became the master.
+    pub(crate) fn unfit(&self) -> Option<String> {
+        self.mismatch
+            .as_ref()
+            .map(|text| format!("replica {} {text}", self.pod))
+    }
+
     /// The part of the log that it holds.
     pub(crate) fn extent(&self) -> Extent {
         let end = self.offset.filter(|_| !self.is_empty);
@@ -199,7 +221,7 @@ impl Member {
 /// What a server is asked to do. Each is harmless when repeated or late.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Order {
-    /// Become the monitors' first choice.
+    /// Become the monitors' first choice. Without monitors, take over the master's consumer offsets.
     Prefer,
     /// Reject writes. The time bounds how long sends are blocked if no release follows. A replica withdraws from failovers instead, until
     /// it restarts.

@@ -103,12 +103,17 @@ impl MemberOperation {
 
     fn switchover(group: &Group, to: Option<&String>) -> Result<Vec<Goal>, String> {
         let master = group.master()?;
+        let switch = |target: &Member| {
+            target
+                .unfit()
+                .map_or_else(|| Ok(vec![Goal::switch(&master.pod, &target.pod)]), Err)
+        };
         let Some(to) = to else {
-            return Ok(vec![Goal::switch(&master.pod, &group.successor()?.pod)]);
+            return switch(group.successor()?);
         };
         if master.pod != *to {
             return match group.member(to) {
-                Some(target) if target.follows() => Ok(vec![Goal::switch(&master.pod, to)]),
+                Some(target) if target.follows() => switch(target),
                 Some(target) if target.is_claim_deleted => {
                     Err(format!("the PVC of pod {to} is being deleted"))
                 }
@@ -172,7 +177,11 @@ impl MemberOperation {
             && member.role == Role::Master
             && group.kind.has_switchover()
         {
-            goals.push(Goal::switch(&member.pod, &successor.pod));
+            goals.push(Goal::MasterSwitched {
+                from: member.pod.clone(),
+                to: successor.pod.clone(),
+                accepts_loss,
+            });
         }
         goals.push(Goal::VolumeDiscarded {
             pod: member.pod.clone(),
@@ -189,7 +198,7 @@ impl MemberOperation {
                 Hindrance::Lasting(Problem::new(
                     "switchover",
                     why,
-                    "choose a replica that `topology` shows in sync, or repair one first",
+                    "choose a replica that `topology` shows in sync, or repair one first as `doctor` advises",
                 ))
             }),
             Request::Discard(..) | Request::DiscardAll { .. } => {

@@ -5,7 +5,7 @@ use midships_engine::step::Moment;
 
 use crate::group::{Command, Group, Kind, Member, Order, Role};
 use crate::redundancy::{self, Objection};
-use crate::switchover::{Next, hand_over, reopenings};
+use crate::switchover::{Next, reopenings, serve_meanwhile, stop_writes};
 
 /// Why a member's volume cannot be discarded, apart from its eviction.
 pub(crate) fn check(
@@ -61,22 +61,18 @@ pub(crate) fn next(
         .err()
         .map(|objection| objection.why);
     if let Some(why) = obstacle.or_else(|| member.eviction_refusal.clone()) {
-        // The obstacle may last, so the group serves while the step waits.
         let commands: Vec<_> = reopenings(group)
             .into_iter()
             .chain(exclusion(group, member))
             .collect();
-        return Ok(if commands.is_empty() {
-            Next::Wait(why)
-        } else {
-            Next::Act(commands, why)
-        });
+        return Ok(serve_meanwhile(commands, why));
     }
     if member.role == Role::Master {
         if group.kind != Kind::Fixed {
             return Err(format!("pod {pod} has become the master again"));
         }
-        match hand_over(member, group.successor()?, now) {
+        // The restore may choose any replica that has the whole log.
+        match stop_writes(group, now)? {
             Next::Done => {}
             next => return Ok(next),
         }

@@ -161,6 +161,23 @@ fn check_master(group: &Group, master: &Member) -> Result<(), Objection> {
             _ => "run the rebuild again when no pod is restarting",
         };
         Objection::new(risk.against(&successor.pod), remedy).acceptable_if(risk == Risk::Older)
+    })?;
+    let mut heirs = group
+        .others(master)
+        .filter(|it| group.kind == Kind::Fixed || it.pod == successor.pod);
+    if let Some(why) = heirs.find_map(Member::unfit) {
+        return Err(Objection::new(
+            why,
+            "repair that replica if `doctor` reports it, then try again",
+        )
+        .acceptable_if(true));
+    }
+    master.unreplicated.as_ref().map_or(Ok(()), |data| {
+        Err(Objection::new(
+            format!("only its volume has {data}"),
+            "turn that off first, and on again afterwards",
+        )
+        .acceptable_if(true))
     })
 }
 
@@ -181,7 +198,14 @@ fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), 
         } else {
             "copy what you need from this pod first"
         };
-        return compare(member, master, remedy);
+        compare(member, master, remedy)?;
+        return member.surplus.as_ref().map_or(Ok(()), |text| {
+            Err(Objection::new(
+                format!("it {text}"),
+                "run `doctor`, which shows how to keep that",
+            )
+            .acceptable_if(true))
+        });
     }
     check_silent(group, member, master)
 }
@@ -190,8 +214,11 @@ fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), 
 fn check_silent(group: &Group, member: &Member, holder: &Member) -> Result<(), Objection> {
     let is_intact =
         holder.has_kept_writes && holder.volume_created <= member.volume_created + CREATED_TOGETHER;
+    let is_newer = holder
+        .intact_since
+        .is_some_and(|since| since + RECONNECTION < member.volume_created);
     let may_be_ahead = match (group.kind, member.down_since) {
-        _ if is_intact || holder.was_seen_in_sync => false,
+        _ if is_intact || is_newer || holder.was_seen_in_sync => false,
         // Nothing resets a replica with a fixed role, and a replaced pod may have been down since before the restart.
         (Kind::Fixed, _) | (_, None) => true,
         // Otherwise a member is reset to the holder when it connects.

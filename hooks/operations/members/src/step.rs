@@ -20,6 +20,8 @@ pub(crate) enum Goal {
     MasterSwitched {
         from: String,
         to: String,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        accepts_loss: bool,
     },
     /// `claim` is the UID of the PVC that the user has asked to discard.
     VolumeDiscarded {
@@ -40,6 +42,7 @@ impl Goal {
         Self::MasterSwitched {
             from: from.to_owned(),
             to: to.to_owned(),
+            accepts_loss: false,
         }
     }
 }
@@ -69,7 +72,11 @@ impl MemberStep {
                 .ok_or_else(|| format!("pod {pod} is not in the values"))
         };
         match &self.goal {
-            Goal::MasterSwitched { from, to } => switchover::next(group, from, to, seen.now),
+            Goal::MasterSwitched {
+                from,
+                to,
+                accepts_loss,
+            } => switchover::next(group, (from, to), *accepts_loss, seen.now),
             Goal::VolumeDiscarded {
                 pod,
                 claim,

@@ -22,6 +22,15 @@ fn order(member: &Member, order: Order, why: String) -> Next {
     Next::Act(vec![Command::Server(member.pod.clone(), order)], why)
 }
 
+/// Waits for an obstacle that may last, after the `commands` that let the group serve meanwhile.
+pub(crate) fn serve_meanwhile(commands: Vec<Command>, why: String) -> Next {
+    if commands.is_empty() {
+        Next::Wait(why)
+    } else {
+        Next::Act(commands, why)
+    }
+}
+
 /// The commands that undo every fence and preference.
 pub(crate) fn releases(group: &Group) -> Vec<Command> {
     let changed = group
@@ -44,8 +53,27 @@ pub(crate) fn reopenings(group: &Group) -> Vec<Command> {
     }
 }
 
-/// Closes a master, and is done when the replica has all its data.
-pub(crate) fn hand_over(master: &Member, replica: &Member, now: Moment) -> Next {
+/// The next move toward a replica that has everything of its closed master, unless it has.
+fn catch_up(master: &Member, replica: &Member) -> Option<Next> {
+    let pod = &replica.pod;
+    if master.offset.is_none() || replica.offset < master.offset {
+        return Some(Next::Wait(format!("pod {pod} is catching up")));
+    }
+    if let Some(backlog) = &replica.backlog {
+        return Some(Next::Wait(format!("pod {pod} {backlog}")));
+    }
+    // Consumers keep committing, so their offsets come last.
+    replica.lacks_offsets.then(|| {
+        order(
+            replica,
+            Order::Prefer,
+            format!("copying the consumer offsets to pod {pod}"),
+        )
+    })
+}
+
+/// Closes a master, and is done when the replicas have all its data and metadata.
+fn hand_over(master: &Member, replicas: &[&Member], now: Moment) -> Next {
     match master
         .fenced_until
         .filter(|until| *until >= now + FENCE_LEFT)
@@ -58,24 +86,33 @@ pub(crate) fn hand_over(master: &Member, replica: &Member, now: Moment) -> Next 
         Some(until) if now + FENCE < until + IN_FLIGHT => {
             Next::Wait(format!("pod {} is finishing in-flight writes", master.pod))
         }
-        Some(_) if master.offset.is_none() || replica.offset < master.offset => {
-            Next::Wait(format!("pod {} is catching up", replica.pod))
-        }
-        Some(_) => Next::Done,
+        Some(_) => replicas
+            .iter()
+            .find_map(|replica| catch_up(master, replica))
+            .unwrap_or(Next::Done),
     }
 }
 
 /// Closes the master, and is done when every replica in sync has all its data.
 pub(crate) fn stop_writes(group: &Group, now: Moment) -> Result<Next, String> {
-    let followers = group.members.iter().filter(|member| member.follows());
-    let last = followers
-        .min_by_key(|member| member.offset)
-        .ok_or("no replica is in sync")?;
-    Ok(hand_over(group.master()?, last, now))
+    let followers: Vec<_> = group
+        .members
+        .iter()
+        .filter(|member| member.follows())
+        .collect();
+    if followers.is_empty() {
+        return Err("no replica is in sync".to_owned());
+    }
+    Ok(hand_over(group.master()?, &followers, now))
 }
 
 /// The next move toward `to` being the master, with `from` as its replica.
-pub(crate) fn next(group: &Group, from: &str, to: &str, now: Moment) -> Result<Next, String> {
+pub(crate) fn next(
+    group: &Group,
+    (from, to): (&str, &str),
+    accepts_loss: bool,
+    now: Moment,
+) -> Result<Next, String> {
     let master = group.master()?;
     if master.pod == to {
         return Ok(finish(group, master, from));
@@ -84,6 +121,9 @@ pub(crate) fn next(group: &Group, from: &str, to: &str, now: Moment) -> Result<N
         .member(to)
         .filter(|member| member.follows())
         .ok_or_else(|| format!("pod {to} is not a ready replica in sync"))?;
+    if let Some(why) = target.unfit().filter(|_| !accepts_loss) {
+        return Ok(serve_meanwhile(reopenings(group), why));
+    }
     let prepared = match group.kind {
         Kind::Monitored if group.announced.as_ref() != Some(&master.pod) => {
             Next::Wait("the Sentinels do not agree on the master".to_owned())
@@ -96,7 +136,7 @@ pub(crate) fn next(group: &Group, from: &str, to: &str, now: Moment) -> Result<N
         Kind::Monitored if !target.is_favorite => Next::Wait(format!(
             "the Sentinels have not seen the new priority of pod {to}"
         )),
-        Kind::Elected => hand_over(master, target, now),
+        Kind::Elected => hand_over(master, &[target], now),
         _ => Next::Done,
     };
     Ok(match prepared {

@@ -40,7 +40,7 @@ fn pieces(files: &BTreeSet<u64>, from: u64, to: u64) -> Vec<(u64, u64, u64)> {
     pieces
 }
 
-async fn run(client: &Client, pod: &str, words: &[&str]) -> Result<String> {
+pub(crate) async fn run(client: &Client, pod: &str, words: &[&str]) -> Result<String> {
     let command: Vec<_> = words.iter().map(|word| (*word).to_owned()).collect();
     let output = client.exec(pod, "broker", &command, TIMEOUT).await?;
     output.complaint().map_or(Ok(output.stdout), |why| {

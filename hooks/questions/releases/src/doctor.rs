@@ -32,6 +32,7 @@ mod rocketmq;
 mod rocketmq_drift;
 mod rocketmq_elections;
 mod rocketmq_offsets;
+mod rocketmq_replicas;
 mod rocketmq_routes;
 mod rocketmq_survey;
 mod rollout;
@@ -62,6 +63,8 @@ use crate::{families, long_stop};
 
 /// How long the servers may take. A RabbitMQ node responds only after its calls to a dead peer have timed out.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(16);
+/// Comparing RocketMQ brokers takes a request for each queue.
+const COMPARISON_TIMEOUT: Duration = Duration::from_secs(45);
 
 /// The name of the check that compares the servers with the values.
 const SETTINGS: &str = "server settings";
@@ -286,6 +289,19 @@ async fn examine_rocketmq(
         }
         rocketmq_elections::examine(seen, &survey, found);
         rocketmq_routes::examine(seen, &survey, found);
+        let client = api.client(&seen.desired.namespace);
+        let masters = survey.masters().filter(|_| is_thorough);
+        let groups = masters.map(|master| {
+            within(
+                COMPARISON_TIMEOUT,
+                rocketmq_replicas::query(access, client.as_ref(), &survey, master),
+            )
+        });
+        for copies in futures::future::join_all(groups).await {
+            if let Some(copies) = found.known(rocketmq_replicas::SUBJECT, copies) {
+                rocketmq_replicas::examine(seen, copies, found);
+            }
+        }
     }
     let (groups, stuck) = found.known("consumers", consumers).unwrap_or_default();
     rocketmq::examine_consumers(seen, &groups, &stuck, found);
@@ -333,8 +349,12 @@ async fn examine_rabbitmq(
 }
 
 async fn bounded<T>(query: impl Future<Output = Result<T>>) -> Result<T> {
-    let late = |_| Refusal::unusable(format!("no response within {} s", SERVER_TIMEOUT.as_secs()));
-    tokio::time::timeout(SERVER_TIMEOUT, Box::pin(query))
+    within(SERVER_TIMEOUT, query).await
+}
+
+async fn within<T>(limit: Duration, query: impl Future<Output = Result<T>>) -> Result<T> {
+    let late = |_| Refusal::unusable(format!("no response within {} s", limit.as_secs()));
+    tokio::time::timeout(limit, Box::pin(query))
         .await
         .map_err(late)?
 }

@@ -27,6 +27,7 @@ mod partial;
 mod places;
 pub mod recorder;
 pub mod releases;
+pub mod replicas;
 pub mod scheduled;
 pub mod servers;
 pub mod summaries;

@@ -44,6 +44,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/asking.sh",
         "scripts/broker.sh",
         "scripts/cli.sh",
+        "scripts/continuity.sh",
         "scripts/controller.sh",
         "scripts/credentials.sh",
         "scripts/damage.sh",

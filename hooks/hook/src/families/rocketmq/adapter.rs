@@ -7,8 +7,11 @@ use midships_client_kubernetes as kubernetes;
 use midships_client_rocketmq as client;
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
+use midships_operations_rocketmq::copies::comparison::Comparison;
+use midships_operations_rocketmq::view::ID_SETTING;
 use midships_operations_rocketmq::{Answer, Broker, Command, Desired, Query};
 use midships_questions_releases::commit_log::CommitLog;
+use midships_questions_releases::replicas::{self, Peer};
 
 use crate::engine::adapter::{self, Adapter, CallFault as _};
 use crate::engine::log_saver::pods_removed_by;
@@ -24,6 +27,7 @@ pub fn addresses(desired: &Desired) -> Vec<String> {
 pub struct Rocketmq {
     client: Arc<client::Client>,
     credentials: Option<client::Credentials>,
+    encryption: Option<client::Encryption>,
 }
 
 impl Rocketmq {
@@ -36,10 +40,77 @@ impl Rocketmq {
             client: Arc::new(
                 client::Client::new(client::Timeouts::default())
                     .signing_with(credentials.clone())
-                    .encrypting_with(encryption),
+                    .encrypting_with(encryption.clone()),
             ),
             credentials,
+            encryption,
         }
+    }
+
+    /// The same servers through connections that stay open, for a request per queue.
+    pub fn pooled(&self) -> Self {
+        let client = client::Client::reusing_connections(client::Timeouts::default())
+            .signing_with(self.credentials.clone())
+            .encrypting_with(self.encryption.clone());
+        Self {
+            client: Arc::new(client),
+            ..self.clone()
+        }
+    }
+
+    /// A broker, for a comparison.
+    pub fn peer<'a>(&'a self, broker: &'a Broker) -> Peer<'a> {
+        Peer::new(&self.client, &broker.address, &broker.pod)
+    }
+
+    /// Compares a replica's queues and metadata with its master's. Pairs take turns, which bounds the Job's memory.
+    pub async fn compare(
+        &self,
+        kubernetes: &kubernetes::Client,
+        replica: &Broker,
+        master: &Broker,
+    ) -> Result<Comparison, Unanswered> {
+        static TURN: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+        let (_turn, servers) = (TURN.lock().await, self.pooled());
+        let compared = Box::pin(replicas::compare(
+            Some(kubernetes),
+            servers.peer(replica),
+            servers.peer(master),
+        ))
+        .await;
+        compared.map_err(|refusal| Unanswered {
+            object: format!("pod {}", replica.pod),
+            why: format!("cannot be compared with its master: {refusal}"),
+        })
+    }
+
+    /// Whether a broker acts as a master.
+    pub async fn is_master(&self, broker: &Broker) -> Result<bool, Unanswered> {
+        match self
+            .call(broker, client::Request::BrokerConfiguration)
+            .await?
+        {
+            client::Reply::Configuration(settings) => {
+                Ok(settings.get(ID_SETTING).is_some_and(|id| id == "0"))
+            }
+            _ => Err(Unanswered {
+                object: format!("pod {}", broker.pod),
+                why: "it did not report its configuration".to_owned(),
+            }),
+        }
+    }
+
+    /// The master among the `brokers` of a group.
+    pub async fn master<'a>(&self, brokers: &'a [Broker], group: &str) -> Option<&'a Broker> {
+        for broker in brokers {
+            if broker.name == group
+                && (broker.is_master()
+                    || (broker.id.is_none() && self.is_master(broker).await == Ok(true)))
+            {
+                return Some(broker);
+            }
+        }
+        None
     }
 
     /// With what is signed.

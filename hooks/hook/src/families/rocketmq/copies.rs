@@ -8,6 +8,7 @@ use midships_client_kubernetes::{Answer, Client, Query};
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::Problem;
 use midships_model::rocketmq::Values;
+use midships_operations_rocketmq::copies::comparison::Mismatch;
 use midships_operations_rocketmq::{Broker, Desired};
 use midships_operations_workloads::discard::{self, Extent, Lineage, Risk};
 use midships_questions_releases::commit_log::{self, CommitLog};
@@ -125,13 +126,31 @@ impl Copies {
         Some(checked)
     }
 
+    /// Describes what a replica has and its master lacks. The operation deals with brokers that do not respond.
+    async fn only_on(&self, client: &Client, replica: &Broker, master: &Broker) -> Option<String> {
+        // The Role of a revision without replicas may lack `pods/exec`, and a rollback to it must remain possible.
+        if master.is_master()
+            && let Err(risk @ (Risk::Diverged | Risk::Older)) =
+                self.compare(client, replica, master).await?
+        {
+            return Some(risk.against(&master.pod));
+        }
+        self.servers.commit_log(replica).await.ok()?;
+        let compared = self.servers.compare(client, replica, master).await;
+        let text = compared.map_or_else(
+            |fault| Some(fault.why),
+            |found| found.describe(Mismatch::Surplus),
+        )?;
+        Some(format!("it {text}"))
+    }
+
     /// Refuses a scale-in that removes a replica with messages of its own. The operation then checks the offsets until the apply.
     pub async fn check_removed_replicas(
         &self,
         client: &Client,
         desired: &Desired,
     ) -> Result<(), Failure> {
-        if desired.is_elected() || desired.drain.discard_unread {
+        if desired.drain.discard_unread {
             return Ok(());
         }
         let Answer::StatefulSets(sets) = client
@@ -148,21 +167,20 @@ impl Copies {
             .collect();
         for replica in brokers
             .iter()
-            .filter(|broker| broker.id > Some(0) && !desired.has_broker_set(broker.stateful_set()))
+            .filter(|broker| !desired.has_broker_set(broker.stateful_set()))
         {
-            let Some(master) = brokers
-                .iter()
-                .find(|master| master.is_master() && master.name == replica.name)
+            let Some(master) = self
+                .servers
+                .master(&brokers, &replica.name)
+                .await
+                .filter(|it| *it != replica)
             else {
                 continue;
             };
-            // The Role of a revision without replicas may lack `pods/exec`, and a rollback to it must remain possible.
-            if let Some(Err(risk @ (Risk::Diverged | Risk::Older))) =
-                self.compare(client, replica, master).await
-            {
+            if let Some(why) = self.only_on(client, replica, master).await {
                 return Err(Problem::new(
                     format!("broker {}", replica.pod),
-                    risk.against(&master.pod),
+                    why,
                     format!("copy what you need from it, then {Upgrade} with `brokers.discardUnreadMessages: true` to remove it"),
                 )
                 .into());

@@ -1,6 +1,7 @@
 //! Describes the broker groups, controllers and name servers as groups, and carries out the brokers' switchovers.
 
-use std::collections::BTreeSet;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::{LocalBoxFuture, join_all};
 use midships_client_kubernetes as kubernetes;
@@ -16,6 +17,8 @@ use midships_questions_releases::commit_log::CommitLog;
 
 use super::adapter::Rocketmq;
 use super::copies::Copies;
+use super::handover::Handovers;
+use super::store::files::Files;
 use crate::engine::members::{Servers, declined};
 
 const FLUSH_SETTING: &str = "flushDiskType";
@@ -27,6 +30,9 @@ pub struct RocketmqMembers {
     pub desired: Desired,
     pub servers: Rocketmq,
     pub copies: Copies,
+    pub handovers: Handovers,
+    /// The output of `intact-since` for each master, by its pod and its start time.
+    pub intact_since: RefCell<BTreeMap<(String, u64), String>>,
     /// Whether a fence must end by itself, because no Job follows if the apply that stops the brokers never comes.
     pub is_stopping: bool,
 }
@@ -69,9 +75,22 @@ impl RocketmqMembers {
         };
         let log = CommitLog::of(&runtime)?;
         (member.offset, member.log_start) = (Some(log.end), self.copies.extent(&log).start);
+        member.log_bytes = log.end.saturating_sub(log.start);
         member.has_kept_writes |= settings
             .get(FLUSH_SETTING)
             .is_some_and(|it| it == "SYNC_FLUSH");
+        if let Some(line) = self
+            .intact_since
+            .borrow()
+            .get(&(member.pod.clone(), log.boot))
+        {
+            let seconds = line
+                .split(' ')
+                .next()
+                .and_then(|word| word.parse::<u64>().ok());
+            member.intact_since = seconds.map(|it| it.saturating_mul(1000));
+            member.has_kept_writes |= line.ends_with(" first");
+        }
         if election.is_some() {
             // A broker that follows the controllers truncates its log to the elected master's.
             member.lineage = Lineage::Shared;
@@ -88,6 +107,51 @@ impl RocketmqMembers {
             _ => Role::Unknown,
         };
         Some(log)
+    }
+
+    /// Each replica with its master, if one of the two has this pod.
+    async fn pairs(&self, pod: &str) -> Vec<[&Broker; 2]> {
+        let (brokers, group) = (
+            &self.desired.brokers,
+            self.broker(pod).map_or("", |it| &it.name),
+        );
+        let Some(master) = self.servers.master(brokers, group).await else {
+            return Vec::new();
+        };
+        let replicas = brokers
+            .iter()
+            .filter(|it| it.name == group && *it != master && (it.pod == pod || master.pod == pod));
+        replicas.map(|replica| [replica, master]).collect()
+    }
+
+    /// Adds how the replicas differ from their master outside their logs.
+    async fn describe_handovers(
+        &self,
+        members: &mut [Member],
+        logs: &[Option<CommitLog>],
+    ) -> Option<()> {
+        let index = members
+            .iter()
+            .position(|member| member.role == Role::Master)?;
+        let (master, boot) = (
+            self.broker(&members[index].pod)?,
+            logs[index].as_ref().map_or(0, |it| it.boot),
+        );
+        let (is_fenced, mut unreplicated) = (members[index].fenced_until.is_some(), None);
+        for (member, log) in members
+            .iter_mut()
+            .zip(logs)
+            .filter(|(it, _)| it.pod != master.pod)
+        {
+            if let Some(log) = log {
+                let pair = [self.broker(&member.pod)?, master];
+                self.handovers.follow(pair, is_fenced, member).await;
+                unreplicated =
+                    unreplicated.or(self.handovers.describe(pair, [log.boot, boot], member));
+            }
+        }
+        members[index].unreplicated = unreplicated;
+        Some(())
     }
 
     async fn request(
@@ -195,6 +259,7 @@ impl Servers for RocketmqMembers {
                 Some(master) => self.describe(master, election.as_ref()).await,
                 None => None,
             };
+            Box::pin(self.describe_handovers(members, &logs)).await;
             for (member, log) in members
                 .iter_mut()
                 .zip(logs)
@@ -221,20 +286,47 @@ impl Servers for RocketmqMembers {
         pod: &'a str,
     ) -> LocalBoxFuture<'a, ()> {
         Box::pin(async move {
-            let group = || {
-                self.desired.brokers.iter().filter(|other| {
-                    self.broker(pod)
-                        .is_some_and(|broker| broker.name == other.name)
-                })
-            };
-            // With controllers no broker has a fixed role, and a replica drops what its master lacks.
-            let Some(master) = group().find(|broker| broker.is_master()) else {
-                return;
-            };
-            for replica in group().filter(|replica| {
-                replica.pod != master.pod && [&replica.pod, &master.pod].iter().any(|it| *it == pod)
-            }) {
-                self.copies.compare(client, replica, master).await;
+            // With controllers, a replica drops what its master lacks.
+            if !self.desired.is_elected() {
+                for [replica, master] in self.pairs(pod).await {
+                    self.copies.compare(client, replica, master).await;
+                }
+            }
+        })
+    }
+
+    fn compare_state<'a>(
+        &'a self,
+        client: &'a kubernetes::Client,
+        pod: &'a str,
+        is_leaving: bool,
+    ) -> LocalBoxFuture<'a, ()> {
+        Box::pin(async move {
+            for pair in self.pairs(pod).await {
+                if is_leaving {
+                    self.handovers.await_tables(pair).await;
+                }
+                self.handovers.compare(client, pair).await;
+            }
+        })
+    }
+
+    fn inspect<'a>(
+        &'a self,
+        client: &'a kubernetes::Client,
+        pod: &'a str,
+    ) -> LocalBoxFuture<'a, ()> {
+        Box::pin(async move {
+            if !self.desired.is_elected()
+                && let Some([_, master]) = self.pairs(pod).await.pop()
+                && let Ok(log) = self.servers.commit_log(master).await
+                && let Ok(mut lines) = Files(client, master).run(&["intact-since"]).await
+            {
+                self.intact_since.borrow_mut().extend(
+                    lines
+                        .pop_first()
+                        .map(|line| ((master.pod.clone(), log.boot), line)),
+                );
             }
         })
     }
@@ -248,6 +340,20 @@ impl Servers for RocketmqMembers {
             let broker = self
                 .broker(pod)
                 .ok_or_else(|| declined(pod, "is not a broker"))?;
+            if order == Order::Prefer {
+                for pair in self
+                    .pairs(pod)
+                    .await
+                    .into_iter()
+                    .filter(|[replica, _]| replica.pod == pod)
+                {
+                    self.handovers
+                        .copy_offsets(pair)
+                        .await
+                        .map_err(CommandFault::Declined)?;
+                }
+                return Ok(());
+            }
             let (address, request) = self
                 .request(broker, order)
                 .await

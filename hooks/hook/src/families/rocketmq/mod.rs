@@ -6,6 +6,7 @@ pub mod backup;
 mod check;
 mod copies;
 mod credentials;
+mod handover;
 mod members;
 mod messages;
 mod preflight;

@@ -1,5 +1,6 @@
 //! What `run`, `plan` and `backup` need to know about a RocketMQ release.
 
+use std::cell::RefCell;
 use std::rc::Rc;
 
 use midships_engine::runner::Surveys;
@@ -16,6 +17,7 @@ use serde_json::Value;
 
 use super::adapter::{Rocketmq, addresses};
 use super::copies::Copies;
+use super::handover::Handovers;
 use super::members::RocketmqMembers;
 use super::restore::{Restores, Restoring, StoreOperations};
 use super::wanted::Wanted;
@@ -135,6 +137,8 @@ impl Release for Wanted {
         Ok(Rc::new(RocketmqMembers {
             desired: Desired::of(file, *revision),
             copies: Copies::new(servers.clone(), &file.values),
+            handovers: Handovers::new(servers.clone()),
+            intact_since: RefCell::default(),
             servers,
             is_stopping,
         }))
@@ -179,6 +183,16 @@ impl Release for Wanted {
             }),
             None => session,
         })
+    }
+
+    fn align_replicas(
+        &self,
+        access: &Access,
+        masters: &[String],
+        execution: &Execution<'_>,
+    ) -> Result<(), Failure> {
+        store_operations(self, of_rocketmq(self, access, false, true)?, None)
+            .map_or(Ok(()), |stores| stores.align_with(masters, execution))
     }
 
     fn recover_controllers(

@@ -98,6 +98,7 @@ impl Vocabulary for Copies {
                 Answer::Paths([CHECKPOINT.to_owned()].into())
             }
             Query::Record(group) => Answer::Record(record(servers, group)),
+            Query::Comparison(_) => Answer::Comparison(Some(<_>::default())),
             Query::Positions(_) => Answer::Positions(Some(Vec::new())),
             _ => Answer::Paths(BTreeSet::new()),
         })

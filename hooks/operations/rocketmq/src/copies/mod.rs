@@ -3,6 +3,7 @@
 //! They share one journal section, which older hooks ignore. Every step can be abandoned, because the next plan continues from what it
 //! finds on the volumes.
 
+pub mod comparison;
 mod offsets;
 mod operation;
 pub mod queue_ends;

@@ -6,7 +6,7 @@ use super::step::{CopyStep, Goal, ROUNDS};
 use super::vocabulary::{Facts, Gap, Observation, Query, available};
 use super::{registration, seed};
 use crate::desired::{Broker, Desired};
-use crate::restore_masters::{replicas, restorable};
+use crate::restore_masters::restorable;
 
 /// What an operation establishes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -25,6 +25,10 @@ pub enum Task {
         /// Whether messages that the best copy lacks are given up.
         accepts_loss: bool,
     },
+    /// Like [`Task::SeedReplicas`], and no replica would respond differently from its master.
+    RepairReplicas,
+    /// The same before a change of master: no replica has even the remains of a deleted topic.
+    AlignReplicas,
 }
 
 /// A task for one release.
@@ -89,14 +93,21 @@ impl CopyOperation {
 
     fn each(&self, facts: Facts<'_>) -> Vec<Planned> {
         let (desired, nothing) = (&self.desired, || Ok(Ok(Vec::new())));
+        let seeds = |scope| {
+            let plan = |replica| {
+                let Some(master) = seed::master_of(replica, desired, facts)? else {
+                    return nothing();
+                };
+                seed::due(replica, master, scope, facts)?
+                    .map_or_else(nothing, |log_end| seeding(replica, master, log_end, facts))
+            };
+            desired.brokers.iter().map(plan).collect()
+        };
         match self.task {
-            Task::SeedReplicas | Task::SeedNewReplicas => restorable(desired)
-                .flat_map(|master| replicas(master, desired).map(move |replica| (replica, master)))
-                .map(|(replica, master)| {
-                    seed::due(replica, master, self.task == Task::SeedNewReplicas, facts)?
-                        .map_or_else(nothing, |log_end| seeding(replica, master, log_end, facts))
-                })
-                .collect(),
+            Task::SeedNewReplicas => seeds(seed::Scope::New),
+            Task::SeedReplicas => seeds(seed::Scope::Partial),
+            Task::RepairReplicas => seeds(seed::Scope::Inconsistent),
+            Task::AlignReplicas => seeds(seed::Scope::Successors),
             Task::MergeReplicas => restorable(desired)
                 .map(|master| {
                     seed::halves(master, desired, facts)?
@@ -124,7 +135,11 @@ impl Operation for CopyOperation {
 
     fn name(&self) -> &'static str {
         match self.task {
-            Task::SeedReplicas | Task::SeedNewReplicas | Task::MergeReplicas => "seed_replicas",
+            Task::SeedReplicas
+            | Task::SeedNewReplicas
+            | Task::MergeReplicas
+            | Task::RepairReplicas
+            | Task::AlignReplicas => "seed_replicas",
             Task::RewindOffsets => "rewind_offsets",
             Task::RecoverControllers { .. } => "recover_controllers",
         }
@@ -140,10 +155,13 @@ impl Operation for CopyOperation {
 
     fn limits(&self) -> Limits {
         Limits {
-            seconds: if self.task == Task::RewindOffsets {
-                900
-            } else {
-                180
+            seconds: match self.task {
+                Task::RewindOffsets => 900,
+                // Each replica is compared in turn.
+                Task::RepairReplicas | Task::AlignReplicas => {
+                    180 + 60 * self.desired.brokers.len() as u64
+                }
+                _ => 180,
             },
             rounds: ROUNDS,
             ..Limits::default()

@@ -87,10 +87,10 @@ impl Continuation {
         plan
     }
 
-    /// Whether replicas need the master's queues afterwards. They create a missing queue at any offset, but append to an existing one.
+    /// Whether replicas need the master's queues afterwards.
     #[must_use]
     pub fn outdates_replicas(&self) -> bool {
-        self.padded.values().any(|entries| entries.start > 0)
+        !self.padded.is_empty()
     }
 }
 

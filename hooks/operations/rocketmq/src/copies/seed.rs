@@ -1,13 +1,16 @@
-//! `seed_replicas`: gives a replica what RocketMQ's replication leaves out, which is everything before the newest commit log file.
+//! `seed_replicas`: gives a replica what RocketMQ's replication leaves out: older commit log files, the deletion of topics, the ends of
+//! expired queues, and users.
 //!
-//! The replica keeps replicating while the older files, the consume queues and the index are staged beside its store. Its next start
-//! merges them, and crash recovery indexes what arrived after the donor's checkpoint. No byte of its own log is replaced.
+//! The replica keeps replicating while the older files, the consume queues, the index and the metadata are staged beside its store. Its
+//! next start merges them, and crash recovery indexes what arrived after the donor's checkpoint. That can revive the queues of deleted
+//! topics, which a second, clean restart drops. No byte of its own log is replaced.
 
 use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::discard::{self, Extent};
 use midships_operations_workloads::verdict::act;
 
-use super::vocabulary::{Assessment, Command, Facts, Gap, Log, Query, Seed, available};
+use super::comparison::{Comparison, Mismatch};
+use super::vocabulary::{Assessment, Command, Facts, Gap, Log, Query, Seed, Volume, available};
 use crate::desired::{Broker, Desired};
 use crate::restore_masters::replicas;
 use crate::restore_masters::steps::next_parts;
@@ -15,15 +18,57 @@ use crate::restore_masters::steps::next_parts;
 /// The part that says up to when a store's consume queues are complete.
 pub const CHECKPOINT: &str = "checkpoint";
 
+/// Which replicas are seeded. Each scope includes the ones before it.
+#[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
+pub(super) enum Scope {
+    /// Those that have joined a group with messages.
+    New,
+    /// Those that lack older messages.
+    Partial,
+    /// Those that would respond differently.
+    Inconsistent,
+    /// Those with any difference, because they are about to become masters.
+    Successors,
+}
+
 fn file_offset(part: &str) -> Option<u64> {
     part.strip_prefix("commitlog/")?.parse().ok()
 }
 
-/// Whether a replica lacks retained messages, or the ends of queues whose messages have all expired.
-fn is_partial(replica: &Broker, donor: &Broker, facts: Facts<'_>) -> Result<bool, Gap> {
+/// The comparison with the master, if that is the donor and the replica's scripts can act on the result.
+fn comparison<'a>(seed: &Seed, facts: Facts<'a>) -> Result<Option<&'a Comparison>, Gap> {
+    if !seed.is_from_master() || !facts.volume(&seed.replica)?.can_align {
+        return Ok(None);
+    }
+    let found = facts.comparison(&seed.replica, &seed.donor)?;
+    match &found.unlisted {
+        Some(why) => Err(Gap::pending(&seed.replica, why)),
+        None => Ok(Some(found)),
+    }
+}
+
+/// Whether a replica needs the donor's files.
+fn needs_copy(seed: &Seed, facts: Facts<'_>) -> Result<bool, Gap> {
+    let Seed { replica, donor, .. } = seed;
     let (log, volume) = (facts.log(replica)?, facts.volume(replica)?);
     if log.retained_start > facts.log(donor)?.start || volume.has_stale_queues {
         return Ok(true);
+    }
+    // A copy that has begun is finished without a comparison before each part.
+    if volume.can_align
+        && volume.has_stage
+        && !facts
+            .paths(Query::Staged(Box::new(seed.clone())))?
+            .is_empty()
+    {
+        return Ok(true);
+    }
+    if let Some(found) = comparison(seed, facts)? {
+        // A timer wheel that is rebuilt from the log repeats the messages that were queued again for a long delay.
+        let lacks_history = found.has_timers || log.start > facts.log(donor)?.start;
+        return Ok(
+            found.describe(Mismatch::Stale).is_some() || (volume.has_joined_late && lacks_history)
+        );
     }
     let queues = |broker: &Broker| facts.paths(Query::Queues(broker.clone()));
     Ok(volume.is_new && log.start > 0 && !queues(donor)?.is_subset(queues(replica)?))
@@ -35,25 +80,27 @@ fn conflict(seed: &Seed, facts: Facts<'_>) -> Result<Option<Problem>, Gap> {
     let (log, source) = (facts.log(replica)?, facts.log(donor)?);
     let held = Extent::new(
         0,
-        if donor.is_master() {
+        if seed.is_from_master() {
             source.end
         } else {
             u64::MAX
         },
     );
     let lineage = facts.lineage([(replica, log), (donor, source)])?;
-    Ok(discard::check(log.extent(), held, lineage)
-        .err()
-        .map(|risk| {
-            Problem::new(
-                format!("pod {}", replica.pod),
-                format!(
-                    "it cannot receive the older messages: {}",
-                    risk.against(&donor.pod)
-                ),
-                "run `doctor`, and rebuild that replica or its master as it advises",
-            )
-        }))
+    let why = match discard::check(log.extent(), held, lineage) {
+        Err(risk) => Some(risk.against(&donor.pod)),
+        // A seed replaces the replica's queues and metadata, so those must hold nothing that the master has lost.
+        Ok(()) => comparison(seed, facts)?
+            .and_then(|found| found.describe(Mismatch::Surplus))
+            .map(|text| format!("it {text}")),
+    };
+    Ok(why.map(|why| {
+        Problem::new(
+            format!("pod {}", replica.pod),
+            format!("it cannot receive the files of pod {}: {why}", donor.pod),
+            "run `doctor`, and rebuild that replica or its master as it advises",
+        )
+    }))
 }
 
 fn copy(seed: Box<Seed>, facts: Facts<'_>) -> Assessment {
@@ -95,7 +142,7 @@ fn copy(seed: Box<Seed>, facts: Facts<'_>) -> Assessment {
         )));
     }
     let why = format!(
-        "copying the older messages of {} to {}: {} of {total} parts copied",
+        "copying the queues and older messages of {} to {}: {} of {total} parts copied",
         donor.pod,
         replica.pod,
         total - missing.len()
@@ -116,37 +163,99 @@ pub(super) fn assess(
 ) -> Assessment {
     // A broker that responds after its seed has gone has merged it.
     let (volume, log) = (facts.volume(replica)?, facts.log(replica)?);
+    // After a failover, the next plan starts from the new roles.
+    if donor.id.is_none() && (facts.is_master(replica)? || !facts.is_master(donor)?) {
+        return Ok(Verdict::Done);
+    }
     if volume.has_seed {
-        let why = format!("restarting {} to load the older messages", replica.pod);
+        let why = format!("restarting {} to load the copied files", replica.pod);
         return Ok(act([Command::Restart(replica.clone())], why));
     }
     if log.end < log_end {
         let why = format!("it has not replicated the last {} bytes", log_end - log.end);
         return Err(Gap::pending(replica, why));
     }
-    if is_partial(replica, donor, facts)? {
-        let seed = Seed {
-            replica: replica.clone(),
-            donor: donor.clone(),
-            start: log.start,
-        };
-        return copy(Box::new(seed), facts);
+    let seed = Box::new(Seed {
+        replica: replica.clone(),
+        donor: donor.clone(),
+        start: log.start,
+        epoch: volume.epoch,
+    });
+    if needs_copy(&seed, facts)? {
+        return copy(seed, facts);
     }
-    if volume.has_stage || (volume.is_new && log.start > 0) {
+    if let Some(found) = comparison(&seed, facts)? {
+        if !found.leftovers.is_empty() {
+            if let Some(problem) = conflict(&seed, facts)? {
+                return Ok(Verdict::Fail(problem));
+            }
+            let why = format!(
+                "restarting {} without {} queues of deleted topics",
+                replica.pod,
+                found.leftovers.len()
+            );
+            return Ok(act(
+                [Command::Prune(seed, log.boot, found.leftovers.clone())],
+                why,
+            ));
+        }
+        if found.is_fetching {
+            return Err(Gap::pending(
+                replica,
+                "it has not fetched its master's metadata yet",
+            ));
+        }
+    }
+    if is_unsettled(volume, log) {
         let why = format!("{} has every retained message", replica.pod);
         return Ok(act([Command::Settle(replica.clone())], why));
     }
     if !facts.pod(replica)?.is_ready {
         return Err(Gap::pending(replica, "it is not ready yet"));
     }
+    if donor.id.is_none()
+        && !facts
+            .record(replica)?
+            .is_some_and(|record| replica.is_in_sync(record))
+    {
+        return Err(Gap::pending(replica, "it is not in sync yet"));
+    }
     Ok(Verdict::Done)
+}
+
+fn is_unsettled(volume: &Volume, log: Log) -> bool {
+    volume.has_stage || volume.has_joined_late || (volume.is_new && log.start > 0)
+}
+
+/// The master that a broker replicates from, if it is a replica and the master responds.
+pub(super) fn master_of<'a>(
+    broker: &Broker,
+    desired: &'a Desired,
+    facts: Facts<'_>,
+) -> Result<Option<&'a Broker>, Gap> {
+    let mut masters = Vec::new();
+    for other in desired
+        .brokers
+        .iter()
+        .filter(|other| other.name == broker.name)
+    {
+        if other.is_master()
+            || (other.id.is_none() && available(facts.is_master(other))? == Some(true))
+        {
+            masters.push(other);
+        }
+    }
+    Ok(match masters[..] {
+        [master] if master != broker => Some(master),
+        _ => None,
+    })
 }
 
 /// Where the master's log ends, if a replica needs a step. Other operations report a broker that does not respond.
 pub(super) fn due(
     replica: &Broker,
     master: &Broker,
-    is_only_new: bool,
+    scope: Scope,
     facts: Facts<'_>,
 ) -> Result<Option<u64>, Gap> {
     let (Some(log), Some(source)) = (
@@ -156,9 +265,30 @@ pub(super) fn due(
         return Ok(None);
     };
     // A replica whose next file has expired on the master can never catch up.
-    if source.end == 0 || (1..source.start).contains(&log.end) {
+    if (1..source.start).contains(&log.end) {
         return Ok(None);
     }
+    if scope >= Scope::Inconsistent {
+        let found = facts.comparison(replica, master)?;
+        // Only an operator can choose between two copies that both lack something. Until then, `doctor` reports them.
+        let is_successor = scope == Scope::Successors;
+        if let Some(text) = found
+            .repairable(is_successor)
+            .filter(|_| is_successor || found.describe(Mismatch::Surplus).is_none())
+        {
+            if !facts.volume(replica)?.can_align {
+                let why = format!(
+                    "it {text}. The repair needs the start scripts of chart 0.6.0, so upgrade to that with unchanged values first"
+                );
+                return Err(Gap::pending(replica, why));
+            }
+            return Ok(Some(source.end));
+        }
+    }
+    if source.end == 0 {
+        return Ok(None);
+    }
+    let is_only_new = scope == Scope::New;
     let lacks_messages = log.end == 0 || log.retained_start > source.start;
     let volume = match facts.volume(replica) {
         Err(Gap::Pending(_)) if is_only_new || !lacks_messages => return Ok(None),
@@ -167,7 +297,7 @@ pub(super) fn due(
     let is_due = if lacks_messages {
         volume.is_new || !is_only_new
     } else {
-        volume.has_stage || (volume.is_new && log.start > 0)
+        is_unsettled(volume, log)
     };
     Ok((is_due || volume.has_stale_queues || volume.has_seed).then_some(source.end))
 }

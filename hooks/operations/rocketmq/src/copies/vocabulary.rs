@@ -6,6 +6,7 @@ use midships_client_rocketmq::Election;
 use midships_engine::step::{Seen, Unanswered, Verdict};
 use midships_operations_workloads::discard::{Extent, Lineage};
 
+use super::comparison::Comparison;
 use super::queue_ends::Position;
 use crate::desired::Broker;
 
@@ -39,6 +40,10 @@ impl Log {
 pub struct Volume {
     /// Whether the pod's scripts support these operations. The kubelet updates them up to two minutes after an upgrade.
     pub has_scripts: bool,
+    /// Whether they also load a master's metadata and drop leftover queues, as since chart 0.6.0.
+    pub can_align: bool,
+    /// Whether it is new, and has a message from before its first start.
+    pub has_joined_late: bool,
     /// Whether a replica started on it empty, and has not been found complete since.
     pub is_new: bool,
     /// Whether the restore of its master has extended queues that this replica also has.
@@ -77,6 +82,16 @@ pub struct Seed {
     pub donor: Broker,
     /// Where the replica's own log starts. The staged files are usable for as long as it does.
     pub start: u64,
+    /// The replica's last master epoch. After an election, staged queues may point to messages that were truncated.
+    pub epoch: u64,
+}
+
+impl Seed {
+    /// Whether the donor is the master, whose metadata counts.
+    #[must_use]
+    pub fn is_from_master(&self) -> bool {
+        self.donor.id.is_none_or(|id| id == 0)
+    }
 }
 
 /// What the operations ask.
@@ -103,6 +118,8 @@ pub enum Query {
     Record(String),
     /// The committed offsets on a broker.
     Positions(Broker),
+    /// How a replica differs from its master, each with the time of its start.
+    Comparison(Box<[(Broker, u64); 2]>),
 }
 
 /// The response to the [`Query`] of the same name.
@@ -125,6 +142,8 @@ pub enum Answer {
     Record(Option<Election>),
     /// The offsets, or nothing while they are still being read.
     Positions(Option<Vec<Position>>),
+    /// The differences, or nothing while they are still being read.
+    Comparison(Option<Comparison>),
 }
 
 /// What the operations do. A copy may outlast its command; the same command then waits for it again.
@@ -137,6 +156,8 @@ pub enum Command {
     Seal(Box<Seed>),
     /// Restarts a replica's container, if it has a complete seed.
     Restart(Broker),
+    /// Restarts a replica without the queues of deleted topics, if it has run since this time.
+    Prune(Box<Seed>, u64, BTreeSet<String>),
     /// Removes the staged files and the mark of a new replica.
     Settle(Broker),
     /// Stops a broker that has run since this time, and keeps it from starting.
@@ -249,6 +270,21 @@ impl<'a> Facts<'a> {
 
     pub fn record(self, broker: &Broker) -> Result<Option<&'a Election>, Gap> {
         read!(self, Query::Record(broker.name.clone()), Record).map(Option::as_ref)
+    }
+
+    pub fn comparison(self, replica: &Broker, master: &Broker) -> Result<&'a Comparison, Gap> {
+        let pair = [
+            (replica.clone(), self.log(replica)?.boot),
+            (master.clone(), self.log(master)?.boot),
+        ];
+        read!(self, Query::Comparison(Box::new(pair)), Comparison)?
+            .as_ref()
+            .ok_or_else(|| {
+                Gap::pending(
+                    replica,
+                    "comparing its queues and metadata with its master's",
+                )
+            })
     }
 
     pub fn positions(self, broker: &Broker) -> Result<&'a [Position], Gap> {

@@ -90,6 +90,8 @@ kinds! {
     ReplicationBroken,   "replication-broken",   Warning,  Cause,   "A replica is not replicating",         "副本未在复制";
     ReplicaDiverged,     "replica-diverged",     Warning,  Other,   "A replica differs from its master",    "副本与主节点不一致";
     ReplicaPartial,      "replica-partial",      Warning,  Other,   "A replica lacks older messages",       "从节点缺少较早的消息";
+    QueueLost,           "queue-lost",           Warning,  Other,   "A master has lost a consume queue",    "主节点丢失了消费队列";
+    ReplicaInconsistent, "replica-inconsistent", Warning,  Other,   "A replica would respond differently",  "从节点的响应与主节点不同";
     OffsetBeyondEnd,     "offset-beyond-end",    Warning,  Other,   "A group will skip new messages",       "消费组将跳过新消息";
     VolumeTerminating,   "volume-terminating",   Warning,  Other,   "A pod's PVC is being deleted",         "Pod 的 PVC 正在被删除";
     StandbyDisconnected, "standby-disconnected", Critical, Other,   "The standby is not replicating",       "备用站点未在复制";

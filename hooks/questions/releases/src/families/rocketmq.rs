@@ -52,6 +52,15 @@ impl RocketmqPods {
             .ok()
     }
 
+    /// The client, and its route to an advertised address.
+    pub(crate) fn route(&self, address: &str) -> Result<(&rocketmq::Client, String)> {
+        let place = self
+            .places
+            .find(address)
+            .map_err(|error| Refusal::unusable(error.to_string()))?;
+        Ok((&self.client, place))
+    }
+
     /// Runs a call on the route to an advertised address.
     async fn routed<T>(
         &self,

@@ -7,9 +7,11 @@ use midships_client_kubernetes::{Client, Reason, Store};
 use midships_operations_rocketmq::copies::queue_ends::{Continuation, describe_unread};
 use midships_operations_rocketmq::restore_masters::vocabulary::Source;
 use midships_operations_rocketmq::{Broker, Desired};
+use midships_questions_releases::api::Refusal;
+use midships_questions_releases::replicas::Tables;
 
 use crate::families::rocketmq::adapter::Rocketmq;
-use crate::families::rocketmq::store::files::{Copied, Files};
+use crate::families::rocketmq::store::files::{Copied, Files, fault};
 use crate::families::rocketmq::store::queues;
 use crate::kubernetes::connection::identity;
 use crate::output::clock::Clock;
@@ -48,10 +50,29 @@ impl Activation {
     /// `expired` are the staged parts to drop, and `topics` those to add to the configuration.
     pub async fn run(self, expired: Vec<String>, topics: BTreeMap<String, u32>) -> Copied {
         self.continue_queues().await?;
+        tokio::time::sleep(OFFSET_FLUSH).await;
         let (files, stage) = (Files(&self.client, &self.master), stage(&self.source));
         let name = files
             .receive(&self.source.replica, "send-metadata", &[], &stage)
             .await?;
+        let replica = self.servers.peer(&self.source.replica);
+        let unread = |refusal: Refusal| fault(&self.source.replica, refusal.to_string());
+        // With an older checkpoint, the master would deliver timer messages twice.
+        if Tables::read(replica)
+            .await
+            .map_err(unread)?
+            .timers
+            .is_some()
+        {
+            let checkpoint = replica.timer_checkpoint().await.map_err(unread)?;
+            let escapes: Vec<_> = checkpoint
+                .iter()
+                .map(|byte| format!("\\0{byte:03o}"))
+                .collect();
+            files
+                .edit(&["set-timer", &name, &escapes.concat()], &[])
+                .await?;
+        }
         let members = topic_members(&topics);
         files
             .edit(&["activate", &name, &stage, &members], &expired)
@@ -111,7 +132,6 @@ impl Activation {
                 first.queue.0
             ))
             .await;
-            tokio::time::sleep(OFFSET_FLUSH).await;
         }
         Ok(())
     }

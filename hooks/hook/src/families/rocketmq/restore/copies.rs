@@ -9,12 +9,13 @@ use midships_client_rocketmq::{Reply, Request};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
 use midships_operations_members::{Group, Kind, Lineage};
+use midships_operations_rocketmq::copies::comparison::Comparison;
 use midships_operations_rocketmq::copies::queue_ends::Position;
-use midships_operations_rocketmq::copies::vocabulary::{Answer, Command, Log, Pod, Query, Seed};
-use midships_operations_rocketmq::view::ID_SETTING;
+use midships_operations_rocketmq::copies::vocabulary::{Answer, Command, Log, Pod, Query};
 use midships_operations_rocketmq::{Broker, Desired};
 use midships_questions_releases::commit_log::{self, CommitLog};
 
+use super::seeding::{copy, prune, seal, stage};
 use crate::engine::adapter::{Adapter, CallFault as _};
 use crate::engine::background::Background;
 use crate::engine::members::Members;
@@ -27,7 +28,11 @@ use crate::output::log;
 /// How much of the newest data is compared. A query must end before the lease does.
 const WINDOW: u64 = 64 << 20;
 
-type Reading = Background<Result<Vec<Position>, Unanswered>>;
+/// How often a Job restarts one replica. Two restarts suffice, unless topics are being deleted meanwhile.
+const MAX_RESTARTS: usize = 5;
+
+type Reading<T> = Background<Result<T, Unanswered>>;
+type Pair = [(Broker, u64); 2];
 
 /// The brokers of a release.
 pub struct Brokers {
@@ -36,47 +41,11 @@ pub struct Brokers {
     retention: Duration,
     transfers: Transfers<Command>,
     /// Reading the offsets takes two requests per queue, so the result is kept until one of them is changed.
-    positions: RefCell<BTreeMap<String, Reading>>,
-}
-
-fn stage(seed: &Seed) -> String {
-    format!("restore/{}-{}", seed.donor.pod, seed.start)
-}
-
-/// Stages parts of a running donor. An entry that it appends to a queue meanwhile may arrive torn, so such queues are cut.
-async fn copy(client: Client, servers: Rocketmq, seed: Box<Seed>, parts: Vec<String>) -> Copied {
-    let (files, stage) = (Files(&client, &seed.replica), stage(&seed));
-    let ends = || async {
-        let paths = Files(&client, &seed.donor)
-            .edit(&["queues"], &parts)
-            .await?;
-        let queues = paths
-            .iter()
-            .filter_map(|path| queues::queue_at(path))
-            .collect();
-        queues::bounds(&servers, &seed.donor, queues, true).await
-    };
-    let before = ends().await?;
-    let name = files.receive(&seed.donor, "send", &parts, &stage).await?;
-    let mut cuts = BTreeMap::new();
-    for (queue, after) in ends().await? {
-        let end = before.get(&queue).copied().unwrap_or(0);
-        cuts.extend((end != after).then_some((queue, end..end)));
-    }
-    queues::set_ends(files, &format!("restore/incoming-{name}"), &cuts).await?;
-    files.edit(&["stage", &name, &stage], &[]).await.map(drop)
-}
-
-async fn seal(client: Client, seed: Box<Seed>) -> Copied {
-    let (files, stage) = (Files(&client, &seed.replica), stage(&seed));
-    let name = files
-        .receive(&seed.donor, "send-other-queues", &[], &stage)
-        .await?;
-    let first = format!("{:020}", seed.start);
-    files
-        .edit(&["seal", &name, &stage, &first], &[])
-        .await
-        .map(drop)
+    positions: RefCell<BTreeMap<String, Reading<Vec<Position>>>>,
+    /// The comparisons since the last command, which may have outdated them.
+    comparisons: RefCell<BTreeMap<Pair, Reading<Comparison>>>,
+    /// The start times of the processes that were restarted, by pod.
+    restarted: RefCell<BTreeMap<String, BTreeSet<u64>>>,
 }
 
 impl Brokers {
@@ -87,6 +56,8 @@ impl Brokers {
             retention,
             transfers: Transfers::new(),
             positions: RefCell::default(),
+            comparisons: RefCell::default(),
+            restarted: RefCell::default(),
         }
     }
 
@@ -162,6 +133,50 @@ impl Brokers {
         read.inspect_err(|_| drop(self.positions.borrow_mut().remove(&broker.pod)))
     }
 
+    async fn comparison(
+        &self,
+        client: &Client,
+        pair: &Pair,
+    ) -> Result<Option<Comparison>, Unanswered> {
+        let (servers, client, [(replica, _), (master, _)]) =
+            (self.servers.clone(), client.clone(), pair.clone());
+        let start =
+            || Background::spawn(async move { servers.compare(&client, &replica, &master).await });
+        let mut reading = self
+            .comparisons
+            .borrow_mut()
+            .entry(pair.clone())
+            .or_insert_with(start)
+            .clone();
+        let Some(result) = reading.result().await else {
+            return Ok(None);
+        };
+        if !result
+            .as_ref()
+            .is_ok_and(|it| !it.is_fetching && it.unlisted.is_none())
+        {
+            self.comparisons.borrow_mut().remove(pair);
+        }
+        result.map(Some)
+    }
+
+    /// Fails if restarts do not make a replica equal to its master.
+    async fn count_restart(&self, replica: &Broker) -> Copied {
+        let boot = self.log(replica).await?.boot;
+        let mut restarted = self.restarted.borrow_mut();
+        let boots = restarted.entry(replica.pod.clone()).or_default();
+        boots.insert(boot);
+        if boots.len() > MAX_RESTARTS {
+            return Err(fault(
+                replica,
+                format!(
+                    "it still differs from its master after {MAX_RESTARTS} restarts; retry while no topics are being deleted"
+                ),
+            ));
+        }
+        Ok(())
+    }
+
     async fn rewind(&self, broker: &Broker, position: &Position) -> Copied {
         self.positions.borrow_mut().remove(&broker.pod);
         let (group, (topic, queue)) = (position.group.clone(), position.queue.clone());
@@ -234,16 +249,8 @@ impl Adapter for Brokers {
         let files = |broker| Files(client, broker);
         Ok(match query {
             Query::Log(broker) => Answer::Log(self.log(broker).await?),
-            Query::IsMaster(broker) => match self
-                .servers
-                .call(broker, Request::BrokerConfiguration)
-                .await?
-            {
-                Reply::Configuration(settings) => {
-                    Answer::IsMaster(settings.get(ID_SETTING).is_some_and(|id| id == "0"))
-                }
-                _ => return Err(fault(broker, "it did not report its configuration")),
-            },
+            Query::IsMaster(broker) => Answer::IsMaster(self.servers.is_master(broker).await?),
+            Query::Comparison(pair) => Answer::Comparison(self.comparison(client, pair).await?),
             Query::Volume(broker) => {
                 Answer::Volume(volume::parse(&files(broker).run(&["volume"]).await?))
             }
@@ -267,9 +274,15 @@ impl Adapter for Brokers {
 
     async fn perform(&self, client: &Client, command: &Command) -> Result<(), CommandFault> {
         let run = async |broker: Broker, verb| Files(client, &broker).run(&[verb]).await.map(drop);
+        self.comparisons.borrow_mut().clear();
+        if let Command::Seal(seed) | Command::Prune(seed, ..) = command {
+            self.count_restart(&seed.replica)
+                .await
+                .map_err(CommandFault::Declined)?;
+        }
         let performed = match command.clone() {
             Command::Copy(seed, parts) => {
-                let copy = copy(client.clone(), self.servers.clone(), seed, parts);
+                let copy = copy(client.clone(), self.servers.pooled(), seed, parts);
                 self.transfers.run(command, Box::pin(copy)).await
             }
             Command::Seal(seed) => {
@@ -278,6 +291,9 @@ impl Adapter for Brokers {
                     .await
             }
             Command::Restart(broker) => run(broker, "load-seed").await,
+            Command::Prune(seed, boot, queues) => {
+                Box::pin(prune(client, &self.servers, &seed, boot, queues)).await
+            }
             Command::Settle(broker) => run(broker, "settle").await,
             Command::Hold(broker, boot) => self.hold(Files(client, &broker), boot).await,
             Command::Forget(broker, ids) => self.forget(&broker, ids).await,

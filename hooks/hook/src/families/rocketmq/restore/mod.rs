@@ -3,18 +3,19 @@
 mod activation;
 mod adapter;
 mod copies;
+mod seeding;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use midships_client_kubernetes::Store;
+use midships_client_kubernetes::{Client, Store};
 use midships_engine::journal::Journal;
 use midships_engine::runner::{self, Surveys};
 use midships_engine::step::{Operation, Planning, Problem, Step};
 use midships_engine::world::{StoreFault, World};
 use midships_operations_rocketmq::copies::{CopyOperation, Task};
 use midships_operations_rocketmq::restore_masters::{RestoreMasters, restorable};
-use midships_operations_rocketmq::{Desired, Phase, release};
+use midships_operations_rocketmq::{Broker, Desired, Phase, release};
 
 use self::adapter::Stores;
 use self::copies::Brokers;
@@ -25,7 +26,7 @@ use crate::engine::session::Session;
 use crate::engine::world::RealWorld;
 use crate::families::registration::Scope;
 use crate::input::arguments;
-use crate::kubernetes::connection::identity;
+use crate::kubernetes::connection::{identity, with_client};
 use crate::kubernetes::lookup::{COPIES_JOURNAL, RESTORE_JOURNAL};
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
@@ -52,9 +53,7 @@ impl Restores {
 
     /// Restores the masters that can be restored now.
     pub fn now(&self, phase: Phase) -> RestoreMasters {
-        RestoreMasters::now(self.desired.clone(), phase)
-            .covering(self.given_up.clone())
-            .naming(self.groups.clone())
+        self.limit(RestoreMasters::now(self.desired.clone(), phase))
     }
 
     /// Runs `restore` until no master is left. Each plan restores the groups that it can, so only the last reports the others.
@@ -66,7 +65,11 @@ impl Restores {
     }
 
     fn patiently(&self) -> RestoreMasters {
-        RestoreMasters::patiently(self.desired.clone())
+        self.limit(RestoreMasters::patiently(self.desired.clone()))
+    }
+
+    fn limit(&self, operation: RestoreMasters) -> RestoreMasters {
+        operation
             .covering(self.given_up.clone())
             .naming(self.groups.clone())
     }
@@ -75,14 +78,16 @@ impl Restores {
 /// The tasks that follow a release's other operations, in order.
 pub fn tasks(scope: Scope) -> &'static [Task] {
     match scope {
-        Scope::Reconcile => &[Task::SeedReplicas, Task::RewindOffsets],
-        Scope::HealingRestarts | Scope::Refill => &[Task::SeedReplicas],
+        Scope::Reconcile => &[Task::RepairReplicas, Task::RewindOffsets],
+        Scope::HealingRestarts => &[Task::RepairReplicas],
+        Scope::Refill => &[Task::SeedReplicas],
         Scope::Usual => &[Task::SeedNewReplicas],
         Scope::Rebalance => &[],
     }
 }
 
 /// The operations on the stores of a release's brokers.
+#[derive(Clone)]
 pub struct StoreOperations {
     /// Its desired state, with the user's consent.
     pub restores: Restores,
@@ -220,6 +225,49 @@ impl StoreOperations {
         Ok(())
     }
 
+    /// Makes the replicas of the masters with these pods equal to them.
+    pub fn align_with(&self, masters: &[String], execution: &Execution<'_>) -> Result<(), Failure> {
+        let all = &self.restores.desired.brokers;
+        let is_meant = |broker: &&Broker| {
+            all.iter()
+                .any(|it| it.name == broker.name && masters.contains(&it.pod))
+        };
+        self.align(all.iter().filter(is_meant).cloned().collect(), execution)
+    }
+
+    fn align(&self, brokers: Vec<Broker>, execution: &Execution<'_>) -> Result<(), Failure> {
+        let mut own = self.clone();
+        own.restores.desired.brokers = brokers;
+        own.finish(Task::AlignReplicas, execution)
+    }
+
+    /// The brokers of the groups in which a rolling restart or a scale-in is about to elect another master.
+    async fn switching(&self, client: &Client, phase: Phase) -> Result<Vec<Broker>, Failure> {
+        let desired = &self.restores.desired;
+        let inventory = client.inventory(&desired.full_name).await?;
+        let (mut brokers, mut groups) = (Vec::new(), BTreeSet::new());
+        for set in inventory.workloads.iter().map(|it| &it.set) {
+            let Some(broker) = desired
+                .standing_broker(set)
+                .filter(|it| desired.brokers.iter().any(|own| own.name == it.name))
+            else {
+                continue;
+            };
+            let is_leaving = match phase {
+                Phase::Before => !desired.has_broker_set(&set.name),
+                Phase::After => inventory
+                    .member(&broker.pod)
+                    .is_some_and(|it| set.is_newer_than(&it.pod) != Ok(false)),
+            };
+            if is_leaving && self.servers.is_master(&broker).await == Ok(true) {
+                groups.insert(broker.name.clone());
+            }
+            brokers.push(broker);
+        }
+        brokers.retain(|broker| groups.contains(&broker.name));
+        Ok(brokers)
+    }
+
     fn restore(
         &self,
         operation: &RestoreMasters,
@@ -304,12 +352,25 @@ impl Session for Restoring {
         if has_replicas {
             stores.restore_masters(execution)?;
         }
+        let is_elected = stores.restores.desired.is_elected();
+        let may_switch = is_elected
+            && !execution.lacks_store
+            && (!execution.is_scheduled || self.scope == Scope::HealingRestarts);
+        if let Some(phase) = execution.phase.around_an_upgrade().filter(|_| may_switch) {
+            let brokers = with_client(&stores.namespace, async |client| {
+                stores.switching(client, phase).await
+            })?;
+            stores.align(brokers, execution)?;
+        }
         self.session.run(execution)?;
         if execution.phase != arguments::Phase::After {
             return Ok(());
         }
         let has_partial_replica = || {
-            Ok::<_, Failure>(has_replicas && stores.due(Task::SeedReplicas, execution)?.is_some())
+            Ok::<_, Failure>(
+                (has_replicas || is_elected)
+                    && stores.due(Task::SeedReplicas, execution)?.is_some(),
+            )
         };
         for &task in tasks(self.scope) {
             if task != Task::SeedNewReplicas {

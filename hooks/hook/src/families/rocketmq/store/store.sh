@@ -133,6 +133,14 @@ set_end() {
   done
 }
 
+# Prints when the first message of the commit log was stored, if there is one. An IPv6 producer's address before it is 12 bytes longer.
+first_stored() {
+  set -- "$data"/store/commitlog/0*
+  [ -s "$1" ] || return 0
+  stored=$((0x$(od -An -tx1 -j $(($(od -An -tu1 -j 39 -N 1 "$1") & 16 ? 68 : 56)) -N 8 "$1" | tr -d ' ')))
+  [ "$stored" = 0 ] || echo "$stored"
+}
+
 # The termination message tells a diagnosis that this is not a crash.
 restart() {
   echo 'restarted by a midships Job' 2>/dev/null >/dev/termination-log || true
@@ -173,6 +181,8 @@ case "$command" in
   volume)
     cd "$data"
     [ ! -f /scripts/orders.sh ] || echo scripts
+    [ ! -f /scripts/continuity.sh ] || echo aligns
+    if [ -f new-replica ] && [ "$(first_stored)" -lt "$(date -r new-replica +%s)000" ] 2>/dev/null; then echo joined-late; fi
     for mark in new-replica stale-queues restore seed; do
       [ ! -e "$mark" ] || echo "$mark"
     done
@@ -216,8 +226,12 @@ case "$command" in
     done
     pack_databases "$@"
     ;;
-  send-other-queues)
+  send-other-queues | send-state)
     cd "$data/store"
+    # In this order, the timer's recovery finds everything after its checkpoint and its wheel in its log.
+    for entry in config timerwheel* timerlog; do
+      [ "$command" != send-state ] || [ ! -e "$entry" ] || set -- "$@" "./$entry"
+    done
     for entry in *consumequeue*; do
       if [ -d "$entry" ] && { [ "$entry" != consumequeue ] || is_database "$entry"; }; then set -- "$@" "./$entry"; fi
     done
@@ -237,8 +251,14 @@ case "$command" in
       [ -e "$data/$2/$part" ] || mv "$part" "$data/$2/$part"
     done
     ;;
+  set-timer) # NAME ESCAPED_BYTES
+    enter_received "$1"
+    [ ! -f config/timercheck ] || printf %b "$2" | dd of=config/timercheck conv=notrunc 2>/dev/null
+    ;;
   activate) # NAME STAGE TOPICS EXPIRED...
     enter_received "$1"
+    # The replica has indexed its whole log, and crash recovery would index deleted topics again. Only RocksDB keeps entries in memory.
+    is_database consumequeue || is_database consumequeue_rocksdb || rm -f abort
     [ -z "$3" ] || add_topics "$3"
     name="$2"
     shift 3
@@ -261,11 +281,22 @@ case "$command" in
       shift 3
     done
     ;;
-  seal) # NAME STAGE FIRST_FILE
+  seal) # NAME STAGE FIRST_FILE EPOCH
     enter_received "$1"
     # A repeated command finds an empty stage.
     if [ -f "$data/$2/checkpoint" ] && [ ! -e "$data/seed" ]; then
       echo "$3" >"$data/$2/.first"
+      [ ! -s "$data/store/epochFileCheckpoint" ] || echo "$4" >"$data/$2/.epoch"
+      rm -rf "$data/$2/.state"
+      if [ -d config ]; then
+        # Recovery would otherwise add the timer messages since the checkpoint to the wheel a second time.
+        [ ! -f config/timercheck ] || printf '\177' | dd of=config/timercheck bs=1 seek=24 conv=notrunc 2>/dev/null
+        mkdir "$data/$2/.state"
+        for part in config timer*; do
+          [ ! -e "$part" ] || mv "$part" "$data/$2/.state"
+        done
+        : >"$data/$2/.state/.copied"
+      fi
       complete_stage "$2"
       mv "$stage" "$data/seed"
     fi
@@ -310,6 +341,19 @@ case "$command" in
     ;;
   load-seed)
     [ ! -d "$data/seed" ] || restart
+    ;;
+  prune) # LENGTH
+    head -c "$1" >"$data/prune.new"
+    [ "$(length "$data/prune.new")" = "$1" ]
+    mv "$data/prune.new" "$data/prune"
+    ;;
+  load-prune)
+    [ ! -f "$data/prune" ] || restart
+    ;;
+  intact-since)
+    # shellcheck disable=SC1091
+    . /scripts/continuity.sh
+    intact_since
     ;;
   settle)
     rm -rf "$data/restore" "$data/new-replica"

@@ -80,6 +80,8 @@ pub fn parse(lines: &BTreeSet<String>) -> Volume {
     };
     let mut volume = Volume::default();
     volume.has_scripts = lines.contains("scripts");
+    volume.can_align = lines.contains("aligns");
+    volume.has_joined_late = lines.contains("joined-late");
     volume.is_new = lines.contains("new-replica");
     volume.has_stale_queues = lines.contains("stale-queues");
     volume.has_stage = lines.contains("restore");

@@ -3,6 +3,9 @@ set -u
 . /scripts/asking.sh
 # What goes wrong with a question is told in the container's log too.
 exec 2>/proc/1/fd/1
+. /scripts/empty-master.sh
+. /scripts/continuity.sh
+trap record_stop EXIT
 
 # To the container's log.
 say() {

@@ -14,23 +14,79 @@ await_registration() {
   echo 'registering with the controllers'
 }
 
-# RocketMQ sends an empty replica only the newest commit log file. The mark allows any hook Job to add the rest.
+# RocketMQ sends an empty replica only the newest commit log file, or with controllers only the log. The mark allows any hook Job to add the rest.
 mark_new_replica() {
-  if [ "${MIDSHIPS_BROKER_ID:-0}" != 0 ] && [ -z "$(ls -A /data/store 2>/dev/null)" ]; then
+  if [ "${MIDSHIPS_BROKER_ID:-}" != 0 ] && [ -z "$(ls -A /data/store 2>/dev/null)" ]; then
     touch /data/new-replica || true
   fi
+}
+
+# Whether the hook has left the file $1 for this very restart. What it describes changes while a broker runs.
+is_fresh() {
+  # shellcheck disable=SC3013
+  [ -n "$(find "$1" -mmin -10 2>/dev/null)" ] && ! [ /data/store/lock -nt "$1" ]
+}
+
+# Marks the removal of queues from these topic directories as intended. `doctor` reports a directory that is newer than all its queues.
+accept_removals() {
+  for topic in "$@"; do
+    [ ! -d "$topic" ] || rmdir "$topic" 2>/dev/null || touch "$topic"/*
+  done
+}
+
+# Drops the queues of deleted topics, which a replica keeps.
+prune_queues() {
+  if is_fresh /data/prune; then
+    echo 'dropping the queues of deleted topics'
+    while IFS= read -r queue; do
+      for kind in consumequeue consumequeue_ext batchconsumequeue; do
+        [ -d "/data/store/$kind/${queue:?}" ] || continue
+        rm -r "/data/store/$kind/$queue"
+        accept_removals "/data/store/$kind/${queue%/*}"
+      done
+    done </data/prune
+  fi
+  rm -f /data/prune
+}
+
+# Has crash recovery index the whole commit log, as `salvage.sh reindex` has asked.
+index_everything() {
+  [ -e /data/index-everything ] || return 0
+  : >/data/store/abort
+  rm -f /data/store/checkpoint
+  accept_removals /data/store/consumequeue/*
+  mv /data/index-everything /data/reindex
+}
+
+# Replaces the metadata and the timer wheel with the master's, if the seed has a fresh copy.
+load_state() {
+  if is_fresh /data/seed/.state/.copied; then
+    rm -rf /data/store/timerlog /data/store/timerwheel*
+    mv /data/seed/.state /data/seed/.accepted
+  fi
+  for part in /data/seed/.accepted/*; do
+    [ -e "$part" ] || continue
+    rm -rf "/data/store/${part##*/}"
+    mv "$part" /data/store
+  done
 }
 
 # Merges the older commit log files and their queues into the store, if the log that they lead up to is still there. It can be repeated
 # after an interruption at any point.
 merge_seed() {
   [ -d /data/seed ] || return 0
+  # After an election, the donor's queues and metadata may no longer apply.
+  if [ "$(cat /data/seed/.epoch 2>/dev/null)" != "$(sed -n '$s/-.*//p' /data/store/epochFileCheckpoint 2>/dev/null)" ]; then
+    rm -rf /data/seed
+    return 0
+  fi
+  load_state
   if [ -f "/data/store/commitlog/$(cat /data/seed/.first 2>/dev/null)" ]; then
     echo 'adding the older messages to the store'
-    # Crash recovery indexes the messages after the seed's checkpoint, and the timer wheel is rebuilt from its queue.
+    # Crash recovery indexes the messages after the seed's checkpoint. Without the master's timer wheel, that is rebuilt from its queue.
     : >/data/store/abort
     : >/data/reindex
-    rm -rf /data/store/timerlog /data/store/timerwheel* /data/store/config/timercheck
+    [ -d /data/seed/.accepted ] || rm -rf /data/store/timerlog /data/store/timerwheel* /data/store/config/timercheck
     for part in /data/seed/commitlog/* /data/seed/*; do
       if [ -e "$part" ] && [ "$part" != /data/seed/commitlog ]; then
         rm -rf "/data/store/${part#/data/seed/}"

@@ -81,9 +81,8 @@ rules:
 << log_rule(brokers("", "-0")) >>
   {{- end }}
 <% set had_replicas = '(not $.midships.isLive) (lookup "apps/v1" "StatefulSet" $.Release.Namespace (print $name "-broker-0-replica-1"))' %>
-  {{- if and $.Values.brokers.enabled (not $.Values.controllers.enabled) (or (int $.Values.brokers.replicasPerGroup) << had_replicas if phase == "before" else "false" >>) }}
-  # To copy a replica's files to a master that has lost its volume, and to compare them before either is deleted. WebSocket requests
-  # need both verbs.
+  {{- if and $.Values.brokers.enabled (or $.Values.controllers.enabled (int $.Values.brokers.replicasPerGroup) << had_replicas if phase == "before" else "false" >>) }}
+  # To copy files between the brokers of a group, and to compare them before one is deleted. WebSocket requests need both verbs.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:

@@ -1,0 +1,236 @@
+//! Tracks whether a replica can take the place of its master: by a full comparison before the fence, and by the tables after it.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use futures::{StreamExt, stream};
+use midships_client_kubernetes::Client;
+use midships_client_rocketmq::system::is_system_group;
+use midships_operations_members::Member;
+use midships_operations_rocketmq::Broker;
+use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
+use midships_operations_rocketmq::copies::queue_ends::Position;
+use midships_questions_releases::replicas::Tables;
+
+use super::adapter::Rocketmq;
+use super::store::files::{Copied, fault};
+use super::store::queues;
+use crate::output::log;
+
+/// A replica fetches the tables every 63 seconds at most.
+const FETCH: Duration = Duration::from_secs(70);
+/// For how long progress that the replica has just received counts as current. A busy master's never stands still.
+const CURRENT: Duration = Duration::from_secs(8);
+const POLL: Duration = Duration::from_secs(3);
+const AT_ONCE: usize = 16;
+
+/// What has been seen of a replica since its master was fenced.
+struct Fenced {
+    since: Instant,
+    /// The master's timer progress at that time.
+    timers: Option<[i64; 2]>,
+    delays: BTreeMap<u32, i64>,
+    delays_fetched: Option<Instant>,
+    offsets_copied: Option<Instant>,
+}
+
+impl Fenced {
+    /// Whether the replica would deliver scheduled messages again that the master has delivered.
+    fn repeats(&mut self, master: &Tables, replica: &Tables, current: Duration) -> bool {
+        if self.delays != replica.delays {
+            (self.delays, self.delays_fetched) = (replica.delays.clone(), Some(Instant::now()));
+        }
+        let has_delays = master.delays.iter().all(|(level, next)| replica.delays.get(level).unwrap_or(&0) >= next)
+            || self.delays_fetched.is_some_and(|time| time.elapsed() < current)
+            // A fence changes that version.
+            || (master.fetched_version.is_some() && master.fetched_version == replica.fetched_version);
+        let lacks_timers = self
+            .timers
+            .zip(replica.timers)
+            .is_some_and(|(own, copy)| copy[0] < own[0] || copy[1] < own[1]);
+        !has_delays || lacks_timers
+    }
+}
+
+#[derive(Default)]
+struct Handover {
+    /// The start times of both brokers at their comparison, and its result.
+    compared: Option<([u64; 2], Result<Comparison, String>)>,
+    /// An obstacle that has appeared since.
+    obstacle: Option<String>,
+    fenced: Option<Fenced>,
+}
+
+/// The pairs of one Job, by the pods of the replica and the master.
+pub struct Handovers {
+    servers: Rocketmq,
+    pairs: RefCell<BTreeMap<[String; 2], Handover>>,
+}
+
+impl Handovers {
+    /// Nothing has been compared yet.
+    pub fn new(servers: Rocketmq) -> Self {
+        Self {
+            servers,
+            pairs: RefCell::default(),
+        }
+    }
+
+    fn with<T>(&self, pair: [&Broker; 2], work: impl FnOnce(&mut Handover) -> T) -> T {
+        work(
+            self.pairs
+                .borrow_mut()
+                .entry(pair.map(|it| it.pod.clone()))
+                .or_default(),
+        )
+    }
+
+    async fn tables(&self, [replica, master]: [&Broker; 2]) -> Result<[Tables; 2], String> {
+        let servers = self.servers.pooled();
+        let read = async |broker| {
+            Box::pin(Tables::read(servers.peer(broker)))
+                .await
+                .map_err(|refusal| format!("cannot be compared: {refusal}"))
+        };
+        Ok([read(replica).await?, read(master).await?])
+    }
+
+    /// Lets a replica fetch the tables while its master still accepts sends.
+    pub async fn await_tables(&self, pair: [&Broker; 2]) {
+        let started = Instant::now();
+        while started.elapsed() < FETCH
+            && let Ok([copy, own]) = self.tables(pair).await
+            && let Some(text) = own.compare(&copy).describe(Mismatch::Lagging)
+        {
+            log::note(&format!("waiting: pod {} {text}", pair[0].pod));
+            tokio::time::sleep(POLL).await;
+        }
+    }
+
+    /// Compares the queues and the metadata, if both brokers respond.
+    pub async fn compare(&self, client: &Client, pair @ [replica, master]: [&Broker; 2]) {
+        let mut compared = None;
+        if let (Ok(copy), Ok(own)) = (
+            self.servers.commit_log(replica).await,
+            self.servers.commit_log(master).await,
+        ) {
+            log::note(&format!(
+                "comparing the queues and metadata of {} and {}",
+                replica.pod, master.pod
+            ));
+            compared = Some((
+                [copy.boot, own.boot],
+                self.servers
+                    .compare(client, replica, master)
+                    .await
+                    .map_err(|it| it.why),
+            ));
+        }
+        self.with(pair, |it| {
+            *it = Handover {
+                compared,
+                ..Handover::default()
+            }
+        });
+    }
+
+    /// Describes a replica by the comparison, which holds for the start times `boots`. Returns what only the master can have.
+    pub fn describe(
+        &self,
+        pair: [&Broker; 2],
+        boots: [u64; 2],
+        member: &mut Member,
+    ) -> Option<String> {
+        self.with(pair, |handover| {
+            member.mismatch =
+                Some("has not been compared with its master since both have started".to_owned());
+            match handover.compared.as_ref()? {
+                (_, Err(why)) => {
+                    (member.mismatch, member.surplus) = (Some(why.clone()), Some(why.clone()));
+                    None
+                }
+                (compared, Ok(found)) => {
+                    member.surplus = found.describe(Mismatch::Surplus);
+                    if *compared == boots {
+                        // A seed would replace what the master has lost, so latent differences must not block its restore.
+                        let lasting = if member.surplus.is_some() {
+                            found.repairable(false)
+                        } else {
+                            found.obstacle()
+                        };
+                        member.mismatch = lasting.or_else(|| handover.obstacle.clone());
+                    }
+                    found.describe(Mismatch::Unreplicated)
+                }
+            }
+        })
+    }
+
+    /// Adds what a replica has not received of its master's metadata, if the master `is_fenced`.
+    pub async fn follow(&self, pair: [&Broker; 2], is_fenced: bool, member: &mut Member) {
+        if !is_fenced {
+            return self.with(pair, |it| it.fenced = None);
+        }
+        let started = Instant::now();
+        let [copy, own] = match self.tables(pair).await {
+            Ok(tables) => tables,
+            Err(why) => return member.backlog = Some(why),
+        };
+        // The next command follows within a few readings.
+        let (found, current) = (own.compare(&copy), CURRENT + started.elapsed() * 6);
+        self.with(pair, |handover| {
+            let fenced = handover.fenced.get_or_insert_with(|| Fenced {
+                since: started,
+                timers: own.timers,
+                delays: copy.delays.clone(),
+                delays_fetched: None,
+                offsets_copied: None,
+            });
+            let repeats = fenced
+                .repeats(&own, &copy, current)
+                .then(|| "has not fetched which scheduled messages are delivered".to_owned());
+            member.backlog = found.describe(Mismatch::Lagging).or(repeats);
+            member.lacks_offsets = fenced
+                .offsets_copied
+                .is_none_or(|time| time.elapsed() > current)
+                && !own.unfetched_offsets(&copy).is_empty();
+            // What two fetches have not brought will not come, so the master must not stay closed for it.
+            let overdue = member
+                .backlog
+                .take_if(|_| fenced.since.elapsed() > FETCH * 2);
+            handover.obstacle = handover
+                .obstacle
+                .take()
+                .or(overdue)
+                .or_else(|| found.repairable(false));
+        });
+    }
+
+    /// Commits the master's consumer offsets on a replica, which would otherwise fetch them up to a minute later.
+    pub async fn copy_offsets(&self, pair @ [replica, _]: [&Broker; 2]) -> Copied {
+        let [copy, own] = self.tables(pair).await.map_err(|why| fault(replica, why))?;
+        let (servers, positions) = (self.servers.pooled(), own.unfetched_offsets(&copy));
+        let commit = async |position: &Position| {
+            // A broker accepts no commit for some of its internal groups.
+            let committed = queues::commit(&servers, replica, position, position.offset).await;
+            committed
+                .err()
+                .filter(|_| !is_system_group(&position.group))
+        };
+        let faults: Vec<_> = stream::iter(&positions)
+            .map(commit)
+            .buffer_unordered(AT_ONCE)
+            .collect()
+            .await;
+        if let Some(fault) = faults.into_iter().flatten().next() {
+            return Err(fault);
+        }
+        self.with(pair, |it| {
+            it.fenced
+                .as_mut()
+                .map(|fenced| fenced.offsets_copied = Some(Instant::now()))
+        });
+        Ok(())
+    }
+}

@@ -1,0 +1,108 @@
+//! Changes the files on a replica's volume for a seed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use midships_client_kubernetes::Client;
+use midships_client_rocketmq::Request;
+use midships_operations_rocketmq::copies::vocabulary::Seed;
+
+use crate::families::rocketmq::adapter::Rocketmq;
+use crate::families::rocketmq::store::files::{Copied, Files};
+use crate::families::rocketmq::store::queues;
+use crate::output::clock::Clock;
+use crate::output::log;
+
+/// The directory on the replica's volume that collects the parts.
+pub fn stage(seed: &Seed) -> String {
+    format!("restore/{}-{}-{}", seed.donor.pod, seed.start, seed.epoch)
+}
+
+/// Stages parts of a running donor. An entry that it appends to a queue meanwhile may arrive torn, so such queues are cut.
+pub async fn copy(
+    client: Client,
+    servers: Rocketmq,
+    seed: Box<Seed>,
+    parts: Vec<String>,
+) -> Copied {
+    let (files, stage) = (Files(&client, &seed.replica), stage(&seed));
+    let ends = || async {
+        let paths = Files(&client, &seed.donor)
+            .edit(&["queues"], &parts)
+            .await?;
+        let queues = paths
+            .iter()
+            .filter_map(|path| queues::queue_at(path))
+            .collect();
+        queues::bounds(&servers, &seed.donor, queues, true).await
+    };
+    let before = ends().await?;
+    let name = files.receive(&seed.donor, "send", &parts, &stage).await?;
+    let mut cuts = BTreeMap::new();
+    for (queue, after) in ends().await? {
+        let end = before.get(&queue).copied().unwrap_or(0);
+        cuts.extend((end != after).then_some((queue, end..end)));
+    }
+    queues::set_ends(files, &format!("restore/incoming-{name}"), &cuts).await?;
+    files.edit(&["stage", &name, &stage], &[]).await.map(drop)
+}
+
+/// Adds what must be as new as possible, and marks the seed as complete.
+pub async fn seal(client: Client, seed: Box<Seed>) -> Copied {
+    let (files, stage) = (Files(&client, &seed.replica), stage(&seed));
+    let name = files
+        .receive(
+            &seed.donor,
+            if seed.is_from_master() {
+                "send-state"
+            } else {
+                "send-other-queues"
+            },
+            &[],
+            &stage,
+        )
+        .await?;
+    let first = format!("{:020}", seed.start);
+    files
+        .edit(
+            &["seal", &name, &stage, &first, &seed.epoch.to_string()],
+            &[],
+        )
+        .await
+        .map(drop)
+}
+
+/// Restarts a replica without some queues, if it has run since `boot`.
+pub async fn prune(
+    client: &Client,
+    servers: &Rocketmq,
+    seed: &Seed,
+    boot: u64,
+    queues: BTreeSet<String>,
+) -> Copied {
+    if servers.commit_log(&seed.replica).await?.boot != boot {
+        return Ok(());
+    }
+    // Each start indexes the log after the last indexed message, so one must follow the deleted ones. Every broker has this topic for probes.
+    let marker = Request::SendMessage {
+        topic: seed.donor.name.clone(),
+        body: "midships".to_owned(),
+        born: Clock::start().now(),
+    };
+    if let Err(fault) = servers.call(&seed.donor, marker).await {
+        log::note(&format!(
+            "the queues of deleted topics may return: {}: {}",
+            fault.object, fault.why
+        ));
+    }
+    let (files, list) = (
+        Files(client, &seed.replica),
+        queues
+            .into_iter()
+            .map(|queue| queue + "\n")
+            .collect::<String>(),
+    );
+    files
+        .feed(&["prune", &list.len().to_string()], list.as_bytes())
+        .await?;
+    files.run(&["load-prune"]).await.map(drop)
+}

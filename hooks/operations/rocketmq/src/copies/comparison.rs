@@ -1,0 +1,82 @@
+//! How a replica would respond differently from its master. Every decision to discard, promote or seed a broker reads this.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A kind of difference, by what removes it.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+#[non_exhaustive]
+pub enum Mismatch {
+    /// The replica fetches it from the master within a minute.
+    Lagging,
+    /// The replica needs the master's files.
+    Stale,
+    /// The replica still has a queue of a deleted topic.
+    Leftover,
+    /// The replica has something that the master has lost, so the master's files must not replace its own.
+    Surplus,
+    /// The replica is too far behind to be compared.
+    Unproven,
+    /// RocketMQ cannot keep it on a replica.
+    Unreplicated,
+}
+
+/// The differences between one replica and its master.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct Comparison {
+    /// The first description and the count, by whether the differences are latent and by their kind.
+    found: BTreeMap<(bool, Mismatch), (String, usize)>,
+    /// The directories of the [`Mismatch::Leftover`] queues, as `TOPIC/ID`.
+    pub leftovers: BTreeSet<String>,
+    /// Why the volumes could not be listed, so that only the brokers' responses were compared.
+    pub unlisted: Option<String>,
+    /// Whether the master retains timer messages.
+    pub has_timers: bool,
+    /// Whether the replica has just started, and has not fetched the master's tables yet.
+    pub is_fetching: bool,
+}
+
+impl Comparison {
+    /// Adds a difference. `text` continues a sentence about the replica.
+    pub fn add(&mut self, kind: Mismatch, text: String) {
+        self.add_latent(false, kind, text);
+    }
+
+    /// The same, for a difference that may be latent: clients would notice it only later, such as after a deleted topic is created again.
+    pub fn add_latent(&mut self, is_latent: bool, kind: Mismatch, text: String) {
+        self.found.entry((is_latent, kind)).or_insert((text, 0)).1 += 1;
+    }
+
+    fn summarize(&self, kinds: &[Mismatch], with_latent: bool) -> Option<String> {
+        let mut found = self
+            .found
+            .iter()
+            .filter(|((is_latent, kind), _)| kinds.contains(kind) && (with_latent || !is_latent));
+        let (_, (text, count)) = found.next()?;
+        Some(
+            match count - 1 + found.map(|(_, (_, count))| count).sum::<usize>() {
+                0 => text.clone(),
+                more => format!("{text} (and {more} more)"),
+            },
+        )
+    }
+
+    /// Describes the differences of one kind, if there are any.
+    #[must_use]
+    pub fn describe(&self, kind: Mismatch) -> Option<String> {
+        self.summarize(&[kind], true)
+    }
+
+    /// Describes what a seed would repair.
+    #[must_use]
+    pub fn repairable(&self, with_latent: bool) -> Option<String> {
+        self.summarize(&[Mismatch::Stale, Mismatch::Leftover], with_latent)
+    }
+
+    /// Describes why the replica cannot take the place of its master, even after it has fetched the tables.
+    #[must_use]
+    pub fn obstacle(&self) -> Option<String> {
+        self.repairable(true)
+            .or_else(|| self.describe(Mismatch::Unproven))
+    }
+}

@@ -1,0 +1,137 @@
+//! Finds RocketMQ masters that have lost a consume queue, and replicas that would respond differently from their master.
+
+use midships_client_kubernetes::Client;
+use midships_operations_rocketmq::Broker;
+use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
+
+use super::catalog::Kind;
+use super::finding::{Diagnosis, Remedy};
+use super::observation::Observation;
+use super::rocketmq_survey::Survey;
+use super::start_failure::SALVAGE;
+use crate::access::Access;
+use crate::api::Result;
+use crate::families::rocketmq::connect;
+use crate::replicas::{self, Peer};
+
+pub(super) const SUBJECT: &str = "queues and replicas";
+
+/// What was read of one group.
+pub(super) struct Copies {
+    master: String,
+    lost: Result<Vec<String>>,
+    replicas: Vec<(String, Comparison)>,
+}
+
+pub(super) async fn query(
+    access: &Access,
+    client: Option<&Client>,
+    survey: &Survey,
+    master: &Broker,
+) -> Result<Copies> {
+    let (pods, _) = connect(access)?;
+    let (servers, route) = pods.route(&master.address)?;
+    let (original, mut compared) = (Peer::new(servers, &route, &master.pod), Vec::new());
+    for replica in survey
+        .desired
+        .brokers
+        .iter()
+        .filter(|it| it.name == master.name)
+    {
+        // Other findings cover a broker that does not respond or has no role.
+        if survey
+            .view()
+            .settings(&replica.address)
+            .is_ok_and(|it| it.id() > Some(0))
+        {
+            let (_, route) = pods.route(&replica.address)?;
+            compared.push((
+                replica.pod.clone(),
+                replicas::compare(client, Peer::new(servers, &route, &replica.pod), original)
+                    .await?,
+            ));
+        }
+    }
+    let lost = match client {
+        Some(client) => replicas::lost_queues(client, original).await,
+        None => Ok(Vec::new()),
+    };
+    Ok(Copies {
+        master: master.pod.clone(),
+        lost,
+        replicas: compared,
+    })
+}
+
+pub(super) fn examine(
+    seen: &Observation,
+    Copies {
+        master,
+        lost,
+        replicas,
+    }: Copies,
+    found: &mut Diagnosis,
+) {
+    // A commit log that differs explains the queues, and has its own repair.
+    if found.has(Kind::ReplicaDiverged) {
+        return;
+    }
+    let mut has_intact_copy = false;
+    for (replica, comparison) in replicas {
+        let (kind, text, remedy) = match (
+            comparison.describe(Mismatch::Surplus),
+            comparison.repairable(false),
+        ) {
+            (Some(text), None) => {
+                has_intact_copy = true;
+                let advice =
+                    "Restore the master from the replica, before that queue gets new messages.";
+                (
+                    Kind::QueueLost,
+                    text,
+                    Remedy::fix(advice, seen.cli("rebuild", &master)),
+                )
+            }
+            (Some(text), Some(_)) => {
+                let advice = "Each has something that the other lacks. Copy what you need from the replica: this command discards it. To keep the \
+                              replica's version, rebuild the master instead.";
+                (
+                    Kind::ReplicaInconsistent,
+                    text,
+                    Remedy::fix(
+                        advice,
+                        seen.cli("rebuild", &format!("{replica} --accept-data-loss")),
+                    ),
+                )
+            }
+            (None, Some(text)) if !found.has(Kind::ReplicaPartial) => (
+                Kind::ReplicaInconsistent,
+                text,
+                seen.reconcile(
+                    "Copy the master's queues and metadata to the replica, which then restarts.",
+                ),
+            ),
+            (None, _) => continue,
+        };
+        found.add(
+            kind,
+            format!("pod {replica}, a replica of {master}, {text}"),
+            remedy,
+        );
+    }
+    for topic in found
+        .known(SUBJECT, lost)
+        .filter(|_| !has_intact_copy)
+        .into_iter()
+        .flatten()
+    {
+        found.add(
+            Kind::QueueLost,
+            format!("a queue of topic {topic} was removed from the volume of pod {master}"),
+            Remedy::fix(
+                "Restart the broker to index its commit log again, before that queue gets new messages. Messages of deleted topics can return.",
+                seen.exec(&master, "broker", &format!("{SALVAGE} reindex")),
+            ),
+        );
+    }
+}

@@ -1,0 +1,122 @@
+//! Lists the consume queues on a broker's volume, including those of deleted topics, which no request shows.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use midships_client_kubernetes::Client;
+
+use super::tables::{Tables, is_temporary};
+use crate::api::Result;
+use crate::commit_log::run;
+
+const SCRIPT: &str = include_str!("listing.sh");
+/// The arguments of a command are part of its URL.
+const MAX_USERS: usize = 200;
+
+/// What the script has found.
+#[derive(Debug, Default)]
+pub(super) struct Listing {
+    /// The IDs of each topic's queues that have a file.
+    topics: BTreeMap<String, Vec<u32>>,
+    /// The topics whose directories last changed by the removal of a queue.
+    thinned: BTreeSet<String>,
+    /// Whether queues may be in `RocksDB` instead.
+    pub is_database: bool,
+    /// The offset of the first commit log file that has not expired. Brokers go by the time of the file, not that of its messages.
+    pub retained_start: Option<u64>,
+    /// Those of the given users that the broker imports from its Secret at each start.
+    pub imported: BTreeSet<String>,
+}
+
+impl Listing {
+    pub async fn read(
+        client: &Client,
+        pod: &str,
+        tables: &Tables,
+        users: &BTreeSet<String>,
+    ) -> Result<Self> {
+        let hours = tables
+            .settings
+            .get("fileReservedTime")
+            .and_then(|it| it.parse::<u16>().ok());
+        let minutes = (u32::from(hours.unwrap_or(u16::MAX)) * 60).to_string();
+        let mut words = vec!["sh", "-c", SCRIPT, "listing.sh", &minutes];
+        words.extend(users.iter().take(MAX_USERS).map(String::as_str));
+        Ok(Self::parse(&run(client, pod, &words).await?))
+    }
+
+    fn parse(output: &str) -> Self {
+        let mut listing = Self::default();
+        for line in output.lines().filter(|line| !is_temporary(line)) {
+            match line.split(' ').collect::<Vec<_>>()[..] {
+                ["database"] => listing.is_database = true,
+                ["retained", file] => listing.retained_start = file.parse().ok(),
+                ["imported", user] => drop(listing.imported.insert(user.to_owned())),
+                [state @ ("topic" | "thinned"), topic, ref ids @ ..] => {
+                    listing
+                        .thinned
+                        .extend((state == "thinned").then(|| topic.to_owned()));
+                    listing
+                        .topics
+                        .entry(topic.to_owned())
+                        .or_default()
+                        .extend(ids.iter().filter_map(|id| id.parse::<u32>().ok()));
+                }
+                _ => {}
+            }
+        }
+        listing
+    }
+
+    pub fn has(&self, topic: &str, id: u32) -> bool {
+        self.topics.get(topic).is_some_and(|ids| ids.contains(&id))
+    }
+
+    /// The queues that `other` lacks.
+    pub fn beyond(&self, other: &Self) -> Vec<(&str, u32)> {
+        let queues = self
+            .topics
+            .iter()
+            .flat_map(|(topic, ids)| ids.iter().map(|id| (topic.as_str(), *id)));
+        queues
+            .filter(|(topic, id)| !other.has(topic, *id))
+            .collect()
+    }
+
+    /// Whether a queue was removed without its topic. Before 5.2, deleting a topic can leave its empty directory.
+    pub fn is_thinned(&self, topic: &str, tables: &Tables) -> bool {
+        self.thinned.contains(topic)
+            && (tables.is_at_least(5, 2)
+                || self.topics.get(topic).is_some_and(|ids| !ids.is_empty()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    #[test]
+    fn a_removed_queue_and_the_retained_files_are_told_by_their_times() {
+        let store = r#"MIDSHIPS_STORE_VOLUME="$(mktemp -d)"; trap 'rm -r "$MIDSHIPS_STORE_VOLUME"' EXIT; cd "$MIDSHIPS_STORE_VOLUME"
+            for it in commitlog consumequeue/whole/0 consumequeue/whole/1 consumequeue/cut/0 consumequeue/cut/1; do
+              mkdir -p store/$it; touch store/$it/00
+            done
+            find store -exec touch -t 202001010000 {} +
+            touch store/commitlog/16 store/commitlog/32; rm -r store/consumequeue/cut/1"#;
+        let output = Command::new("sh")
+            .args(["-c", &format!("{store}\n{SCRIPT}"), "sh", "60"])
+            .output()
+            .unwrap();
+        let listing = Listing::parse(std::str::from_utf8(&output.stdout).unwrap());
+        assert_eq!(listing.retained_start, Some(16));
+        assert_eq!(
+            listing.beyond(&Listing::default()),
+            [("cut", 0), ("whole", 0), ("whole", 1)]
+        );
+        assert_eq!(
+            ["cut", "whole"].map(|topic| listing.is_thinned(topic, &Tables::default())),
+            [true, false]
+        );
+    }
+}

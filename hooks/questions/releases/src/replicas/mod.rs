@@ -1,0 +1,315 @@
+//! Compares a RocketMQ replica with its master, by all that a client can see besides the bytes of the commit log.
+//!
+//! A replica builds its queues from the log, so it misses the deletion of a topic and the end of a queue that has expired. It fetches
+//! some tables periodically, and others never. `doctor` and the hook share this comparison.
+
+mod listing;
+mod peer;
+mod queues;
+mod tables;
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use midships_client_kubernetes::Client;
+use midships_client_rocketmq::system::is_system_topic;
+use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
+use tokio::time::sleep;
+
+use self::listing::Listing;
+pub use self::peer::Peer;
+use self::queues::{Deviation, Ends, Queues};
+pub use self::tables::Tables;
+use crate::api::{Refusal, Result};
+
+const CATCH_UP_POLLS: u32 = 40;
+const POLL: Duration = Duration::from_millis(250);
+/// How long a broker may need to index a message.
+const INDEXING: Duration = Duration::from_secs(1);
+/// With controllers, a replica indexes the last message only after the next heartbeat of its master.
+const CONFIRMATION: Duration = Duration::from_secs(7);
+/// How long after its start a replica may need for its first fetch of the tables, in milliseconds.
+const FIRST_FETCH: u64 = 90_000;
+
+/// A queue that differs, with its ends on the master and on the replica.
+struct Suspect {
+    topic: String,
+    id: u32,
+    deviation: Deviation,
+    ends: [Ends; 2],
+}
+
+/// The two brokers, with the master's metadata.
+struct Pair<'a> {
+    replica: Peer<'a>,
+    master: Peer<'a>,
+    tables: Tables,
+}
+
+/// The result of reading the queues of both brokers.
+#[derive(Default)]
+struct Survey {
+    queues: Queues,
+    suspects: Vec<Suspect>,
+    has_caught_up: bool,
+    horizons: Option<[i64; 2]>,
+}
+
+fn oldest<'a>(queues: impl IntoIterator<Item = &'a Ends>) -> i64 {
+    queues
+        .into_iter()
+        .filter_map(|it| it.first)
+        .min()
+        .unwrap_or(i64::MAX)
+}
+
+impl Pair<'_> {
+    /// Reads the replica between two readings of the master, so that concurrent writes are no difference.
+    async fn survey(&self, topics: &[String], pause: Duration, survey: &mut Survey) -> Result<()> {
+        let before = queues::read(self.master, topics, &self.tables).await?;
+        let source = self.master.log().await?;
+        let mut log = self.replica.log().await?;
+        for _ in 0..CATCH_UP_POLLS {
+            survey.has_caught_up = log.end.saturating_sub(log.unindexed) >= source.end;
+            if survey.has_caught_up {
+                break;
+            }
+            sleep(POLL).await;
+            log = self.replica.log().await?;
+        }
+        sleep(pause).await;
+        let copies = queues::read(self.replica, topics, &self.tables).await?;
+        let changed: Vec<_> = topics
+            .iter()
+            .filter(|topic| before.get(*topic) != copies.get(*topic))
+            .cloned()
+            .collect();
+        sleep(pause.min(INDEXING)).await;
+        let after = queues::read(self.master, &changed, &self.tables).await?;
+        let horizon = |is_shorter, queues: &Queues| {
+            if is_shorter {
+                oldest(queues.values().flatten())
+            } else {
+                0
+            }
+        };
+        let horizons = *survey.horizons.get_or_insert([
+            horizon(source.start > log.start, &before),
+            horizon(log.start > source.start, &copies),
+        ]);
+        survey.suspects.clear();
+        for (topic, after) in after {
+            let [own, copy] =
+                [&before, &copies].map(|queues| queues.get(&topic).into_iter().flatten().copied());
+            for (id, ((own, copy), after)) in (0..).zip(own.zip(copy).zip(after)) {
+                survey
+                    .suspects
+                    .extend(
+                        queues::judge([own, copy, after], horizons).map(|deviation| Suspect {
+                            topic: topic.clone(),
+                            id,
+                            deviation,
+                            ends: [own, copy],
+                        }),
+                    );
+            }
+        }
+        survey.queues.extend(before);
+        Ok(())
+    }
+
+    /// Tells a queue that the master has lost from one of a topic that was deleted and created again.
+    fn classify(&self, suspect: &Suspect, survey: &Survey, has_lost: bool) -> &'static [Mismatch] {
+        let (topic, [own, copy]) = (&suspect.topic, suspect.ends);
+        let first = match (suspect.deviation, copy.first.or(copy.last)) {
+            (Deviation::Short, _) if !survey.has_caught_up => return &[Mismatch::Unproven],
+            (Deviation::Fuller, _) => return &[Mismatch::Surplus],
+            (Deviation::Older, Some(first)) => first,
+            _ => return &[Mismatch::Stale],
+        };
+        // A deletion resets all queues of a topic, and since 5.2 it removes the offsets too.
+        let has_lost = has_lost || oldest(survey.queues.get(topic).into_iter().flatten()) < first;
+        let offsets = &self.tables.offsets;
+        let was_read = |group: &String| offsets.offset(group, topic, suspect.id) > Some(own.end);
+        let may_have_lost = self.tables.is_at_least(5, 2) && offsets.groups.keys().any(was_read);
+        match own.end {
+            0 if has_lost => &[Mismatch::Surplus],
+            _ if has_lost || may_have_lost => &[Mismatch::Surplus, Mismatch::Stale],
+            0 => &[Mismatch::Leftover],
+            _ => &[Mismatch::Stale],
+        }
+    }
+
+    /// Compares the queues on the volumes. `earlier` is the master's listing from before the survey.
+    async fn compare_volumes(
+        &self,
+        client: &Client,
+        [earlier, copy]: [&Listing; 2],
+        survey: &Survey,
+        found: &mut Comparison,
+    ) -> Result<()> {
+        for (topic, id) in earlier
+            .beyond(copy)
+            .into_iter()
+            .filter(|_| survey.has_caught_up)
+        {
+            found.add_latent(
+                !self.tables.queues.contains_key(topic),
+                Mismatch::Stale,
+                format!("lacks the files of queue {id} of topic {topic}"),
+            );
+        }
+        if copy.beyond(earlier).is_empty() {
+            return Ok(());
+        }
+        sleep(INDEXING).await;
+        let later = Listing::read(client, self.master.pod, &self.tables, &BTreeSet::new()).await?;
+        for (topic, id) in copy.beyond(&later) {
+            let ends = survey
+                .queues
+                .get(topic)
+                .and_then(|queues| queues.get(id as usize));
+            if ends.map_or_else(|| is_system_topic(topic, |_| false), |it| it.end > 0) {
+                found.add(
+                    Mismatch::Surplus,
+                    format!(
+                        "has the files of queue {id} of topic {topic}, which the master has lost"
+                    ),
+                );
+            } else if ends.is_none() {
+                found.leftovers.insert(format!("{topic}/{id}"));
+                found.add_latent(
+                    true,
+                    Mismatch::Leftover,
+                    format!("still has queue {id} of the deleted topic {topic}"),
+                );
+            }
+        }
+        Ok(())
+    }
+}
+
+async fn list(
+    client: Option<&Client>,
+    peer: Peer<'_>,
+    tables: &Tables,
+    users: &BTreeSet<String>,
+) -> Result<Listing> {
+    let client = client.ok_or_else(|| Refusal::unusable("commands cannot run in pods"))?;
+    Listing::read(client, peer.pod, tables, users).await
+}
+
+/// Compares the tables, and the first and last message of each queue. Without `pods/exec`, it compares only the brokers' responses.
+///
+/// # Errors
+/// When a broker does not respond.
+pub async fn compare(
+    client: Option<&Client>,
+    replica: Peer<'_>,
+    master: Peer<'_>,
+) -> Result<Comparison> {
+    let (copy, tables) = (Tables::read(replica).await?, Tables::read(master).await?);
+    let (mut found, users) = (tables.compare(&copy), tables.extra_users(&copy));
+    drop(copy);
+    let is_elected = tables.has("enableControllerMode", "true");
+    let earlier = list(client, master, &tables, &BTreeSet::new()).await;
+    let mut topics: Vec<_> = tables.queues.keys().cloned().collect();
+    let (pair, mut survey) = (
+        Pair {
+            replica,
+            master,
+            tables,
+        },
+        Survey::default(),
+    );
+    // A difference counts only if a second, slower reading confirms it.
+    for pause in [
+        Duration::ZERO,
+        if is_elected { CONFIRMATION } else { INDEXING },
+    ] {
+        if !topics.is_empty() {
+            pair.survey(&topics, pause, &mut survey).await?;
+        }
+        topics = survey.suspects.iter().map(|it| it.topic.clone()).collect();
+        topics.dedup();
+    }
+    let (earlier, listed) = match (earlier, list(client, replica, &pair.tables, &users).await) {
+        (Ok(earlier), Ok(listed)) => (earlier, listed),
+        (Err(refusal), _) | (_, Err(refusal)) => {
+            found.unlisted = Some(refusal.to_string());
+            <_>::default()
+        }
+    };
+    let (log, source) = (replica.log().await?, master.log().await?);
+    for suspect in &survey.suspects {
+        let Suspect {
+            topic,
+            id,
+            ends: [own, copy],
+            ..
+        } = suspect;
+        let has_lost = log.end > source.end || earlier.is_thinned(topic, &pair.tables);
+        for &(mut kind) in pair.classify(suspect, &survey, has_lost) {
+            if kind == Mismatch::Leftover && listed.has(topic, *id) {
+                found.leftovers.insert(format!("{topic}/{id}"));
+            } else if kind == Mismatch::Leftover {
+                kind = Mismatch::Stale;
+            }
+            let what = if kind == Mismatch::Surplus {
+                "messages that the master does not serve"
+            } else {
+                "other content"
+            };
+            let text = format!(
+                "has {what} in queue {id} of topic {topic}: offsets {} to {}, against {} to {}",
+                copy.start, copy.end, own.start, own.end
+            );
+            found.add(kind, text);
+        }
+    }
+    // A replica that is ahead may have topics that the master has lost.
+    if let Some(client) = client.filter(|_| log.end <= source.end) {
+        pair.compare_volumes(client, [&earlier, &listed], &survey, &mut found)
+            .await?;
+    }
+    if earlier
+        .retained_start
+        .is_some_and(|start| start < log.start)
+    {
+        // With controllers, the files of a rebuilt broker are newer than their messages, and outlive those of the others.
+        found.add_latent(
+            is_elected,
+            Mismatch::Stale,
+            "lacks commit log files that have not expired on the master".to_owned(),
+        );
+    }
+    for user in users.difference(&listed.imported) {
+        let text = format!(
+            "has user {user} or its ACL, unlike the master; create or delete that on all brokers"
+        );
+        // A former master may be the only broker on which it was created.
+        if is_elected {
+            found.add(Mismatch::Surplus, text.clone());
+        }
+        found.add(Mismatch::Stale, text);
+    }
+    let now = jiff::Timestamp::now().as_millisecond().unsigned_abs();
+    found.is_fetching = found.describe(Mismatch::Lagging).is_some() && now < log.boot + FIRST_FETCH;
+    Ok(found)
+}
+
+/// The topics of which a broker has lost a consume queue. It serves a deleted file until it restarts.
+pub(crate) async fn lost_queues(client: &Client, broker: Peer<'_>) -> Result<Vec<String>> {
+    let tables = Tables::read(broker).await?;
+    let mut topics: Vec<_> = tables.queues.keys().cloned().collect();
+    let queues = queues::read(broker, &topics, &tables).await?;
+    let listing = Listing::read(client, broker.pod, &tables, &BTreeSet::new()).await?;
+    topics.retain(|topic| {
+        let mut absent = (0..)
+            .zip(queues.get(topic).into_iter().flatten())
+            .filter(|(id, _)| !listing.has(topic, *id));
+        !listing.is_database
+            && absent.any(|(_, ends)| ends.end > 0 || listing.is_thinned(topic, &tables))
+    });
+    Ok(topics)
+}

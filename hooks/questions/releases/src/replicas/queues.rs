@@ -1,0 +1,190 @@
+//! Reads and compares the first and last message of each queue. A message is identified by its offset and its store time.
+
+use std::collections::BTreeMap;
+
+use futures::future::try_join_all;
+use midships_client_rocketmq::answer::NO_TOPIC;
+use midships_client_rocketmq::{CallError, MessageRequest, Reply, Request};
+
+use super::peer::Peer;
+use super::tables::Tables;
+use crate::api::Result;
+
+const AT_ONCE: usize = 8;
+
+/// The ends of a queue.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub(super) struct Ends {
+    pub start: i64,
+    pub end: i64,
+    /// When the message at `start` was stored, if the broker has it.
+    pub first: Option<i64>,
+    /// When the last message was stored, if the broker has it.
+    pub last: Option<i64>,
+}
+
+/// The queues of each topic, by ID.
+pub(super) type Queues = BTreeMap<String, Vec<Ends>>;
+
+async fn read_topic(peer: Peer<'_>, topic: &str, master: &Tables) -> Result<Vec<Ends>> {
+    let request = Request::TopicStatistics {
+        topic: topic.to_owned(),
+    };
+    let reported = match peer
+        .client
+        .call(peer.address, &request)
+        .await
+        .map(|it| it.reply)
+    {
+        Ok(Reply::TopicStatistics(statistics)) => statistics.queues,
+        Ok(_) => return Err(peer.unreadable("queues")),
+        // A replica has a topic's messages before its configuration.
+        Err(CallError::Declined { code: NO_TOPIC, .. }) => Vec::new(),
+        Err(error) => return Err(peer.failure(&error)),
+    };
+    // A broker forwards the requests for one queue of a static topic to other brokers.
+    let (is_local, mut queues) = (!master.static_topics.contains_key(topic), Vec::new());
+    for queue in 0..master.queues.get(topic).copied().unwrap_or(0) {
+        let mut ends = Ends::default();
+        if let Some(it) = reported.iter().find(|it| it.queue == queue) {
+            (ends.start, ends.end, ends.last) = (
+                it.minimum_offset,
+                it.maximum_offset,
+                Some(it.updated).filter(|time| *time > 0),
+            );
+        } else if is_local {
+            (ends.start, ends.end) = (
+                peer.bound(topic, queue, false).await?,
+                peer.bound(topic, queue, true).await?,
+            );
+        }
+        if is_local && ends.start < ends.end {
+            let request = MessageRequest::FirstStored {
+                topic: topic.to_owned(),
+                queue,
+            };
+            ends.first = Some(peer.number(request).await?).filter(|time| *time > 0);
+        }
+        queues.push(ends);
+    }
+    Ok(queues)
+}
+
+/// Reads as many queues of each topic as the `master` has.
+pub(super) async fn read(peer: Peer<'_>, topics: &[String], master: &Tables) -> Result<Queues> {
+    let mut queues = Queues::new();
+    for some in topics.chunks(AT_ONCE) {
+        let readings: Vec<_> = some
+            .iter()
+            .map(|topic| read_topic(peer, topic, master))
+            .collect();
+        queues.extend(some.iter().cloned().zip(try_join_all(readings).await?));
+    }
+    Ok(queues)
+}
+
+/// How a replica's queue differs.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Deviation {
+    /// It ends earlier.
+    Short,
+    /// It starts later, and expiry does not explain that.
+    Headless,
+    /// It has messages from before the master's queue was reset, by a deletion of the topic or by a loss.
+    Older,
+    /// It has messages that the master's queue should have too.
+    Fuller,
+}
+
+/// Compares a replica's queue with readings of the master's from `before` and `after` it. `horizons` are the times up to which messages
+/// may have expired only on the master, and only on the replica.
+pub(super) fn judge([before, replica, after]: [Ends; 3], horizons: [i64; 2]) -> Option<Deviation> {
+    let firsts = before.first.zip(replica.first);
+    let has_same_head =
+        firsts.is_some() && (before.start, before.first) == (replica.start, replica.first);
+    let has_other_last = before.end == replica.end
+        && before
+            .last
+            .zip(replica.last)
+            .is_some_and(|(own, copy)| own != copy);
+    // A broker moves the start of a queue a few seconds after an expiry. Until then, only the last message can be read.
+    let lacks_first = |one: Ends, other: Ends, horizon| {
+        other.first.is_some_and(|time| time > horizon)
+            && (other.start < one.start
+                || (one.first.or(one.last).is_none() && other.start < one.end))
+    };
+    match firsts {
+        Some((own, copy)) if before.start == replica.start && own < copy => Some(Deviation::Fuller),
+        Some((own, copy)) if before.start == replica.start && own > copy => Some(Deviation::Older),
+        _ if replica.end > after.end && has_same_head => Some(Deviation::Fuller),
+        _ if replica.end > after.end || has_other_last => Some(Deviation::Older),
+        // The master has appended the first message of a recreated topic to the expired ones.
+        _ if lacks_first(before, replica, horizons[0]) => Some(Deviation::Fuller),
+        _ if replica.end < before.end => Some(Deviation::Short),
+        _ if lacks_first(replica, before, horizons[1]) => Some(Deviation::Headless),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The ends of a queue with these store times, of which those up to `expired` are gone.
+    fn ends(times: &[i64], expired: i64) -> Ends {
+        let retained: Vec<_> = times
+            .iter()
+            .copied()
+            .filter(|time| *time > expired)
+            .collect();
+        let end = i64::try_from(times.len()).unwrap();
+        Ends {
+            start: end - i64::try_from(retained.len()).unwrap(),
+            end,
+            first: retained.first().copied(),
+            last: retained.last().copied(),
+        }
+    }
+
+    #[test]
+    fn writes_and_independent_expiry_are_no_difference() {
+        let times = [1, 2, 3, 4, 5, 6];
+        for (length, growth) in (0..4).flat_map(|length| (0..3).map(move |growth| (length, growth)))
+        {
+            let limit = i64::try_from(length).unwrap();
+            for (own, copy) in (0..=limit).flat_map(|own| (0..=limit).map(move |copy| (own, copy)))
+            {
+                let readings = [
+                    ends(&times[..length], own),
+                    ends(&times[..length + growth], copy),
+                    ends(&times[..length + 2], own),
+                ];
+                assert_eq!(judge(readings, [own, copy]), None, "{readings:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_missed_deletion_is_found_exactly_while_a_client_could_see_it() {
+        for (deleted, real) in (1..5).flat_map(|deleted| (0..8).map(move |real| (deleted, real))) {
+            let right: Vec<i64> = (10..10 + real).collect();
+            // RocketMQ always appends offset 0, and skips any other offset that the queue has already.
+            let mut wrong: Vec<i64> = (1..=deleted).chain(right.first().copied()).collect();
+            wrong.extend(right.get(wrong.len()..).unwrap_or_default());
+            for expired in 0..20 {
+                let (right, wrong) = (ends(&right, expired), ends(&wrong, expired));
+                let found = judge([right, wrong, right], [0, 0]);
+                assert_eq!(found.is_some(), right != wrong, "{right:?} {wrong:?}");
+                assert_ne!(found, Some(Deviation::Fuller), "{right:?} {wrong:?}");
+                // After a failover, the wrong queue must not replace real messages.
+                if right != wrong && right.first.is_some() {
+                    assert_eq!(
+                        judge([wrong, right, wrong], [0, 0]),
+                        Some(Deviation::Fuller),
+                        "{right:?} {wrong:?}"
+                    );
+                }
+            }
+        }
+    }
+}

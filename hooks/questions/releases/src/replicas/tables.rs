@@ -1,0 +1,336 @@
+//! Reads and compares what a broker keeps outside its commit log and its queues.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
+
+use midships_client_rocketmq::fastjson::{self, Value};
+use midships_client_rocketmq::system::{is_system_group, is_system_topic};
+use midships_client_rocketmq::{ConsumerOffsets, DataVersion, ProductVersion, Reply, Request};
+use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
+use midships_operations_rocketmq::copies::queue_ends::Position;
+
+use super::peer::Peer;
+use crate::api::Result;
+
+const TIMER_TOPIC: &str = "rmq_sys_wheel_timer";
+/// The request code, the enabling setting and the key of the tables of users and ACLs.
+const ACCOUNT_TABLES: [(&str, i32, &str, &str); 2] = [
+    ("user", 3005, "authenticationMetadataProvider", "username"),
+    ("ACL", 3010, "authorizationMetadataProvider", "subject"),
+];
+const REQUEST_MODES: i32 = 54;
+
+/// A digest of each entry, which keeps 10,000 topics small and passwords out of reports.
+type Table = BTreeMap<String, u64>;
+
+fn digest(value: impl Hash) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::default().hash_one(value)
+}
+
+fn digest_of(value: &Value) -> u64 {
+    digest(value.clone().sorted().to_standard())
+}
+
+/// Whether `helm test` has created a topic or group. Their names are never used again.
+pub(super) fn is_temporary(name: &str) -> bool {
+    name.contains("midships-check-")
+}
+
+/// The names whose entries differ, or exist in only one table.
+fn differing<'a>(one: &'a Table, other: &'a Table) -> BTreeSet<&'a String> {
+    let names = one.keys().chain(other.keys());
+    names
+        .filter(|name| one.get(*name) != other.get(*name) && !is_temporary(name))
+        .collect()
+}
+
+/// A broker's metadata.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Tables {
+    /// The next message of each delay level. A 4.x replica reports them as of its start.
+    pub delays: BTreeMap<u32, i64>,
+    /// If it retains timer messages: up to which time they are delivered, and how many are in the timer wheel.
+    pub timers: Option<[i64; 2]>,
+    /// On 4.x, the version of the topic table, which a replica adopts when it fetches the tables.
+    pub fetched_version: Option<DataVersion>,
+    pub(super) version: i32,
+    pub(super) settings: BTreeMap<String, String>,
+    /// The number of queues of each topic.
+    pub(super) queues: BTreeMap<String, u32>,
+    pub(super) static_topics: Table,
+    pub(super) offsets: ConsumerOffsets,
+    topics: Table,
+    groups: Table,
+    request_modes: u64,
+    has_forbidden_reads: bool,
+    accounts: BTreeMap<&'static str, Table>,
+}
+
+impl Tables {
+    /// Reads one table at a time.
+    ///
+    /// # Errors
+    /// When a request fails.
+    pub async fn read(peer: Peer<'_>) -> Result<Self> {
+        let answer = peer
+            .client
+            .call(peer.address, &Request::BrokerConfiguration)
+            .await;
+        let answer = answer.map_err(|error| peer.failure(&error))?;
+        let mut tables = Self {
+            version: answer.version.0,
+            ..Self::default()
+        };
+        tables.absorb(answer.reply);
+        for request in [
+            Request::TopicConfigurations,
+            Request::SubscriptionGroups,
+            Request::ConsumerOffsets,
+            Request::DelayOffsets,
+        ] {
+            tables.absorb(peer.call(request).await?);
+        }
+        if tables.is_at_least(5, 0) {
+            let modes = peer
+                .body(REQUEST_MODES, "reading the request modes")
+                .await?;
+            tables.request_modes =
+                digest_of(&fastjson::parse(&modes).map_err(|_| peer.unreadable("request modes"))?);
+            tables.read_timers(peer).await?;
+        }
+        if tables.is_at_least(5, 3) {
+            tables.read_accounts(peer).await?;
+        }
+        Ok(tables)
+    }
+
+    pub(super) fn is_at_least(&self, major: i32, minor: i32) -> bool {
+        ProductVersion::of_release(major, minor, 0).is_some_and(|first| self.version >= first.0)
+    }
+
+    pub(super) fn has(&self, setting: &str, value: &str) -> bool {
+        self.settings.get(setting).is_some_and(|it| it == value)
+    }
+
+    fn absorb(&mut self, reply: Reply) {
+        match reply {
+            Reply::Configuration(settings) => self.settings = settings,
+            Reply::ConsumerOffsets(offsets) => self.offsets = offsets,
+            Reply::DelayOffsets(offsets) => self.delays = offsets.levels,
+            Reply::TopicConfigurations(table) => {
+                let mappings = table
+                    .other
+                    .get("topicQueueMappingDetailMap")
+                    .and_then(|it| it.as_object());
+                for (name, mapping) in mappings.into_iter().flatten() {
+                    self.static_topics
+                        .insert(name.clone(), digest_of(&mapping.into()));
+                }
+                for (name, topic) in table
+                    .topics
+                    .into_iter()
+                    .filter(|(name, _)| !is_temporary(name))
+                {
+                    if !is_system_topic(&name, |it| {
+                        self.has("brokerName", it) || self.has("brokerClusterName", it)
+                    }) {
+                        self.topics
+                            .insert(name.clone(), digest_of(&topic.to_value()));
+                    }
+                    self.queues
+                        .insert(name, topic.read_queues.max(topic.write_queues));
+                }
+                self.fetched_version = (!self.is_at_least(5, 0)).then_some(table.data_version);
+            }
+            Reply::SubscriptionGroups(table) => {
+                let forbidden = table
+                    .other
+                    .get("forbiddenTable")
+                    .and_then(|it| it.as_object());
+                self.has_forbidden_reads = forbidden.is_some_and(|it| !it.is_empty());
+                let groups = table
+                    .groups
+                    .into_iter()
+                    .filter(|(name, _)| !is_system_group(name));
+                self.groups = groups
+                    .map(|(name, group)| (name, digest_of(&group.to_value())))
+                    .collect();
+            }
+            _ => {}
+        }
+    }
+
+    async fn read_timers(&mut self, peer: Peer<'_>) -> Result<()> {
+        if !self.has("timerWheelEnable", "true") {
+            return Ok(());
+        }
+        let end = peer.bound(TIMER_TOPIC, 0, true).await?;
+        if end <= peer.bound(TIMER_TOPIC, 0, false).await? {
+            return Ok(());
+        }
+        let runtime = peer.runtime().await?;
+        let number = |key: &str| {
+            runtime
+                .get(key)
+                .and_then(|it| it.parse::<i64>().ok())
+                .ok_or_else(|| peer.unreadable("timer progress"))
+        };
+        // Each broker reports its delay in seconds, so clock differences do not matter.
+        self.timers = Some([
+            jiff::Timestamp::now().as_second() - number("timerReadBehind")?,
+            end - number("timerOffsetBehind")?,
+        ]);
+        Ok(())
+    }
+
+    async fn read_accounts(&mut self, peer: Peer<'_>) -> Result<()> {
+        for (what, code, provider, key) in ACCOUNT_TABLES {
+            if self.settings.get(provider).is_none_or(String::is_empty) {
+                continue;
+            }
+            let body = peer.body(code, "listing users and ACLs").await?;
+            let Ok(Value::Array(entries)) =
+                fastjson::parse(if body.is_empty() { b"[]" } else { &body })
+            else {
+                return Err(peer.unreadable("users"));
+            };
+            let table = self.accounts.entry(what).or_default();
+            for entry in entries {
+                let Some(Value::Text(name)) = entry.get(key) else {
+                    return Err(peer.unreadable("users"));
+                };
+                table.insert(
+                    name.trim_start_matches("User:").to_owned(),
+                    digest_of(&entry),
+                );
+            }
+        }
+        Ok(())
+    }
+
+    /// The group, topic, queue and value of each committed offset.
+    pub(super) fn commits(&self) -> impl Iterator<Item = (&String, &String, u32, i64)> {
+        self.offsets.groups.iter().flat_map(|(group, topics)| {
+            let topics = topics.iter().filter(|(topic, _)| !is_temporary(topic));
+            topics.flat_map(move |(topic, queues)| {
+                queues
+                    .iter()
+                    .map(move |(id, offset)| (group, topic, *id, *offset))
+            })
+        })
+    }
+
+    /// Whether a group and a topic exist. Deleted ones leave their offsets behind.
+    fn serves(&self, group: &str, topic: &str) -> bool {
+        self.queues.contains_key(topic)
+            && (self.groups.contains_key(group) || is_system_group(group))
+    }
+
+    /// The offsets of this master that differ on a replica.
+    #[must_use]
+    pub fn unfetched_offsets(&self, replica: &Self) -> Vec<Position> {
+        self.commits()
+            .filter(|(group, topic, id, offset)| {
+                self.serves(group, topic)
+                    && replica.offsets.offset(group, topic, *id) != Some(*offset)
+            })
+            .filter_map(|(group, topic, id, offset)| {
+                Some(Position::new(
+                    group,
+                    (topic.clone(), id),
+                    offset.try_into().ok()?,
+                    0..0,
+                ))
+            })
+            .collect()
+    }
+
+    /// The users for which only a replica has an entry or an ACL.
+    pub(super) fn extra_users(&self, replica: &Self) -> BTreeSet<String> {
+        let mut names = BTreeSet::new();
+        for (what, own) in &self.accounts {
+            let copies = replica.accounts.get(what).into_iter().flat_map(Table::keys);
+            names.extend(copies.filter(|name| !own.contains_key(*name)).cloned());
+        }
+        names
+    }
+
+    /// Compares this master's tables with a replica's. The replica must have been read first, so that it cannot appear to be ahead.
+    #[must_use]
+    pub fn compare(&self, replica: &Self) -> Comparison {
+        let mut found = Comparison::default();
+        found.has_timers = self.timers.is_some();
+        for (what, own, copy) in [
+            ("topic", &self.topics, &replica.topics),
+            ("group", &self.groups, &replica.groups),
+        ] {
+            for name in differing(own, copy) {
+                // Versions differ in their fields.
+                if self.version == replica.version
+                    || own.contains_key(name) != copy.contains_key(name)
+                {
+                    found.add(
+                        Mismatch::Lagging,
+                        format!("has not fetched the last change of {what} {name}"),
+                    );
+                }
+            }
+        }
+        if self.version == replica.version && self.request_modes != replica.request_modes {
+            found.add(
+                Mismatch::Lagging,
+                "has not fetched which groups use pop consumption".to_owned(),
+            );
+        }
+        for name in differing(&self.static_topics, &replica.static_topics) {
+            found.add(
+                Mismatch::Stale,
+                format!("lacks the current mapping of static topic {name}"),
+            );
+        }
+        for (what, own) in &self.accounts {
+            let names = replica.accounts.get(what).map(|copy| differing(own, copy));
+            for name in names
+                .into_iter()
+                .flatten()
+                .filter(|name| own.contains_key(*name))
+            {
+                found.add(
+                    Mismatch::Stale,
+                    format!("lacks the master's version of {what} {name}"),
+                );
+            }
+        }
+        // A replica overwrites the offsets that its master has for a group and a topic, but never deletes any.
+        for (group, topic, ..) in replica
+            .commits()
+            .filter(|(group, .., offset)| *offset > 0 && !is_system_group(group))
+        {
+            if self
+                .offsets
+                .groups
+                .get(group)
+                .is_none_or(|topics| !topics.contains_key(topic))
+            {
+                let text = format!("still has a deleted offset of group {group} in topic {topic}");
+                found.add_latent(!self.serves(group, topic), Mismatch::Stale, text);
+            }
+        }
+        for (is_used, what) in [
+            (
+                self.has_forbidden_reads,
+                "the topics that groups are forbidden to read",
+            ),
+            (
+                self.has("popConsumerKVServiceEnable", "true"),
+                "the unacknowledged messages of `popConsumerKVServiceEnable`",
+            ),
+        ] {
+            if is_used {
+                found.add(Mismatch::Unreplicated, what.to_owned());
+            }
+        }
+        found
+    }
+}
