@@ -42,7 +42,7 @@ class JavaProgram:
 def java_program(bed: Bed | None, home: Path, words: list[str], environment: dict[str, str] | None = None) -> Iterator[JavaProgram]:
     """Compiles the class that the first word names, and starts it in the cluster's network, or without a bed on this machine."""
     libraries = Path(output([CI / "load/build"]).strip()) / "lib/*"
-    output(["javac", "-cp", libraries, "-d", home, Path(__file__).with_name(f"{words[0]}.java")])
+    output(["javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", libraries, "-d", home, Path(__file__).with_name(f"{words[0]}.java")])
     options = ["-Xmx200m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", f"-Duser.home={home}"]
     options.append("-Drocketmq.client.rebalance.waitInterval=2000")
     command = ["java", *options, "-cp", f"{home}:{libraries}", *words]

@@ -15,7 +15,7 @@ from judges.rocketmq_brokers import Witness
 from judges.rocketmq_client import RocketMQ, due
 from judges.worker import REQUIREMENTS, Worker
 
-from .bed import Bed
+from .bed import Bed, merged
 from .chart_release import ChartRelease
 from .java_program import java_program
 from .programs import python_programs
@@ -30,8 +30,9 @@ LOAD_NAMES = ("load", "load-*", "load:*")
 RABBITMQ_PLUGINS = ["rabbitmq_mqtt", "rabbitmq_stream"]
 # What makes RabbitMQ refuse to discard a volume.
 UNREPLICATED: tuple[Part, ...] = ("classic queues", "retained messages")
-# One group, which saves its timer progress as often as by default.
-JUDGED_BROKERS = {"brokers": {"groups": 1, "configuration": {"timerFlushIntervalMs": 1_000}}}
+# One group and at most one controller. A handover waits until the master has saved its timer progress, which costs much CPU.
+JUDGED_BROKERS = {"brokers": {"groups": 1, "configuration": {"timerFlushIntervalMs": 15_000}}}
+JUDGED_ELECTED = merged(JUDGED_BROKERS, {"controllers": {"enabled": True, "count": 1}, "brokers": {"replication": "Synchronous"}})
 # Without and with TLS.
 RABBITMQ_PORTS = {"amqp": (5672, 5671), "http": (15672, 15671), "mqtt": (1883, 8883), "stream": (5552, 5551)}
 

@@ -8,10 +8,10 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from .bed import command_result, merged, output, program
+from .bed import command_result, output, program
 from .chart_release import ChartRelease
 from .console import account, browsing, reached, screenshots, token
-from .judging import JUDGED_BROKERS, RABBITMQ_PLUGINS, UNREPLICATED, judged
+from .judging import JUDGED_ELECTED, RABBITMQ_PLUGINS, UNREPLICATED, judged
 from .kubernetes import lives
 from .lanes import in_lanes
 from .load import Load
@@ -19,7 +19,6 @@ from .rabbitmq_release import RabbitMQ, declared
 from .redis_load import Filling, RedisLoad
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
 from .release import Release
-from .rocketmq_controllers import ELECTED
 from .sabotage import pod_processes
 from .trial import Trial, scenario, until
 
@@ -132,7 +131,7 @@ def cluster(trial: Trial, namespace: str) -> None:
 
 def rocketmq(trial: Trial, namespace: str) -> None:
     """One group with controllers, whose replica still has the deleted topics."""
-    release = Release(trial, namespace, "5.4.0", values=merged(ELECTED, JUDGED_BROKERS))
+    release = Release(trial, namespace, "5.4.0", values=JUDGED_ELECTED)
     release.install()
     with judged(release, without=["several files"]) as baseline:
         load = Load(release, watched=1)

@@ -1,21 +1,25 @@
-"""RocketMQ without controllers: replicas are whole copies, and the queue offsets of a restored master never go back."""
+"""RocketMQ replicas are whole copies, and the queue offsets of a restored master never go back."""
 
 from __future__ import annotations
 
 import re
 import signal
 import tempfile
+import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from random import Random
 
-from .bed import commit_seed
+from judges.rocketmq_client import ORDERS
+
+from .bed import commit_seed, merged
 from .dead_node import findings, follow
 from .java_program import JavaProgram, java_program
+from .judging import JUDGED_BROKERS, JUDGED_ELECTED, Baseline, judged
 from .load import now
 from .member_operations import act, refuse
 from .release import Release
@@ -33,6 +37,7 @@ VALUES = {
     "topics": [{"name": topic, "queues": 1} for topic in TOPICS],
     "consumerGroups": [{"name": group} for group in GROUPS],
 }
+COPY_FINDINGS = {"replica-partial", "replica-diverged", "replica-inconsistent", "queue-lost", "offset-beyond-end"}
 # Level 7 is three minutes.
 DELAYS = {"4.9.7": "DELAY=7", "5.4.0": "TIMER_DELAY_SEC=180"}
 
@@ -44,6 +49,7 @@ class Group:
     release: Release
     client: JavaProgram
     random: Random
+    baseline: Baseline | None
 
     @property
     def replicas(self) -> list[str]:
@@ -119,19 +125,28 @@ class Group:
     def lose_master(self) -> str:
         """Loses the master's volume, and returns the log of its restore."""
         self.await_replication()
+        lost = time.time()
         lose_volume(self.release)
-        return act(self.release, "reconcile")
+        log = act(self.release, "reconcile")
+        if self.baseline:
+            self.baseline.excuse_scheduled(lost - 63, lost + 3)
+            self.baseline.check("after the restore of the master")
+        return log
 
 
 @contextmanager
-def installed(trial: Trial, version: str) -> Iterator[Group]:
+def installed(trial: Trial, version: str, is_judged: bool = False) -> Iterator[Group]:
     """A group whose idle topics and retry queue have been consumed."""
     trial.note(f"MIDSHIPS_SEED={commit_seed()}")
-    with trial.bed.namespace(f"accept-{trial.scenario}") as namespace, tempfile.TemporaryDirectory() as home:
-        release = Release(trial, namespace, version, values=VALUES)
+    with trial.bed.namespace(f"accept-{trial.scenario}") as namespace, ExitStack() as stack:
+        release = Release(trial, namespace, version, values=merged(VALUES, JUDGED_BROKERS if is_judged and version >= "5" else {}))
         release.install()
+        home, baseline = stack.enter_context(tempfile.TemporaryDirectory()), None
+        if is_judged:
+            baseline = stack.enter_context(judged(release, [*TOPICS, *GROUPS]))
+            follow(release, "replica-inconsistent")
         with java_program(release.bed, Path(home), ["Courier", release.name_server(0)]) as client:
-            group = Group(release, client, Random(f"{commit_seed()} {version}"))
+            group = Group(release, client, Random(f"{commit_seed()} {version}"), baseline)
             for topic in GROUPS["ledger"]:
                 client("send", topic, 20, 100)
             group.consume("ledger")
@@ -140,7 +155,7 @@ def installed(trial: Trial, version: str) -> Iterator[Group]:
 
 def copies(version: str, trial: Trial) -> None:
     """In a seeded order and under load, replicas are rebuilt, added and lost, and the master is lost. Every message is delivered."""
-    with installed(trial, version) as group:
+    with installed(trial, version, is_judged=True) as group:
         client, release = group.client, group.release
         client("consume", "steady", "busy")
         client("send", "delayed", 3, 100, DELAYS[version])
@@ -165,7 +180,7 @@ def copies(version: str, trial: Trial) -> None:
         group.consume("late")
         oldest = min(group.sent("idle"))
         trial.equal(client("find", "idle", oldest), [oldest], "a search by key in the first commit log file")
-        trial.equal({"replica-partial", "replica-diverged", "offset-beyond-end"} & findings(release).keys(), set(), "findings")
+        trial.equal(COPY_FINDINGS & findings(release).keys(), set(), "findings")
 
 
 def queue_offsets(version: str, trial: Trial) -> None:
@@ -186,7 +201,7 @@ def queue_offsets(version: str, trial: Trial) -> None:
         group.replace_by_hand(REPLICA)
         until("the replica has the consumer offsets", lambda: "idle@ledger" in group.server(REPLICA).call(OFFSETS), 120, 2)
         group.await_replication()
-        refuse(release, "`reconcile` first", "rebuild", MASTER)
+        trial.check("replica-partial" in findings(release), "doctor does not report the partial replica")
         lose_volume(release)
         # The group has read six messages that the master had not replicated.
         commit(REPLICA, "steady", "busy", 9)
@@ -205,6 +220,61 @@ def queue_offsets(version: str, trial: Trial) -> None:
         follow(release, "offset-beyond-end")
         group.consume("ledger")
         trial.check("offset-beyond-end" not in findings(release), "the offset is still beyond the end")
+
+
+@scenario("rocketmq-copies-controllers", needs_power=True)
+def copies_with_controllers(trial: Trial) -> None:
+    """A rolling restart and a failover elect replicas that missed deleted topics and expired queues. Clients see no difference."""
+    with trial.bed.namespace(f"accept-{trial.scenario}") as namespace:
+        release = Release(trial, namespace, "5.4.0", values=JUDGED_ELECTED)
+        release.install()
+        with judged(release) as baseline:
+            trial.check("replica-inconsistent" in findings(release), "doctor does not report the recreated topics")
+            role = "bash /scripts/remoting.bash 127.0.0.1 26 '' | grep -a '^brokerId='"
+            first, second = sorted(("broker-0-0-0", "broker-0-1-0"), key=lambda pod: shell(release, pod, role))
+            act(release, "restart", first)
+            baseline.excuse_scheduled(time.time() - 90, time.time())
+            baseline.check("after the rolling restart")
+            act(release, "rebuild", first)
+            trial.equal(COPY_FINDINGS & findings(release).keys(), set(), "findings")
+            baseline.excuse_scheduled(time.time() - 15, time.time() + 5)
+            release.bed.api.delete("pods", namespace, f"{release.full_name}-{second}", seconds_of_grace=1)
+            until("the replica is elected", lambda: shell(release, first, role).strip() == "brokerId=0", 90, 2)
+            release.await_ready(240)
+
+
+@scenario("rocketmq-lost-queue", needs_power=True)
+def lost_queue(trial: Trial) -> None:
+    """`doctor` repairs a lost consume queue, with and without a replica. After a clean restart, a silent replica needs no consent."""
+    with trial.bed.namespace(f"accept-{trial.scenario}") as namespace:
+        release = Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1}})
+        release.install()
+        master = f"{release.full_name}-{MASTER}"
+
+        def restart_master(cause: Callable[[], object]) -> None:
+            old = release.broker_lives()[master]
+            cause()
+            until("the master has restarted", lambda: release.broker_lives().get(master, old) != old, 120)
+            release.await_ready(240)
+
+        def lose_queue() -> None:
+            shell(release, MASTER, f"rm -r /data/store/consumequeue/{ORDERS}/3")
+            trial.check("queue-lost" in findings(release), "doctor does not report the deleted files")
+            restart_master(lambda: release.bed.api.delete("pods", namespace, master))
+
+        with judged(release, without=["several files", "recreated topics", "scheduled messages"]) as baseline:
+            restart_master(lambda: release.bed.api.delete("pods", namespace, master))
+            shell(release, REPLICA, "echo 0 0 0 >/data/hold; kill 1")
+            until("the replica is down", lambda: release.broker_lives()[f"{release.full_name}-{REPLICA}"][1] > 0, 120)
+            act(release, "rebuild", REPLICA)
+            lose_queue()
+            refuse(release, "that the master does not serve", "rebuild", REPLICA)
+            follow(release, "queue-lost")
+            baseline.check("after the restore from the replica")
+            release.succeed("upgrade", {"brokers": {"replicasPerGroup": 0}})
+            lose_queue()
+            restart_master(lambda: follow(release, "queue-lost"))
+            trial.equal(COPY_FINDINGS & findings(release).keys(), set(), "findings")
 
 
 for run in (copies, queue_offsets):

@@ -12,7 +12,7 @@ from judges.judge import Part
 from .bed import merged, output, values_file
 from .chart_release import ChartRelease, Helm
 from .judge_proofs import KEYS
-from .judging import JUDGED_BROKERS, RABBITMQ_PLUGINS, UNREPLICATED, judged
+from .judging import JUDGED_BROKERS, JUDGED_ELECTED, RABBITMQ_PLUGINS, UNREPLICATED, judged
 from .lanes import in_lanes
 from .load import Load
 from .member_operations import REDIS, act
@@ -21,7 +21,6 @@ from .rabbitmq_release import RabbitMQ, declared
 from .redis_load import RedisLoad
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
 from .release import Release
-from .rocketmq_controllers import ELECTED
 from .sabotage import pod_processes
 from .trial import Trial, scenario, until
 
@@ -185,7 +184,7 @@ def rocketmq(trial: Trial, namespace: str) -> None:
 
 def controllers(trial: Trial, namespace: str) -> None:
     """With controllers, the replica that has just been moved is elected."""
-    move_brokers(Release(trial, namespace, "5.4.0", values=merged(ELECTED, JUDGED_BROKERS)))
+    move_brokers(Release(trial, namespace, "5.4.0", values=JUDGED_ELECTED))
 
 
 def rocketmq4(trial: Trial, namespace: str) -> None:

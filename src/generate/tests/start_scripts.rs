@@ -757,3 +757,76 @@ fn a_rabbitmq_node_waits_for_the_registry_of_its_metadata_store() {
         );
     }
 }
+
+#[test]
+fn a_replica_loads_metadata_and_drops_queues_only_at_the_restart_that_they_are_meant_for() {
+    for (history, config, queue) in [
+        ("true", "seed", ""),
+        (
+            "touch -t 202001010000 data/prune data/seed/.state/.copied",
+            "own",
+            "own",
+        ),
+        ("touch -t 209901010000 data/store/lock", "own", "own"),
+        (
+            "echo 4-9 >>data/store/epochFileCheckpoint; touch -t 209901010000 data/store/epoch*",
+            "own",
+            "own",
+        ),
+    ] {
+        for commands in 0..9 {
+            let pod = Pod::new(&[
+                ("data/store/epochFileCheckpoint", "3-0\n"),
+                ("data/store/config/topics.json", "own"),
+                ("data/store/consumequeue/t/0/0", "own"),
+                ("data/store/consumequeue/t/1/0", "own"),
+                ("data/seed/.epoch", "3"),
+                ("data/seed/.state/config/topics.json", "seed"),
+                ("data/seed/.state/.copied", ""),
+                ("data/prune", "t/1\n"),
+            ]);
+            let killed = format!(
+                r#"touch -t 201901010000 data/store/lock; {history}
+                   left={commands}; step() {{ [ $((left -= 1)) -ge 0 ] || exit; command "$@"; }}
+                   mv() {{ step mv "$@"; }}; rm() {{ step rm "$@"; }}; merge_seed; prune_queues"#
+            );
+            pod.run(ORDERS, None, &killed);
+            printed(&pod.run(ORDERS, None, "merge_seed; prune_queues"));
+            let found = [
+                "config/topics.json",
+                "consumequeue/t/1/0",
+                "consumequeue/t/0/0",
+            ]
+            .map(|it| pod.read(&format!("data/store/{it}")));
+            assert_eq!(
+                found,
+                [config, queue, "own"],
+                "{history}, after {commands} commands"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_master_stays_intact_only_across_a_clean_stop_that_keeps_its_whole_log() {
+    for (stop, is_intact) in [
+        ("record_stop", true),
+        ("true", false),
+        ("record_stop; touch data/store/abort", false),
+        ("record_stop; end=99", false),
+        ("record_stop; touch -t 201901010000 data/last-stop", false),
+    ] {
+        let pod = Pod::new(&[
+            ("config/brokers/replicas", "r:1"),
+            ("data/store/lock", ""),
+            ("data/intact-since", "7 first"),
+        ]);
+        let commands = format!(
+            "MIDSHIPS_BROKER_ID=0 own=o end=100; log_end() {{ echo $end; }}; sleep() {{ command sleep 0.01; }}
+             touch -t 202001010000 data/store/lock; touch -t 202101010000 data/intact-since conf; {stop}
+             watch_start conf; touch -t 202201010000 data/store/lock; wait; intact_since"
+        );
+        let output = pod.run("charts/rocketmq/scripts/continuity.sh", None, &commands);
+        assert_eq!(printed(&output).contains("7 first"), is_intact, "{stop}");
+    }
+}

@@ -279,6 +279,10 @@ async fn examine_rocketmq(
     let (clusters, pairs) = brokers?;
     rocketmq::examine(seen, &clusters, found);
     let pairs = found.known("commit logs", pairs).unwrap_or_default();
+    let differing = pairs
+        .iter()
+        .filter(|(.., difference)| matches!(difference, Ok(Some(_))));
+    let explained: Vec<_> = differing.map(|(replica, ..)| replica.clone()).collect();
     divergence::examine(seen, pairs, found);
     if let Some(survey) = found
         .known(SETTINGS, survey)
@@ -299,7 +303,7 @@ async fn examine_rocketmq(
         });
         for copies in futures::future::join_all(groups).await {
             if let Some(copies) = found.known(rocketmq_replicas::SUBJECT, copies) {
-                rocketmq_replicas::examine(seen, copies, found);
+                rocketmq_replicas::examine(seen, copies, &explained, found);
             }
         }
     }

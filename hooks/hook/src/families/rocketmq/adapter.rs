@@ -1,5 +1,6 @@
 //! Connects the engine to Kubernetes, the brokers and the name servers.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::future::join_all;
@@ -12,6 +13,7 @@ use midships_operations_rocketmq::view::ID_SETTING;
 use midships_operations_rocketmq::{Answer, Broker, Command, Desired, Query};
 use midships_questions_releases::commit_log::CommitLog;
 use midships_questions_releases::replicas::{self, Peer};
+use tokio::sync::Mutex;
 
 use crate::engine::adapter::{self, Adapter, CallFault as _};
 use crate::engine::log_saver::pods_removed_by;
@@ -28,6 +30,8 @@ pub struct Rocketmq {
     client: Arc<client::Client>,
     credentials: Option<client::Credentials>,
     encryption: Option<client::Encryption>,
+    /// The earlier start times that reported ones stand for, by pod. See [`Self::keeping_boot`].
+    boots: Arc<Mutex<BTreeMap<(String, u64), u64>>>,
 }
 
 impl Rocketmq {
@@ -44,6 +48,7 @@ impl Rocketmq {
             ),
             credentials,
             encryption,
+            boots: Arc::default(),
         }
     }
 
@@ -70,7 +75,7 @@ impl Rocketmq {
         replica: &Broker,
         master: &Broker,
     ) -> Result<Comparison, Unanswered> {
-        static TURN: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+        static TURN: Mutex<()> = Mutex::const_new(());
         let (_turn, servers) = (TURN.lock().await, self.pooled());
         let compared = Box::pin(replicas::compare(
             Some(kubernetes),
@@ -174,10 +179,36 @@ impl Rocketmq {
             client::Reply::Runtime(table) => CommitLog::of(&table),
             _ => None,
         };
-        log.ok_or_else(|| Unanswered {
+        let mut log = log.ok_or_else(|| Unanswered {
             object: format!("pod {}", broker.pod),
             why: "it did not report its commit log offset".to_owned(),
-        })
+        })?;
+        log.boot = self
+            .boots
+            .lock()
+            .await
+            .get(&(broker.pod.clone(), log.boot))
+            .copied()
+            .unwrap_or(log.boot);
+        Ok(log)
+    }
+
+    /// Changes a broker's settings without invalidating comparisons. On IPv6, the time of its last change stands in for its start time.
+    pub async fn keeping_boot<T, E>(
+        &self,
+        broker: &Broker,
+        change: impl Future<Output = Result<T, E>>,
+    ) -> Result<T, E> {
+        let before = self.commit_log(broker).await;
+        let result = change.await?;
+        // No broker restarts between three consecutive responses.
+        if let (Ok(before), Ok(after)) = (before, self.commit_log(broker).await) {
+            self.boots
+                .lock()
+                .await
+                .insert((broker.pod.clone(), after.boot), before.boot);
+        }
+        Ok(result)
     }
 }
 

@@ -138,7 +138,7 @@ impl Copies {
         self.servers.commit_log(replica).await.ok()?;
         let compared = self.servers.compare(client, replica, master).await;
         let text = compared.map_or_else(
-            |fault| Some(fault.why),
+            |fault| Some(format!("{}, so retry first", fault.why)),
             |found| found.describe(Mismatch::Surplus),
         )?;
         Some(format!("it {text}"))

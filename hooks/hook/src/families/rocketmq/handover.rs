@@ -42,7 +42,8 @@ impl Fenced {
             (self.delays, self.delays_fetched) = (replica.delays.clone(), Some(Instant::now()));
         }
         let has_delays = master.delays.iter().all(|(level, next)| replica.delays.get(level).unwrap_or(&0) >= next)
-            || self.delays_fetched.is_some_and(|time| time.elapsed() < current)
+            // Several replicas fetch at different times, so they may never be current together.
+            || self.delays_fetched.is_some_and(|time| time.elapsed() < current || self.since.elapsed() > FETCH)
             // A fence changes that version.
             || (master.fetched_version.is_some() && master.fetched_version == replica.fetched_version);
         let lacks_timers = self
@@ -60,6 +61,21 @@ struct Handover {
     /// An obstacle that has appeared since.
     obstacle: Option<String>,
     fenced: Option<Fenced>,
+    waiting_since: Option<Instant>,
+}
+
+impl Handover {
+    /// What two fetches have not brought will not come, so the master must not stay closed for it.
+    fn limit_wait(&mut self, member: &mut Member) {
+        if self
+            .waiting_since
+            .get_or_insert_with(Instant::now)
+            .elapsed()
+            > FETCH * 2
+        {
+            self.obstacle = self.obstacle.take().or(member.backlog.take());
+        }
+    }
 }
 
 /// The pairs of one Job, by the pods of the replica and the master.
@@ -170,12 +186,15 @@ impl Handovers {
     /// Adds what a replica has not received of its master's metadata, if the master `is_fenced`.
     pub async fn follow(&self, pair: [&Broker; 2], is_fenced: bool, member: &mut Member) {
         if !is_fenced {
-            return self.with(pair, |it| it.fenced = None);
+            return self.with(pair, |it| (it.fenced, it.waiting_since) = (None, None));
         }
         let started = Instant::now();
         let [copy, own] = match self.tables(pair).await {
             Ok(tables) => tables,
-            Err(why) => return member.backlog = Some(why),
+            Err(why) => {
+                member.backlog = Some(why);
+                return self.with(pair, |it| it.limit_wait(member));
+            }
         };
         // The next command follows within a few readings.
         let (found, current) = (own.compare(&copy), CURRENT + started.elapsed() * 6);
@@ -195,15 +214,8 @@ impl Handovers {
                 .offsets_copied
                 .is_none_or(|time| time.elapsed() > current)
                 && !own.unfetched_offsets(&copy).is_empty();
-            // What two fetches have not brought will not come, so the master must not stay closed for it.
-            let overdue = member
-                .backlog
-                .take_if(|_| fenced.since.elapsed() > FETCH * 2);
-            handover.obstacle = handover
-                .obstacle
-                .take()
-                .or(overdue)
-                .or_else(|| found.repairable(false));
+            handover.obstacle = handover.obstacle.take().or_else(|| found.repairable(false));
+            handover.limit_wait(member);
         });
     }
 

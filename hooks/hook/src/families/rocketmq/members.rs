@@ -65,15 +65,16 @@ impl RocketmqMembers {
         member.is_mirrored = broker.is_master() && self.desired.synchronous;
         // Controllers have no setting for that.
         member.is_excluded = true;
-        let ask = async |request| self.servers.call(broker, request).await.ok();
         // The settings come first, so that an offset is never older than the fence that it is judged with.
-        let (Reply::Configuration(settings), Reply::Runtime(runtime)) = (
-            ask(Request::BrokerConfiguration).await?,
-            ask(Request::RuntimeInformation).await?,
-        ) else {
+        let Reply::Configuration(settings) = self
+            .servers
+            .call(broker, Request::BrokerConfiguration)
+            .await
+            .ok()?
+        else {
             return None;
         };
-        let log = CommitLog::of(&runtime)?;
+        let log = self.servers.commit_log(broker).await.ok()?;
         (member.offset, member.log_start) = (Some(log.end), self.copies.extent(&log).start);
         member.log_bytes = log.end.saturating_sub(log.start);
         member.has_kept_writes |= settings
@@ -88,8 +89,11 @@ impl RocketmqMembers {
                 .split(' ')
                 .next()
                 .and_then(|word| word.parse::<u64>().ok());
-            member.intact_since = seconds.map(|it| it.saturating_mul(1000));
-            member.has_kept_writes |= line.ends_with(" first");
+            // Evidence that is older than the volume comes from a snapshot.
+            member.intact_since = seconds
+                .map(|it| it.saturating_mul(1000))
+                .filter(|since| *since >= member.volume_created);
+            member.has_kept_writes |= member.intact_since.is_some() && line.ends_with(" first");
         }
         if election.is_some() {
             // A broker that follows the controllers truncates its log to the elected master's.
@@ -358,8 +362,8 @@ impl Servers for RocketmqMembers {
                 .request(broker, order)
                 .await
                 .map_err(|why| declined(pod, why))?;
-            self.client()
-                .call(&address, &request)
+            self.servers
+                .keeping_boot(broker, self.client().call(&address, &request))
                 .await
                 .map(drop)
                 .map_err(|error| declined(pod, error))

@@ -195,3 +195,17 @@ fn a_request_that_would_lose_data_or_a_quorum_is_refused() {
         );
     }
 }
+
+#[test]
+fn a_master_hands_over_only_after_its_replicas_have_its_metadata() {
+    for (kind, size, pod) in [
+        (Kind::Elected, 2, "b"),
+        (Kind::Fixed, 3, "b"),
+        (Kind::Fixed, 3, "c"),
+    ] {
+        let mut start = Servers::new(kind, size);
+        let replica = start.member(pod);
+        (replica.backlog, replica.lacks_offsets) = (Some(".".repeat(30)), true);
+        assert!(!exercise(&discard("a"), start).member(pod).lacks_offsets);
+    }
+}

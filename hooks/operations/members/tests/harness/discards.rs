@@ -321,3 +321,76 @@ fn unreplicated_messages_on_a_running_voter_need_consent() {
         );
     }
 }
+
+#[test]
+fn a_difference_outside_the_log_protects_the_copy_that_is_right() {
+    let cases: [(Change, &str); 3] = [
+        (
+            |it| it.member("b").mismatch = Some("a queue".to_owned()),
+            "a",
+        ),
+        (
+            |it| it.member("b").surplus = Some("a queue".to_owned()),
+            "b",
+        ),
+        (
+            |it| it.member("a").unreplicated = Some("a queue".to_owned()),
+            "a",
+        ),
+    ];
+    for kind in [Kind::Fixed, Kind::Elected] {
+        for (change, protected) in cases {
+            for (pod, accepts_loss) in [("a", false), ("b", false), (protected, true)] {
+                let (outcome, _) = once(&request(&[pod], accepts_loss), servers(kind, 2, change));
+                if pod == protected && !accepts_loss {
+                    assert!(
+                        matches!(&outcome, Outcome::Refused(it) if it.why.contains("a queue")),
+                        "{outcome}"
+                    );
+                } else {
+                    assert_eq!(outcome, Outcome::Done { changed: true }, "{kind:?} {pod}");
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn a_replica_that_differs_is_never_elected_and_its_master_stays_writable() {
+    let differ: Change = |it| it.member("b").mismatch = Some("a queue".to_owned());
+    let mut later = Servers::new(Kind::Elected, 2);
+    later.after_planning = Some(differ);
+    for start in [servers(Kind::Elected, 2, differ), later] {
+        let (outcome, mut end) = once(&Request::Switchover(None), start);
+        assert!(outcome.to_string().contains("a queue"), "{outcome}");
+        assert_eq!(
+            (end.member("a").role, end.member("a").fenced_until),
+            (Role::Master, None)
+        );
+    }
+}
+
+#[test]
+fn a_fixed_replica_that_is_down_needs_consent_only_if_it_has_outlived_a_crash_of_its_master() {
+    for (intact_since, was_seen, is_safe) in [
+        (None, false, false),
+        (Some(900_000), false, false),
+        (Some(900_000), true, true),
+        (Some(1), false, true),
+    ] {
+        let mut start = servers(Kind::Fixed, 2, |it| down(it.member("b")));
+        start.member("b").volume_created = 500_000;
+        let master = start.member("a");
+        (
+            master.has_kept_writes,
+            master.intact_since,
+            master.was_seen_in_sync,
+        ) = (false, intact_since, was_seen);
+        assert_eq!(refusal(discard("b"), start, None).is_none(), is_safe);
+    }
+    assert!(
+        !servers(Kind::Fixed, 2, |it| it.member("b").offset = Some(2))
+            .group
+            .is_in_sync()
+    );
+}

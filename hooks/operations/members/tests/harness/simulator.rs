@@ -29,6 +29,10 @@ fn claim(uid: &str) -> Claim {
     }
 }
 
+fn lacks_metadata(member: &Member) -> bool {
+    member.backlog.is_some() || member.lacks_offsets
+}
+
 impl Servers {
     /// The pods `a`, `b` and so on. In a group with roles, `a` is the master.
     pub fn new(kind: Kind, size: usize) -> Self {
@@ -74,7 +78,7 @@ impl Servers {
         if self.group.kind != Kind::Elected {
             self.member(pod).offset = Some(acknowledged);
         }
-        if self.member(pod).offset < Some(acknowledged) {
+        if self.member(pod).offset < Some(acknowledged) || lacks_metadata(self.member(pod)) {
             self.violation = Some(format!("{pod} was elected without all writes"));
         }
         for member in self
@@ -114,7 +118,11 @@ impl Servers {
                     self.acknowledged += 1;
                     member.offset = Some(self.acknowledged);
                 }
-                REPLICA => member.offset = Some(copied),
+                REPLICA => {
+                    member.offset = Some(copied);
+                    // Each character is a tick until the next fetch.
+                    member.backlog.take_if(|ticks| ticks.pop().is_none());
+                }
                 _ => {}
             }
         }
@@ -132,6 +140,9 @@ impl Simulation for Servers {
 
     fn perform(&mut self, _: Moment, command: &Command) -> Result<(), CommandFault> {
         match command {
+            Command::Server(pod, Order::Prefer) if self.group.kind != Kind::Monitored => {
+                self.member(pod).lacks_offsets = false
+            }
             Command::Server(pod, Order::Prefer) => self.member(pod).is_preferred = true,
             Command::Server(pod, Order::Fence(_)) if self.member(pod).role != Role::Master => {
                 self.member(pod).is_excluded = true;
@@ -151,6 +162,11 @@ impl Simulation for Servers {
                 self.group.announced = Some(pod.clone());
             }
             Command::DeleteClaim(claim) => {
+                if self.member(&claim.name).role == Role::Master
+                    && self.group.members.iter().any(lacks_metadata)
+                {
+                    self.violation = Some("the master's metadata is lost".to_owned());
+                }
                 let member = self.member(&claim.name);
                 member.is_claim_deleted |= member
                     .claim
@@ -212,7 +228,15 @@ impl Simulation for Servers {
             .group
             .members
             .iter()
-            .map(|it| (&it.uid, it.role, it.is_claim_deleted, it.is_favorite))
+            .map(|it| {
+                (
+                    &it.uid,
+                    it.role,
+                    it.is_claim_deleted,
+                    it.is_favorite,
+                    it.lacks_offsets,
+                )
+            })
             .collect();
         format!("{} {states:?}", self.fingerprint())
     }

@@ -76,6 +76,15 @@ impl Comparison {
     /// Describes why the replica cannot take the place of its master, even after it has fetched the tables.
     #[must_use]
     pub fn obstacle(&self) -> Option<String> {
+        // Where a policy denies `pods/exec`, a switchover must remain possible.
+        let is_denied = |why: &&String| {
+            ["forbidden", "denied"]
+                .iter()
+                .any(|word| why.to_lowercase().contains(word))
+        };
+        if let Some(why) = self.unlisted.as_ref().filter(|why| !is_denied(why)) {
+            return Some(format!("cannot be compared with its master: {why}"));
+        }
         self.repairable(true)
             .or_else(|| self.describe(Mismatch::Unproven))
     }

@@ -63,6 +63,7 @@ pub(super) async fn query(
     })
 }
 
+/// `explained` are the replicas whose commit logs differ, which has a finding and a repair of its own.
 pub(super) fn examine(
     seen: &Observation,
     Copies {
@@ -70,14 +71,14 @@ pub(super) fn examine(
         lost,
         replicas,
     }: Copies,
+    explained: &[String],
     found: &mut Diagnosis,
 ) {
-    // A commit log that differs explains the queues, and has its own repair.
-    if found.has(Kind::ReplicaDiverged) {
-        return;
-    }
     let mut has_intact_copy = false;
-    for (replica, comparison) in replicas {
+    for (replica, comparison) in replicas
+        .into_iter()
+        .filter(|(pod, _)| !explained.contains(pod))
+    {
         let (kind, text, remedy) = match (
             comparison.describe(Mismatch::Surplus),
             comparison.repairable(false),
@@ -104,14 +105,15 @@ pub(super) fn examine(
                     ),
                 )
             }
-            (None, Some(text)) if !found.has(Kind::ReplicaPartial) => (
+            (None, Some(text)) => (
                 Kind::ReplicaInconsistent,
                 text,
                 seen.reconcile(
-                    "Copy the master's queues and metadata to the replica, which then restarts.",
+                    "Copy the master's queues and metadata to the replica, which then restarts. If the master lacks messages of a topic that nobody has \
+                     deleted, it has lost the topic's directory: run `sh /scripts/salvage.sh reindex` in its pod instead.",
                 ),
             ),
-            (None, _) => continue,
+            (None, None) => continue,
         };
         found.add(
             kind,
@@ -129,7 +131,8 @@ pub(super) fn examine(
             Kind::QueueLost,
             format!("a queue of topic {topic} was removed from the volume of pod {master}"),
             Remedy::fix(
-                "Restart the broker to index its commit log again, before that queue gets new messages. Messages of deleted topics can return.",
+                "Restart the broker to index its commit log again, before that queue gets new messages. Messages of deleted topics can \
+                 return. After `mqadmin cleanExpiredCQ`, no repair is needed, and this finding ends with the queue's next message.",
                 seen.exec(&master, "broker", &format!("{SALVAGE} reindex")),
             ),
         );

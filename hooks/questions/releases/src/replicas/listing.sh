@@ -4,8 +4,10 @@ set -eu
 cd "${MIDSHIPS_STORE_VOLUME:-/data}/store"
 echo "retained $(find commitlog -type f -mmin "-$1" | sort | sed -n '1s,.*/,,p')"
 shift
+keys="$(cat /config/credentials/accessKey 2>/dev/null && echo && cat /config/credentials/*.yml 2>/dev/null |
+  tr -d "\r\"'" | tr , '\n' | sed -n 's/.*accessKey: *\([^ }]*\).*/\1/p' || true)"
 for user in "$@"; do
-  if grep -q -s -w -F -e "$user" /config/credentials/*; then echo "imported $user"; fi
+  if echo "$keys" | grep -q -x -F -e "$user"; then echo "imported $user"; fi
 done
 if [ -f consumequeue/CURRENT ] || [ -d consumequeue_rocksdb ]; then echo database; fi
 for topic in consumequeue/* batchconsumequeue/*; do

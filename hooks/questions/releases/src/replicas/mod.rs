@@ -248,7 +248,9 @@ pub async fn compare(
             ends: [own, copy],
             ..
         } = suspect;
-        let has_lost = log.end > source.end || earlier.is_thinned(topic, &pair.tables);
+        let has_lost = log.end > source.end
+            || is_system_topic(topic, |_| false)
+            || earlier.is_thinned(topic, &pair.tables);
         for &(mut kind) in pair.classify(suspect, &survey, has_lost) {
             if kind == Mismatch::Leftover && listed.has(topic, *id) {
                 found.leftovers.insert(format!("{topic}/{id}"));

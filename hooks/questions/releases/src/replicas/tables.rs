@@ -176,11 +176,18 @@ impl Tables {
                 .and_then(|it| it.parse::<i64>().ok())
                 .ok_or_else(|| peer.unreadable("timer progress"))
         };
-        // Each broker reports its delay in seconds, so clock differences do not matter.
-        self.timers = Some([
-            jiff::Timestamp::now().as_second() - number("timerReadBehind")?,
-            end - number("timerOffsetBehind")?,
-        ]);
+        // A delay does not depend on the broker's clock, but a broker on IPv6 reports none.
+        let delivered = if let Ok(delay) = number("timerReadBehind") {
+            jiff::Timestamp::now().as_second() - delay
+        } else {
+            let checkpoint = peer.timer_checkpoint().await?;
+            i64::from_be_bytes(
+                *checkpoint
+                    .first_chunk()
+                    .ok_or_else(|| peer.unreadable("timer progress"))?,
+            ) / 1000
+        };
+        self.timers = Some([delivered, end - number("timerOffsetBehind")?]);
         Ok(())
     }
 
@@ -316,6 +323,12 @@ impl Tables {
                 let text = format!("still has a deleted offset of group {group} in topic {topic}");
                 found.add_latent(!self.serves(group, topic), Mismatch::Stale, text);
             }
+        }
+        if replica.has_forbidden_reads && !self.has_forbidden_reads {
+            found.add(
+                Mismatch::Stale,
+                "still forbids a group to read a topic".to_owned(),
+            );
         }
         for (is_used, what) in [
             (

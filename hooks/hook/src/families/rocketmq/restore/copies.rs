@@ -292,7 +292,20 @@ impl Adapter for Brokers {
             }
             Command::Restart(broker) => run(broker, "load-seed").await,
             Command::Prune(seed, boot, queues) => {
-                Box::pin(prune(client, &self.servers, &seed, boot, queues)).await
+                let is_retry = self
+                    .restarted
+                    .borrow()
+                    .get(&seed.replica.pod)
+                    .is_some_and(|boots| boots.len() > 2);
+                let prune = prune(
+                    client.clone(),
+                    self.servers.clone(),
+                    seed,
+                    boot,
+                    queues,
+                    is_retry,
+                );
+                self.transfers.run(command, Box::pin(prune)).await
             }
             Command::Settle(broker) => run(broker, "settle").await,
             Command::Hold(broker, boot) => self.hold(Files(client, &broker), boot).await,

@@ -3,12 +3,13 @@
 mod activation;
 mod adapter;
 mod copies;
+mod elections;
 mod seeding;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use midships_client_kubernetes::{Client, Store};
+use midships_client_kubernetes::Store;
 use midships_engine::journal::Journal;
 use midships_engine::runner::{self, Surveys};
 use midships_engine::step::{Operation, Planning, Problem, Step};
@@ -79,8 +80,7 @@ impl Restores {
 pub fn tasks(scope: Scope) -> &'static [Task] {
     match scope {
         Scope::Reconcile => &[Task::RepairReplicas, Task::RewindOffsets],
-        Scope::HealingRestarts => &[Task::RepairReplicas],
-        Scope::Refill => &[Task::SeedReplicas],
+        Scope::HealingRestarts | Scope::Refill => &[Task::SeedReplicas],
         Scope::Usual => &[Task::SeedNewReplicas],
         Scope::Rebalance => &[],
     }
@@ -241,31 +241,25 @@ impl StoreOperations {
         own.finish(Task::AlignReplicas, execution)
     }
 
-    /// The brokers of the groups in which a rolling restart or a scale-in is about to elect another master.
-    async fn switching(&self, client: &Client, phase: Phase) -> Result<Vec<Broker>, Failure> {
+    /// Repairs the replicas that this phase may elect. If that fails, only a difference that clients would see stops the run.
+    fn prepare_elections(&self, phase: Phase, execution: &Execution<'_>) -> Result<(), Failure> {
         let desired = &self.restores.desired;
-        let inventory = client.inventory(&desired.full_name).await?;
-        let (mut brokers, mut groups) = (Vec::new(), BTreeSet::new());
-        for set in inventory.workloads.iter().map(|it| &it.set) {
-            let Some(broker) = desired
-                .standing_broker(set)
-                .filter(|it| desired.brokers.iter().any(|own| own.name == it.name))
-            else {
-                continue;
-            };
-            let is_leaving = match phase {
-                Phase::Before => !desired.has_broker_set(&set.name),
-                Phase::After => inventory
-                    .member(&broker.pod)
-                    .is_some_and(|it| set.is_newer_than(&it.pod) != Ok(false)),
-            };
-            if is_leaving && self.servers.is_master(&broker).await == Ok(true) {
-                groups.insert(broker.name.clone());
-            }
-            brokers.push(broker);
+        let brokers = with_client(&self.namespace, async |client| {
+            elections::affected(client, &self.servers, desired, phase).await
+        })?;
+        let Err(failure) = self.align(brokers.clone(), execution) else {
+            return Ok(());
+        };
+        match failure.problem() {
+            Some(problem) => log::note(&format!("WARNING: {}", log::told(problem))),
+            None => return Err(failure),
         }
-        brokers.retain(|broker| groups.contains(&broker.name));
-        Ok(brokers)
+        if desired.drain.discard_unread {
+            return Ok(());
+        }
+        with_client(&self.namespace, async |client| {
+            elections::require_alike(client, &self.servers, &brokers).await
+        })
     }
 
     fn restore(
@@ -357,10 +351,7 @@ impl Session for Restoring {
             && !execution.lacks_store
             && (!execution.is_scheduled || self.scope == Scope::HealingRestarts);
         if let Some(phase) = execution.phase.around_an_upgrade().filter(|_| may_switch) {
-            let brokers = with_client(&stores.namespace, async |client| {
-                stores.switching(client, phase).await
-            })?;
-            stores.align(brokers, execution)?;
+            stores.prepare_elections(phase, execution)?;
         }
         self.session.run(execution)?;
         if execution.phase != arguments::Phase::After {

@@ -1,6 +1,7 @@
 //! Changes the files on a replica's volume for a seed.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use midships_client_kubernetes::Client;
 use midships_client_rocketmq::Request;
@@ -71,13 +72,26 @@ pub async fn seal(client: Client, seed: Box<Seed>) -> Copied {
         .map(drop)
 }
 
+/// With controllers, a replica indexes a message only after the next heartbeat of its master.
+async fn await_marker(servers: &Rocketmq, seed: &Seed) -> Copied {
+    let end = |broker| queues::bounds(servers, broker, [(seed.donor.name.clone(), 0)].into(), true);
+    for _ in 0..16 {
+        tokio::time::sleep(Duration::from_millis(500)).await;
+        if end(&seed.replica).await? == end(&seed.donor).await? {
+            break;
+        }
+    }
+    Ok(())
+}
+
 /// Restarts a replica without some queues, if it has run since `boot`.
 pub async fn prune(
-    client: &Client,
-    servers: &Rocketmq,
-    seed: &Seed,
+    client: Client,
+    servers: Rocketmq,
+    seed: Box<Seed>,
     boot: u64,
     queues: BTreeSet<String>,
+    is_retry: bool,
 ) -> Copied {
     if servers.commit_log(&seed.replica).await?.boot != boot {
         return Ok(());
@@ -88,14 +102,16 @@ pub async fn prune(
         body: "midships".to_owned(),
         born: Clock::start().now(),
     };
-    if let Err(fault) = servers.call(&seed.donor, marker).await {
-        log::note(&format!(
+    match servers.call(&seed.donor, marker).await {
+        Ok(_) => await_marker(&servers, &seed).await?,
+        Err(fault) if is_retry => return Err(fault),
+        Err(fault) => log::note(&format!(
             "the queues of deleted topics may return: {}: {}",
             fault.object, fault.why
-        ));
+        )),
     }
     let (files, list) = (
-        Files(client, &seed.replica),
+        Files(&client, &seed.replica),
         queues
             .into_iter()
             .map(|queue| queue + "\n")

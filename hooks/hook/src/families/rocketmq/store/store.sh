@@ -285,8 +285,13 @@ case "$command" in
     enter_received "$1"
     # A repeated command finds an empty stage.
     if [ -f "$data/$2/checkpoint" ] && [ ! -e "$data/seed" ]; then
-      echo "$3" >"$data/$2/.first"
-      [ ! -s "$data/store/epochFileCheckpoint" ] || echo "$4" >"$data/$2/.epoch"
+      if grep -q -s -e - "$data/store/epochFileCheckpoint"; then
+        # The scripts of 0.5.0 check no epoch, so they must not recognize this seed.
+        echo "$3" >"$data/$2/.elected-first"
+        echo "$4" >"$data/$2/.epoch"
+      else
+        echo "$3" >"$data/$2/.first"
+      fi
       rm -rf "$data/$2/.state"
       if [ -d config ]; then
         # Recovery would otherwise add the timer messages since the checkpoint to the wheel a second time.

@@ -14,7 +14,7 @@ use midships_engine::step::{Direction, Memory, Operation, Planning, Seen, Step, 
 use midships_operations_rocketmq::copies::queue_ends::Position;
 use midships_operations_rocketmq::copies::{CopyOperation, Task};
 
-use self::simulator::{Group, Server};
+use self::simulator::{DELETED, Group, LOST, Server};
 use crate::restores::desired;
 
 const RECOVER: Task = Task::RecoverControllers {
@@ -250,4 +250,47 @@ fn a_replica_is_not_registered_with_a_master_that_has_lost_messages_since_the_pl
         step.assess(Direction::Doing, &seen),
         Verdict::Fail(_)
     ));
+}
+
+/// A group with equal logs, in which the master and the first replica have these further queues.
+fn differing(queues: [&[&str]; 2]) -> Group {
+    let mut group = group([0..10, 0..10, 0..10]);
+    for (server, queues) in group
+        .servers
+        .iter_mut()
+        .zip([queues[0], queues[1], queues[0]])
+    {
+        server.volume.can_align = true;
+        server
+            .queues
+            .extend(queues.iter().map(|queue| (*queue).to_owned()));
+    }
+    group
+}
+
+#[test]
+fn a_replica_gets_exactly_the_queues_of_its_master() {
+    let start = differing([&["consumequeue/expired"], &[DELETED]]);
+    assert_eq!(run(&start, Task::SeedNewReplicas).0, UNCHANGED);
+    let end = survives_crashes(&start, Task::RepairReplicas, &["replica_seeded"]);
+    assert_equal_copies(&end);
+    assert_eq!(end.servers[0], start.servers[0], "the master is only read");
+}
+
+#[test]
+fn a_deleted_topic_restarts_a_replica_only_before_a_change_of_master() {
+    let start = differing([&[], &[DELETED]]);
+    assert_eq!(run(&start, Task::RepairReplicas).0, UNCHANGED);
+    assert_equal_copies(&finishes(&start, Task::AlignReplicas));
+}
+
+#[test]
+fn a_queue_that_the_master_has_lost_is_never_replaced() {
+    for start in [
+        differing([&["consumequeue/expired"], &[LOST]]),
+        differing([&[], &[LOST, DELETED]]),
+    ] {
+        assert_eq!(run(&start, Task::RepairReplicas).0, UNCHANGED);
+        refuses(&start, Task::AlignReplicas, LOST);
+    }
 }

@@ -8,11 +8,15 @@ use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::copies::CHECKPOINT;
+use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
 use midships_operations_rocketmq::copies::queue_ends::Position;
 use midships_operations_rocketmq::copies::vocabulary::{Answer, Command, Log, Pod, Query, Volume};
 use midships_operations_workloads::discard::Lineage;
 
 pub const FILE: u64 = 4;
+/// The queue of a deleted topic, and one that the master has lost.
+pub const DELETED: &str = "consumequeue/deleted";
+pub const LOST: &str = "consumequeue/lost";
 const START: Moment = 3000;
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -61,7 +65,8 @@ impl Server {
 
     fn merge_seed(&mut self, now: Moment) -> Result<(), &'static str> {
         let (mut has_checkpoint, mut result) = (false, Ok(()));
-        self.queues.clear();
+        // Crash recovery indexes the deleted topic again.
+        self.queues.retain(|queue| queue == DELETED);
         for (part, messages) in self.staged.drain(..) {
             has_checkpoint |= part == CHECKPOINT;
             self.log.extend(messages);
@@ -182,6 +187,23 @@ impl Simulation for Group {
                     .collect(),
             ),
             Query::Queues(broker) => Answer::Paths(self.server(broker).queues.clone()),
+            Query::Comparison(pair) => {
+                let [copy, own] = pair
+                    .each_ref()
+                    .map(|(broker, _)| self.server(broker).queues.clone());
+                let mut found = Comparison::default();
+                for queue in own.symmetric_difference(&copy).cloned() {
+                    match queue.as_str() {
+                        DELETED => {
+                            found.leftovers.insert(queue.clone());
+                            found.add_latent(true, Mismatch::Leftover, queue);
+                        }
+                        LOST => found.add(Mismatch::Surplus, queue),
+                        _ => found.add(Mismatch::Stale, queue),
+                    }
+                }
+                Answer::Comparison(Some(found))
+            }
             Query::Record(_) => Answer::Record(self.election(now)),
             Query::Positions(_) => Answer::Positions(Some(self.positions.clone())),
             _ => unreachable!(),
@@ -206,6 +228,13 @@ impl Simulation for Group {
             }
             Command::Restart(broker) if self.server(broker).volume.has_seed => {
                 self.fault = self.fault.or(self.server(broker).merge_seed(now).err());
+            }
+            Command::Prune(seed, boot, queues)
+                if self.server(&seed.replica).boot == Some(*boot) =>
+            {
+                let replica = self.server(&seed.replica);
+                replica.queues.retain(|queue| !queues.contains(queue));
+                replica.boot = Some(now + START);
             }
             Command::Settle(broker) => {
                 let replica = self.server(broker);

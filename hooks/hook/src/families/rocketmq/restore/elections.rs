@@ -1,0 +1,78 @@
+//! Finds the groups in which a rolling restart or a scale-in is about to elect another master.
+
+use std::collections::BTreeSet;
+
+use midships_actions::checks::open_plan;
+use midships_client_kubernetes::{Client, Store};
+use midships_engine::remedy::Remedy::Upgrade;
+use midships_engine::step::Problem;
+use midships_operations_rocketmq::{Broker, Desired, Phase};
+
+use crate::families::rocketmq::adapter::Rocketmq;
+use crate::output::failure::Failure;
+
+/// The masters that leave in this phase, and the brokers that may succeed them.
+pub async fn affected(
+    client: &Client,
+    servers: &Rocketmq,
+    desired: &Desired,
+    phase: Phase,
+) -> Result<Vec<Broker>, Failure> {
+    let journal = Store::new(client.clone(), &desired.full_name)
+        .read_journal()
+        .await;
+    // An unfinished plan was prepared when it began, and may have left a master read-only.
+    if journal.is_ok_and(|stored| open_plan(&stored, None).is_some()) {
+        return Ok(Vec::new());
+    }
+    let inventory = client.inventory(&desired.full_name).await?;
+    let (mut brokers, mut groups) = (Vec::new(), BTreeSet::new());
+    for set in inventory.workloads.iter().map(|it| &it.set) {
+        let (Some(broker), stays) = (
+            desired.standing_broker(set),
+            desired.has_broker_set(&set.name),
+        ) else {
+            continue;
+        };
+        let is_leaving = match phase {
+            Phase::Before => !stays,
+            Phase::After => inventory
+                .member(&broker.pod)
+                .is_some_and(|it| set.is_newer_than(&it.pod) != Ok(false)),
+        };
+        if is_leaving && servers.is_master(&broker).await == Ok(true) {
+            groups.insert(broker.name.clone());
+            brokers.push(broker);
+        } else if stays {
+            brokers.push(broker);
+        }
+    }
+    brokers.retain(|broker| groups.contains(&broker.name));
+    Ok(brokers)
+}
+
+/// Refuses a replica that is known to respond differently. The operations deal with brokers that do not respond.
+pub async fn require_alike(
+    client: &Client,
+    servers: &Rocketmq,
+    brokers: &[Broker],
+) -> Result<(), Failure> {
+    for replica in brokers {
+        if let Some(master) = servers
+            .master(brokers, &replica.name)
+            .await
+            .filter(|it| *it != replica)
+            && let Ok(found) = servers.compare(client, replica, master).await
+            && let Some(text) = found.repairable(false)
+        {
+            Err(Problem::new(
+                format!("pod {}", replica.pod),
+                format!("it may be elected, but it {text}"),
+                format!(
+                    "repair it as `doctor` advises, or {Upgrade} with `brokers.discardUnreadMessages: true` to elect it as it is"
+                ),
+            ))?;
+        }
+    }
+    Ok(())
+}
