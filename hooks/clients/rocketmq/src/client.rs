@@ -281,11 +281,11 @@ impl Client {
             .await
     }
 
-    /// Asks a server, once. Needs a tokio runtime with input, output and time.
-    ///
-    /// # Errors
-    /// When no answer came, or none that this request is answered with. Nothing is repeated.
-    pub async fn call(&self, address: &str, request: &Request) -> Result<Answer, CallError> {
+    pub(crate) async fn call_once(
+        &self,
+        address: &str,
+        request: &Request,
+    ) -> Result<Answer, CallError> {
         let words = request.to_string();
         let asked = self.framed(request);
         let frame = self.exchange(address, &asked, &words).await?;
@@ -330,13 +330,34 @@ impl Client {
         code: i32,
         words: &str,
     ) -> Result<Vec<u8>, CallError> {
+        Ok(self.call_for_frame(address, code, &[], words).await?.body)
+    }
+
+    pub(crate) fn signed(&self, code: i32, fields: &[(&str, String)]) -> Frame {
         let mut asked = Frame::request(code, self.opaque.fetch_add(1, Ordering::Relaxed));
+        asked.fields.extend(
+            fields
+                .iter()
+                .map(|(name, value)| ((*name).to_owned(), value.clone())),
+        );
         if let Some(credentials) = &self.credentials {
             credentials.sign(&mut asked);
         }
+        asked
+    }
+
+    /// A broker's successful response to a request without a body.
+    pub(crate) async fn call_for_frame(
+        &self,
+        address: &str,
+        code: i32,
+        fields: &[(&str, String)],
+        words: &str,
+    ) -> Result<Frame, CallError> {
+        let asked = self.signed(code, fields);
         let frame = self.exchange(address, &asked, words).await?;
         if frame.code == 0 {
-            return Ok(frame.body);
+            return Ok(frame);
         }
         let declined = DecodeError::Declined {
             version: ProductVersion(frame.version),

@@ -23,6 +23,7 @@ pub mod properties;
 pub mod recording;
 pub mod replication;
 pub mod request;
+mod store_reports;
 pub mod system;
 pub mod timers;
 pub mod tls;
