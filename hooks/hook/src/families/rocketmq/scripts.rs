@@ -70,6 +70,9 @@ pub enum Command {
     /// List the brokers registered with a name server
     #[value(name = "106")]
     ClusterInfo,
+    /// Get a broker's replication status (RocketMQ 5)
+    #[value(name = "907")]
+    ReplicationStatus,
     /// Have a controller replace or clear a group's master, unless it is alive
     #[value(name = "1002")]
     Reelect,
@@ -189,6 +192,7 @@ fn request(arguments: &Send) -> Request {
         Command::Open => permit(OPEN),
         Command::BrokerConfiguration => Request::BrokerConfiguration,
         Command::RuntimeInformation => Request::RuntimeInformation,
+        Command::ReplicationStatus => Request::ReplicationStatus,
         Command::ClusterInfo => Request::ClusterInfo,
         Command::Reelect => Request::ElectMaster {
             // Controllers look the group up by its name alone.
