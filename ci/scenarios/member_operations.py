@@ -28,7 +28,8 @@ REDIS = "Redis 8.8"
 @scenario("member-operations", needs_power=True, alone=True)
 def member_operations(trial: Trial) -> None:
     """Each family switches over, rebuilds and restarts under load without a loss. One Job is killed, and one starts in Chromium."""
-    in_lanes(trial, "accept-members", (rocketmq, sentinel, cluster, rocketmq4, rabbitmq))
+    for parts in ((sentinel, cluster, rabbitmq, rocketmq4), (rocketmq,)):
+        in_lanes(trial, "accept-members", parts)
 
 
 def attempt(release: ChartRelease, command: str, *words: str) -> subprocess.CompletedProcess[str]:

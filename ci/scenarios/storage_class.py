@@ -30,7 +30,9 @@ OLD, NEW = "local", "host-directory"
 @scenario("storage-class-change", needs_power=True, alone=True)
 def storage_class_change(trial: Trial) -> None:
     """Each family moves to another StorageClass under load, with a killed Job and a rollback, and looks the same to clients."""
-    in_lanes(trial, "accept-class", (rocketmq, sentinel, cluster, controllers, rabbitmq, rocketmq4, standalone))
+    # Brokers under load stop responding on a small machine that also runs another release.
+    for parts in ((sentinel, cluster, rabbitmq, standalone), (rocketmq,), (controllers,), (rocketmq4,)):
+        in_lanes(trial, "accept-class", parts)
 
 
 def storage(*sections: str, **fields: object) -> dict[str, Any]:

@@ -24,7 +24,7 @@ mark_new_replica() {
 # Whether the hook has left the file $1 for this very restart. What it describes changes while a broker runs.
 is_fresh() {
   # shellcheck disable=SC3013
-  [ -n "$(find "$1" -mmin -10 2>/dev/null)" ] && ! [ /data/store/lock -nt "$1" ]
+  [ -n "$(find "$1" -mmin -10 2>/dev/null)" ] && ! [ /data/store/lock -nt "$1" ] && ! [ /data/store/epochFileCheckpoint -nt "$1" ]
 }
 
 # Marks the removal of queues from these topic directories as intended. `doctor` reports a directory that is newer than all its queues.
@@ -51,6 +51,7 @@ prune_queues() {
 
 # Has crash recovery index the whole commit log, as `salvage.sh reindex` has asked.
 index_everything() {
+  [ -e /data/store/lock ] || rm -f /data/index-everything
   [ -e /data/index-everything ] || return 0
   : >/data/store/abort
   rm -f /data/store/checkpoint
@@ -81,7 +82,7 @@ merge_seed() {
     return 0
   fi
   load_state
-  if [ -f "/data/store/commitlog/$(cat /data/seed/.first 2>/dev/null)" ]; then
+  if [ -f "/data/store/commitlog/$(cat /data/seed/.first /data/seed/.elected-first 2>/dev/null)" ]; then
     echo 'adding the older messages to the store'
     # Crash recovery indexes the messages after the seed's checkpoint. Without the master's timer wheel, that is rebuilt from its queue.
     : >/data/store/abort
@@ -94,6 +95,8 @@ merge_seed() {
       fi
     done
     rm -f /data/new-replica /data/stale-queues
+    # The metadata was too old, so the next Job seeds the replica again.
+    [ ! -d /data/seed/.state ] || : >/data/stale-queues
   fi
   rm -rf /data/seed
 }

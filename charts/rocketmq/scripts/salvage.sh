@@ -7,7 +7,11 @@ set -eu
 . /scripts/damage.sh
 
 # A broker starts without a queue whose whole directory is gone, so it is running.
-if [ "${1:-}" = reindex ]; then
+if [ $# -gt 0 ]; then
+  if [ "$*" != reindex ] || [ -e /var/rocketmq/checking-queues ] || [ ! -e /data/store/lock ]; then
+    echo 'nothing was changed: use "salvage.sh reindex" for a running broker, and no argument for one that waits for a consume queue' >&2
+    exit 1
+  fi
   : >/data/index-everything
   echo 'restarting the broker to index its whole commit log'
   kill 1

@@ -830,3 +830,18 @@ fn a_master_stays_intact_only_across_a_clean_stop_that_keeps_its_whole_log() {
         assert_eq!(printed(&output).contains("7 first"), is_intact, "{stop}");
     }
 }
+
+#[test]
+fn a_broker_on_ipv6_is_asked_for_its_replication_status() {
+    for (replica, master) in [(75, 0), (0, 75)] {
+        let status = format!(
+            r#"{{"haClientRuntimeInfo":{{"maxOffset":{replica}}},"masterCommitLogMaxOffset":{master}}}"#
+        );
+        let commands = format!(
+            "ask() {{ case $2 in 28) echo java.lang.IndexOutOfBoundsException;; 907) echo '{status}';; esac; }}; log_end a"
+        );
+        let said =
+            printed(&Pod::new(&[]).run("charts/rocketmq/scripts/empty-master.sh", None, &commands));
+        assert_eq!(said.trim(), "75");
+    }
+}

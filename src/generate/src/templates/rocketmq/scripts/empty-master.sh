@@ -5,7 +5,12 @@
 
 # Prints where the commit log of the broker at $1 ends, or nothing if it does not respond.
 log_end() {
-  ask "$1" 28 '' 2>/dev/null | sed -n 's/.*"commitLogMaxOffset":"\([0-9]*\)".*/\1/p'
+  report="$(ask "$1" 28 '' 2>/dev/null | tr -cd ' -~')"
+  case "$report" in
+    # From 5.1, that request fails if the oldest message came over IPv6. The end for the role that the broker does not have is 0.
+    *IndexOutOfBounds*) ask "$1" 907 '' 2>/dev/null | tr -cd ' -~' | sed -n 's/.*[mM]axOffset":\([1-9][0-9]*\).*/\1/p' ;;
+    *) printf '%s\n' "$report" | sed -n 's/.*"commitLogMaxOffset":"\([0-9]*\)".*/\1/p' ;;
+  esac
 }
 
 # Prints why an empty master must wait, if it must. A new group starts as soon as its replicas respond.
