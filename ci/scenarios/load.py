@@ -52,6 +52,7 @@ class Load:
         secrets: tuple[str, ...] = (),
         tls: str | None = None,
         detours: bool = False,
+        rate: int = RATE,
     ) -> None:
         """`known` is how many name servers the clients are given; `queues` is how many the topic has on all masters, which share
         them evenly; `through` are proxies, as an option; `secrets` are those with whose keys the topic is made, and it is sent
@@ -64,7 +65,8 @@ class Load:
         self._secrets = secrets
         self._tls = tls
         # Each message goes twice the way through a proxy: how many do is the machine's matter.
-        self._least_rate = 0 if through else LEAST_RATE
+        self._least_rate = 0 if through else LEAST_RATE * rate // RATE
+        self._rate = rate
         more += " --begin true" if through or detours else ""
         options = f"{through} --detours true --drain 150" if detours else through
         self._known = known
@@ -76,7 +78,7 @@ class Load:
     def _create(self, watched: int, node: str, groups: str, prepare: str | None, options: str) -> None:
         known, watch = (";".join(self.release.name_servers(count)) for count in (self._known, watched))
         topic = f"--name-servers '{known}' --topic {TOPIC} --groups {groups}"
-        run = f"{topic} --rate {RATE} --route-refresh {ROUTE_REFRESH_SECONDS} --progress true --watch '{watch}' {options}"
+        run = f"{topic} --rate {self._rate} --route-refresh {ROUTE_REFRESH_SECONDS} --progress true --watch '{watch}' {options}"
         bed, volumes, mounts = self.release.bed, [{"name": "tmp", "emptyDir": {}}], [{"name": "tmp", "mountPath": "/tmp"}]
         image = bed.load_image
         before, load = ("", "load") if image else (COMPILE, COMPILED)

@@ -14,7 +14,7 @@ from .chart_release import ChartRelease, Helm
 from .judge_proofs import KEYS
 from .judging import JUDGED_BROKERS, JUDGED_ELECTED, RABBITMQ_PLUGINS, UNREPLICATED, judged
 from .lanes import in_lanes
-from .load import Load
+from .load import RATE, Load
 from .member_operations import REDIS, act
 from .rabbitmq_maintenance import retain_message
 from .rabbitmq_release import RabbitMQ, declared
@@ -30,8 +30,8 @@ OLD, NEW = "local", "host-directory"
 @scenario("storage-class-change", needs_power=True, alone=True)
 def storage_class_change(trial: Trial) -> None:
     """Each family moves to another StorageClass under load, with a killed Job and a rollback, and looks the same to clients."""
-    # Brokers under load stop responding on a small machine that also runs another release.
-    for parts in ((sentinel, cluster, rabbitmq, standalone), (rocketmq,), (controllers,), (rocketmq4,)):
+    # Brokers under full load stop responding on a small machine that also runs another release.
+    for parts in ((sentinel, cluster, rabbitmq, standalone), (rocketmq,), (controllers, rocketmq4)):
         in_lanes(trial, "accept-class", parts)
 
 
@@ -164,11 +164,11 @@ def rabbitmq(trial: Trial, namespace: str) -> None:
     refuse(release, storage("persistence", className=OLD), "1 MQTT retained messages")
 
 
-def move_brokers(release: Release, *without: Part) -> None:
+def move_brokers(release: Release, *without: Part, rate: int = 30) -> None:
     """Moves one group right after its fill, before the old replica has fetched the metadata."""
     release.install()
     with judged(release, without=without) as baseline:
-        load = Load(release, watched=1)
+        load = Load(release, watched=1, rate=rate)
         finish(release, release.begin("upgrade", storage("brokers", className=NEW, replaceVolumes=True)))
         release.trial.equal(shapes(release, "-broker-"), {(NEW, "1Gi")}, "classes and sizes")
         last = max(datetime.fromisoformat(it["metadata"]["creationTimestamp"]).timestamp() for it in claims(release).values())
@@ -181,7 +181,7 @@ def rocketmq(trial: Trial, namespace: str) -> None:
     """Without controllers, and with users. The log has one file, so a new replica receives all of it by replication."""
     trial.bed.api.create("secrets", namespace, {"metadata": {"name": "acl"}, "stringData": KEYS})
     values = merged(JUDGED_BROKERS, {"accessControl": {"secretName": "acl", "enforced": False}})
-    move_brokers(Release(trial, namespace, "5.4.0", values=values), "several files")
+    move_brokers(Release(trial, namespace, "5.4.0", values=values), "several files", rate=RATE)
 
 
 def controllers(trial: Trial, namespace: str) -> None:

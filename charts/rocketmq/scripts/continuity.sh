@@ -29,7 +29,8 @@ watch_start() {
     return 0
   fi
   {
-    until [ /data/store/lock -nt "$1" ]; do sleep 1; done
+    # A new broker creates the lock long before it writes to it.
+    until [ -s /data/store/lock ] && [ /data/store/lock -nt "$1" ]; do sleep 1; done
     start_end=0
     until [ "$stop_end" = 0 ] || { start_end="$(log_end "$own")" && [ -n "$start_end" ]; }; do sleep 1; done
     # Some shells compare file times in seconds.

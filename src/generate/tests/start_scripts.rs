@@ -818,7 +818,7 @@ fn a_master_stays_intact_only_across_a_clean_stop_that_keeps_its_whole_log() {
     ] {
         let pod = Pod::new(&[
             ("config/brokers/replicas", "r:1"),
-            ("data/store/lock", ""),
+            ("data/store/lock", "lock"),
             ("data/intact-since", "7 first"),
         ]);
         let commands = format!(

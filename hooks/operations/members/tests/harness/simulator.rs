@@ -141,7 +141,7 @@ impl Simulation for Servers {
     fn perform(&mut self, _: Moment, command: &Command) -> Result<(), CommandFault> {
         match command {
             Command::Server(pod, Order::Prefer) if self.group.kind != Kind::Monitored => {
-                self.member(pod).lacks_offsets = false
+                self.member(pod).lacks_offsets = false;
             }
             Command::Server(pod, Order::Prefer) => self.member(pod).is_preferred = true,
             Command::Server(pod, Order::Fence(_)) if self.member(pod).role != Role::Master => {

@@ -224,7 +224,10 @@ pub(super) fn assess(
 }
 
 fn is_unsettled(volume: &Volume, log: Log) -> bool {
-    volume.has_stage || volume.has_joined_late || (volume.is_new && log.start > 0)
+    // A replica from the first install keeps its mark. The expiry of its first file is no reason to restart it.
+    volume.has_stage
+        || volume.has_joined_late
+        || (!volume.can_align && volume.is_new && log.start > 0)
 }
 
 /// The master that a broker replicates from, if it is a replica and the master responds.

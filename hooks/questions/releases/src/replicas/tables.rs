@@ -18,7 +18,7 @@ const ACCOUNT_TABLES: [(&str, i32, &str, &str); 2] = [
     ("user", 3005, "authenticationMetadataProvider", "username"),
     ("ACL", 3010, "authorizationMetadataProvider", "subject"),
 ];
-const REQUEST_MODES: i32 = 54;
+const REQUEST_MODES: i32 = 402;
 
 /// A digest of each entry, which keeps 10,000 topics small and passwords out of reports.
 type Table = BTreeMap<String, u64>;

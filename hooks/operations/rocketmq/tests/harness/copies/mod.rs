@@ -254,13 +254,13 @@ fn a_replica_is_not_registered_with_a_master_that_has_lost_messages_since_the_pl
 
 /// A group with equal logs, in which the master and the first replica have these further queues.
 fn differing(queues: [&[&str]; 2]) -> Group {
-    let mut group = group([0..10, 0..10, 0..10]);
+    let mut group = group([4..10, 4..10, 4..10]);
     for (server, queues) in group
         .servers
         .iter_mut()
         .zip([queues[0], queues[1], queues[0]])
     {
-        server.volume.can_align = true;
+        (server.volume.can_align, server.volume.is_new) = (true, true);
         server
             .queues
             .extend(queues.iter().map(|queue| (*queue).to_owned()));
