@@ -99,7 +99,8 @@ def sentinel(trial: Trial, namespace: str) -> None:
         second = next(pod for pod in release.pod_names() if pod not in masters(release))
         console = reached(trial, namespace)
         account(trial, namespace, "editor", "edit")
-        with browsing(trial, "console-actions.mjs", f"http://{console.host}/", release.full_name, second, screenshots("actions")) as (_, tell):
+        address = f"http://{console.host}/"
+        with browsing(trial, "console-actions.mjs", address, release.full_name, second, screenshots("actions")) as (_, tell):
             tell(token(trial, namespace, "editor"))
         trial.equal(masters(release), [second], "the master after the switchover from the console")
 

@@ -91,7 +91,8 @@ def sentinel(trial: Trial, namespace: str) -> None:
         output([*quota, "create", "quota", "none", f"--hard={NEW}.storageclass.storage.k8s.io/persistentvolumeclaims=0"])
         refuse(release, storage("persistence", className=NEW, replaceVolumes=True), "a PVC of it was denied")
         output([*quota, "delete", "quota", "none"])
-        move = storage("persistence", "sentinels", className=NEW, replaceVolumes=True, labels={"backup": "daily"}, annotations={"a/b": "c d"})
+        marks = {"labels": {"backup": "daily"}, "annotations": {"a/b": "c d"}}
+        move = storage("persistence", "sentinels", className=NEW, replaceVolumes=True, **marks)
         before = uids(release)
         with values_file(merged(release.values, move)) as file:
             release.helm("upgrade", *release.chart, "--values", str(file), "--no-hooks")
@@ -103,7 +104,8 @@ def sentinel(trial: Trial, namespace: str) -> None:
         finish(release, helm)
         trial.equal({name for name, _ in shapes(release)}, {NEW}, "StorageClasses")
         metadata = [claim["metadata"] for claim in claims(release).values()]
-        trial.equal({(it["labels"].get("backup"), it["annotations"].get("a/b")) for it in metadata}, {("daily", "c d")}, "metadata of the PVCs")
+        found = {(it["labels"].get("backup"), it["annotations"].get("a/b")) for it in metadata}
+        trial.equal(found, {("daily", "c d")}, "metadata of the PVCs")
         moved = uids(release)
         release.values["persistence"]["storage"]["labels"] = {}
         release.succeed("upgrade")

@@ -117,9 +117,9 @@ pub(super) fn judge([before, replica, after]: [Ends; 3], horizons: [i64; 2]) -> 
         Some((own, copy)) if before.start == replica.start && own < copy => Some(Deviation::Fuller),
         Some((own, copy)) if before.start == replica.start && own > copy => Some(Deviation::Older),
         _ if replica.end > after.end && has_same_head => Some(Deviation::Fuller),
-        _ if replica.end > after.end || has_other_last => Some(Deviation::Older),
         // The master has appended the first message of a recreated topic to the expired ones.
         _ if lacks_first(before, replica, horizons[0]) => Some(Deviation::Fuller),
+        _ if replica.end > after.end || has_other_last => Some(Deviation::Older),
         _ if replica.end < before.end => Some(Deviation::Short),
         _ if lacks_first(replica, before, horizons[1]) => Some(Deviation::Headless),
         _ => None,

@@ -347,3 +347,70 @@ impl Tables {
         found
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    type Change = fn(&mut Tables);
+
+    fn tables(change: Change) -> Tables {
+        let one = |name: &str| Table::from([(name.to_owned(), 1)]);
+        let mut tables = Tables {
+            queues: [("t".to_owned(), 1)].into(),
+            topics: one("t"),
+            groups: one("g"),
+            static_topics: one("t"),
+            accounts: [("user", one("u"))].into(),
+            ..Tables::default()
+        };
+        tables
+            .offsets
+            .groups
+            .insert("g".to_owned(), [("t".to_owned(), [(0, 5)].into())].into());
+        change(&mut tables);
+        tables
+    }
+
+    #[test]
+    fn each_change_on_the_master_is_found_with_what_repairs_it() {
+        let replica = tables(|_| {});
+        assert_eq!(replica.compare(&replica), Comparison::default());
+        let cases: [(Change, Mismatch); 7] = [
+            (
+                |it| it.topics.extend([("t".to_owned(), 2)]),
+                Mismatch::Lagging,
+            ),
+            (
+                |it| it.groups.extend([("new".to_owned(), 1)]),
+                Mismatch::Lagging,
+            ),
+            (|it| it.request_modes = 1, Mismatch::Lagging),
+            (|it| it.static_topics.clear(), Mismatch::Stale),
+            (|it| it.offsets.groups.clear(), Mismatch::Stale),
+            (
+                |it| it.accounts.extend([("user", [("u".to_owned(), 2)].into())]),
+                Mismatch::Stale,
+            ),
+            (|it| it.has_forbidden_reads = true, Mismatch::Unreplicated),
+        ];
+        for (change, kind) in cases {
+            let found = tables(change).compare(&replica);
+            assert!(found.describe(kind).is_some(), "{kind:?}: {found:?}");
+            assert_eq!(found.obstacle().is_some(), kind == Mismatch::Stale);
+        }
+    }
+
+    #[test]
+    fn only_the_offsets_of_existing_groups_are_handed_over() {
+        let replica = tables(|it| it.offsets.groups.clear());
+        assert_eq!(
+            tables(|_| {}).unfetched_offsets(&replica),
+            [Position::new("g", ("t".to_owned(), 0), 5, 0..0)]
+        );
+        assert_eq!(
+            tables(|it| it.groups.clear()).unfetched_offsets(&replica),
+            []
+        );
+    }
+}

@@ -15,7 +15,10 @@ use crate::output::log;
 
 /// The directory on the replica's volume that collects the parts.
 pub fn stage(seed: &Seed) -> String {
-    format!("restore/{}-{}-{}", seed.donor.pod, seed.start, seed.epoch)
+    match seed.epoch {
+        0 => format!("restore/{}-{}", seed.donor.pod, seed.start),
+        epoch => format!("restore/{}-{}-{epoch}", seed.donor.pod, seed.start),
+    }
 }
 
 /// Stages parts of a running donor. An entry that it appends to a queue meanwhile may arrive torn, so such queues are cut.

@@ -181,8 +181,10 @@ case "$command" in
   volume)
     cd "$data"
     [ ! -f /scripts/orders.sh ] || echo scripts
-    [ ! -f /scripts/continuity.sh ] || echo aligns
-    if [ -f new-replica ] && [ "$(first_stored)" -lt "$(date -r new-replica +%s)000" ] 2>/dev/null; then echo joined-late; fi
+    if [ -f /scripts/continuity.sh ]; then
+      echo aligns
+      if [ -f new-replica ] && [ "$(first_stored)" -lt "$(date -r new-replica +%s)000" ] 2>/dev/null; then echo joined-late; fi
+    fi
     for mark in new-replica stale-queues restore seed; do
       [ ! -e "$mark" ] || echo "$mark"
     done
