@@ -143,7 +143,8 @@ def installed(trial: Trial, version: str, is_judged: bool = False) -> Iterator[G
         release.install()
         home, baseline = stack.enter_context(tempfile.TemporaryDirectory()), None
         if is_judged:
-            baseline = stack.enter_context(judged(release, [*TOPICS, *GROUPS]))
+            # The judge expires files within the retention period, about which a restore rightly warns.
+            baseline = stack.enter_context(judged(release, [*TOPICS, *GROUPS], without=["expiry"]))
             follow(release, "replica-inconsistent")
         with java_program(release.bed, Path(home), ["Courier", release.name_server(0)]) as client:
             group = Group(release, client, Random(f"{commit_seed()} {version}"), baseline)
