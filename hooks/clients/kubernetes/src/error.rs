@@ -79,6 +79,17 @@ impl Error {
                     .map(|cause| cause.reason.clone())
                     .collect(),
             },
+            // The library drops the response's message.
+            kube::Error::UpgradeConnection(
+                kube::client::UpgradeConnectionError::ProtocolSwitch(
+                    status @ http::StatusCode::FORBIDDEN,
+                ),
+            ) => Self::Refused {
+                object,
+                code: status.as_u16(),
+                message: root(error),
+                causes: Vec::new(),
+            },
             other => Self::Unreached {
                 object,
                 why: root(other),

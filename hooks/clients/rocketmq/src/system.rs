@@ -48,6 +48,15 @@ const GROUPS: [&str; 13] = [
 /// What the names of other groups of every broker begin with.
 const GROUP_PREFIX: &str = "CID_RMQ_SYS_";
 
+/// The prefix of the topics that `helm test` creates and deletes. Their names are never used again.
+pub const CHECK_PREFIX: &str = "midships-check-";
+
+/// Whether a text names a topic or group of `helm test`.
+#[must_use]
+pub fn is_temporary(name: &str) -> bool {
+    name.contains(CHECK_PREFIX)
+}
+
 /// Whether the product makes a group for itself.
 #[must_use]
 pub fn is_system_group(group: &str) -> bool {

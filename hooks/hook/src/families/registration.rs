@@ -9,6 +9,7 @@ use midships_engine::step::{Problem, Step};
 use midships_model::manifest::values::ManifestValues;
 use midships_model::model::ChartValues;
 use midships_operations_guards::Workload;
+use midships_operations_members::Request;
 use midships_operations_redis::readiness::RESTORE_READINESS;
 use serde_json::Value;
 
@@ -201,10 +202,11 @@ pub trait Release {
         Ok(())
     }
 
-    /// Repairs the replicas of these `masters`, where replication alone does not make them respond like their master.
+    /// Repairs the replicas of the `masters` that a request replaces, where replication alone does not make them respond alike.
     fn align_replicas(
         &self,
         _access: &Access,
+        _request: &Request,
         _masters: &[String],
         _execution: &Execution<'_>,
     ) -> Result<(), Failure> {

@@ -44,6 +44,15 @@ impl Failure {
         }
     }
 
+    /// Logs the problem as a warning, for a caller that checks the result itself. A failure without a problem stays one.
+    pub fn into_warning(self) -> Result<(), Self> {
+        let Some(problem) = self.problem() else {
+            return Err(self);
+        };
+        log::note(&format!("WARNING: {}", log::told(problem)));
+        Ok(())
+    }
+
     /// Logs the failure and returns the exit code.
     pub fn conclude(self, clock: Clock, note: Option<&str>) -> Exit {
         let (outcome, findings) = match self {

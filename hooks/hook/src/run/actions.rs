@@ -22,7 +22,6 @@ use crate::families::registration::Release;
 use crate::input::arguments::{Access, job_name};
 use crate::kubernetes::connection::with_client;
 use crate::output::failure::Failure;
-use crate::output::log;
 
 /// The lease key with the [`InSync`] record.
 const IN_SYNC: &str = "inSync";
@@ -110,17 +109,9 @@ impl Actions<'_> {
             })?
         };
         let leaving = self.leaving(request)?;
-        // The operation itself refuses a replica that could not be repaired, unless the user accepts that.
-        if !leaving.is_empty()
-            && open_plan.is_none()
-            && let Err(failure) =
-                self.release
-                    .align_replicas(self.access, &leaving, &self.execution)
-        {
-            let Some(problem) = failure.problem() else {
-                return Err(failure);
-            };
-            log::note(&format!("WARNING: {}", log::told(problem)));
+        if !leaving.is_empty() && open_plan.is_none() {
+            self.release
+                .align_replicas(self.access, request, &leaving, &self.execution)?;
         }
         with_client(namespace, async |client| {
             for (pod, _) in &claims {

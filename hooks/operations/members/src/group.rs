@@ -78,6 +78,8 @@ pub struct Member {
     pub mismatch: Option<String>,
     /// Describes what this replica has, outside its log, that its master has lost.
     pub surplus: Option<String>,
+    /// Why the comparison of this replica with its master is incomplete. Neither volume may then be discarded without consent.
+    pub uncompared: Option<String>,
     /// Describes the metadata of its fenced master that this replica has not fetched yet.
     pub backlog: Option<String>,
     /// Whether this replica needs an [`Order::Prefer`] to get the consumer offsets of its fenced master.
@@ -167,7 +169,10 @@ impl Group {
     }
 
     /// The members besides this one.
-    pub(crate) fn others<'a>(&'a self, member: &'a Member) -> impl Iterator<Item = &'a Member> {
+    pub(crate) fn others<'a>(
+        &'a self,
+        member: &'a Member,
+    ) -> impl Iterator<Item = &'a Member> + Clone {
         self.members.iter().filter(|other| other.pod != member.pod)
     }
 

@@ -122,6 +122,16 @@ fn compare(member: &Member, holder: &Member, remedy: &str) -> Result<(), Objecti
         .map_err(|risk| Objection::new(risk.against(&holder.pod), remedy).acceptable_if(true))
 }
 
+fn require_comparison(replica: &Member) -> Result<(), Objection> {
+    replica.uncompared.as_ref().map_or(Ok(()), |why| {
+        Err(Objection::new(
+            format!("replica {} {why}", replica.pod),
+            "try again when both servers respond and the Job may run commands in their pods",
+        )
+        .acceptable_if(true))
+    })
+}
+
 fn check_master(group: &Group, master: &Member) -> Result<(), Objection> {
     let successor = group.successor().map_err(|why| {
         match group
@@ -165,6 +175,7 @@ fn check_master(group: &Group, master: &Member) -> Result<(), Objection> {
     let mut heirs = group
         .others(master)
         .filter(|it| group.kind == Kind::Fixed || it.pod == successor.pod);
+    heirs.clone().try_for_each(require_comparison)?;
     if let Some(why) = heirs.find_map(Member::unfit) {
         return Err(Objection::new(
             why,
@@ -199,6 +210,7 @@ fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), 
             "copy what you need from this pod first"
         };
         compare(member, master, remedy)?;
+        require_comparison(member)?;
         return member.surplus.as_ref().map_or(Ok(()), |text| {
             Err(Objection::new(
                 format!("it {text}"),

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
+use midships_client_rocketmq::system::CHECK_PREFIX;
 use midships_client_rocketmq::{
     Answer, CallError, Client, Message, Reply, Request, Timeouts, TopicConfiguration, TopicRoute,
 };
@@ -23,9 +24,6 @@ use crate::kubernetes::connection::{identity, run_command};
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::log::{self, told};
-
-/// What the name of every topic of a check begins with.
-const TOPIC: &str = "midships-check-";
 
 /// The longest name of a topic that brokers of every version take.
 const LONGEST_TOPIC: usize = 127;
@@ -115,9 +113,9 @@ fn topic(identity: &str) -> String {
         .map(|letter| if allowed(letter) { letter } else { '-' })
         .collect();
     // The end tells processes apart, the start only hosts.
-    let room = LONGEST_TOPIC - TOPIC.len();
+    let room = LONGEST_TOPIC - CHECK_PREFIX.len();
     let tail: String = name[name.len().saturating_sub(room)..].iter().collect();
-    format!("{TOPIC}{tail}")
+    format!("{CHECK_PREFIX}{tail}")
 }
 
 /// One check of a release.

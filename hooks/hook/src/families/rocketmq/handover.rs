@@ -1,7 +1,7 @@
 //! Tracks whether a replica can take the place of its master: by a full comparison before the fence, and by the tables after it.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use futures::{StreamExt, stream};
@@ -82,6 +82,8 @@ impl Handover {
 pub struct Handovers {
     servers: Rocketmq,
     pairs: RefCell<BTreeMap<[String; 2], Handover>>,
+    /// The pods whose volume or role depends on a comparison.
+    examined: RefCell<BTreeSet<String>>,
 }
 
 impl Handovers {
@@ -90,7 +92,25 @@ impl Handovers {
         Self {
             servers,
             pairs: RefCell::default(),
+            examined: RefCell::default(),
         }
+    }
+
+    /// From now on, a pair with this pod counts as uncompared unless [`Self::compare`] has succeeded for it.
+    pub fn require(&self, pod: &str) {
+        self.examined.borrow_mut().insert(pod.to_owned());
+    }
+
+    /// A switchover reverses a pair, but the earlier comparison still covers the former master.
+    fn lacks_comparison(&self, [replica, master]: [&Broker; 2]) -> bool {
+        let (pairs, examined) = (self.pairs.borrow(), self.examined.borrow());
+        let is_compared = |pair: [&Broker; 2]| {
+            let handover = pairs.get(&pair.map(|it| it.pod.clone()));
+            handover.is_some_and(|it| it.compared.is_some())
+        };
+        (examined.contains(&replica.pod) || examined.contains(&master.pod))
+            && !is_compared([replica, master])
+            && !is_compared([master, replica])
     }
 
     fn with<T>(&self, pair: [&Broker; 2], work: impl FnOnce(&mut Handover) -> T) -> T {
@@ -158,16 +178,23 @@ impl Handovers {
         boots: [u64; 2],
         member: &mut Member,
     ) -> Option<String> {
+        member.uncompared = self.lacks_comparison(pair).then(|| {
+            "has not been compared with its master, because one of them did not respond".to_owned()
+        });
         self.with(pair, |handover| {
             member.mismatch =
                 Some("has not been compared with its master since both have started".to_owned());
             match handover.compared.as_ref()? {
                 (_, Err(why)) => {
-                    (member.mismatch, member.surplus) = (Some(why.clone()), Some(why.clone()));
+                    (member.mismatch, member.uncompared) = (Some(why.clone()), Some(why.clone()));
                     None
                 }
                 (compared, Ok(found)) => {
                     member.surplus = found.describe(Mismatch::Surplus);
+                    member.uncompared = found
+                        .unlisted
+                        .as_ref()
+                        .map(|why| format!("cannot be compared with its master: {why}"));
                     if *compared == boots {
                         // A seed would replace what the master has lost, so latent differences must not block its restore.
                         let lasting = if member.surplus.is_some() {

@@ -306,6 +306,7 @@ impl Servers for RocketmqMembers {
         is_leaving: bool,
     ) -> LocalBoxFuture<'a, ()> {
         Box::pin(async move {
+            self.handovers.require(pod);
             for pair in self.pairs(pod).await {
                 if is_leaving {
                     self.handovers.await_tables(pair).await;

@@ -7,6 +7,7 @@ use midships_engine::runner::Surveys;
 use midships_engine::step::Problem;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
 use midships_operations_guards::Workload;
+use midships_operations_members::Request;
 use midships_operations_rocketmq::copies::Task;
 use midships_operations_rocketmq::steps::RocketmqStep;
 use midships_operations_rocketmq::transfer_topic::TransferTopic;
@@ -188,11 +189,14 @@ impl Release for Wanted {
     fn align_replicas(
         &self,
         access: &Access,
+        request: &Request,
         masters: &[String],
         execution: &Execution<'_>,
     ) -> Result<(), Failure> {
         store_operations(self, of_rocketmq(self, access, false, true)?, None)
-            .map_or(Ok(()), |stores| stores.align_with(masters, execution))
+            .map_or(Ok(()), |stores| {
+                stores.align_with(request, masters, execution)
+            })
     }
 
     fn recover_controllers(

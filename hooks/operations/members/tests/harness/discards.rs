@@ -356,6 +356,24 @@ fn a_difference_outside_the_log_protects_the_copy_that_is_right() {
 }
 
 #[test]
+fn an_incomplete_comparison_protects_both_copies_but_allows_a_switchover() {
+    let fail: Change = |it| it.member("b").uncompared = Some("timed out".to_owned());
+    for kind in [Kind::Fixed, Kind::Elected] {
+        for pod in ["a", "b"] {
+            let (outcome, _) = once(&request(&[pod], false), servers(kind, 2, fail));
+            assert!(
+                matches!(&outcome, Outcome::Refused(it) if it.why.contains("timed out")),
+                "{kind:?} {pod}: {outcome}"
+            );
+            let (outcome, _) = once(&request(&[pod], true), servers(kind, 2, fail));
+            assert_eq!(outcome, Outcome::Done { changed: true }, "{kind:?} {pod}");
+        }
+    }
+    let (outcome, _) = once(&Request::Switchover(None), servers(Kind::Elected, 2, fail));
+    assert_eq!(outcome, Outcome::Done { changed: true });
+}
+
+#[test]
 fn a_replica_that_differs_is_never_elected_and_its_master_stays_writable() {
     let differ: Change = |it| it.member("b").mismatch = Some("a queue".to_owned());
     let mut later = Servers::new(Kind::Elected, 2);

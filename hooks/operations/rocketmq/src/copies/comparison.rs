@@ -30,6 +30,8 @@ pub struct Comparison {
     pub leftovers: BTreeSet<String>,
     /// Why the volumes could not be listed, so that only the brokers' responses were compared.
     pub unlisted: Option<String>,
+    /// Whether that is because `pods/exec` is forbidden.
+    pub is_listing_denied: bool,
     /// Whether the master retains timer messages.
     pub has_timers: bool,
     /// Whether the replica has just started, and has not fetched the master's tables yet.
@@ -76,13 +78,8 @@ impl Comparison {
     /// Describes why the replica cannot take the place of its master, even after it has fetched the tables.
     #[must_use]
     pub fn obstacle(&self) -> Option<String> {
-        // Where a policy denies `pods/exec`, a switchover must remain possible.
-        let is_denied = |why: &&String| {
-            ["forbidden", "denied"]
-                .iter()
-                .any(|word| why.to_lowercase().contains(word))
-        };
-        if let Some(why) = self.unlisted.as_ref().filter(|why| !is_denied(why)) {
+        // Where a policy denies `pods/exec`, a switchover must remain possible. It discards nothing.
+        if let Some(why) = self.unlisted.as_ref().filter(|_| !self.is_listing_denied) {
             return Some(format!("cannot be compared with its master: {why}"));
         }
         self.repairable(true)

@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_kubernetes::Client;
+use midships_client_rocketmq::system::is_temporary;
 
-use super::tables::{Tables, is_temporary};
+use super::tables::Tables;
 use crate::api::Result;
 use crate::commit_log::run;
 

@@ -236,6 +236,7 @@ pub async fn compare(
     let (earlier, listed) = match (earlier, list(client, replica, &pair.tables, &users).await) {
         (Ok(earlier), Ok(listed)) => (earlier, listed),
         (Err(refusal), _) | (_, Err(refusal)) => {
+            found.is_listing_denied = refusal.status == http::StatusCode::FORBIDDEN;
             found.unlisted = Some(refusal.to_string());
             <_>::default()
         }
@@ -250,7 +251,8 @@ pub async fn compare(
         } = suspect;
         let has_lost = log.end > source.end
             || is_system_topic(topic, |_| false)
-            || earlier.is_thinned(topic, &pair.tables);
+            || earlier.is_thinned(topic, &pair.tables)
+            || (own.end == 0 && pair.tables.rules_out_deletion(copy.last));
         for &(mut kind) in pair.classify(suspect, &survey, has_lost) {
             if kind == Mismatch::Leftover && listed.has(topic, *id) {
                 found.leftovers.insert(format!("{topic}/{id}"));

@@ -48,9 +48,10 @@ impl<'a> Peer<'a> {
         body.map_err(|error| self.failure(&error))
     }
 
-    pub(super) async fn number(self, request: MessageRequest) -> Result<i64> {
+    pub(super) async fn first_stored(self, topic: &str, queue: u32) -> Result<i64> {
+        let topic = topic.to_owned();
+        let request = MessageRequest::FirstStored { topic, queue };
         match self.client.call_for_messages(self.address, &request).await {
-            Ok(MessageReply::Offset(offset)) => Ok(offset.cast_signed()),
             Ok(MessageReply::Time(time)) => Ok(time),
             Ok(_) => Err(self.unreadable("queues")),
             Err(error) => Err(self.failure(&error)),
@@ -58,13 +59,13 @@ impl<'a> Peer<'a> {
     }
 
     pub(super) async fn bound(self, topic: &str, queue: u32, is_end: bool) -> Result<i64> {
-        let topic = topic.to_owned();
-        self.number(MessageRequest::Bound {
-            topic,
-            queue,
-            is_end,
-        })
-        .await
+        let bound = self
+            .client
+            .stored_bound(self.address, (topic, queue), is_end);
+        bound
+            .await
+            .map(u64::cast_signed)
+            .map_err(|error| self.failure(&error))
     }
 
     pub(super) async fn runtime(self) -> Result<BTreeMap<String, String>> {

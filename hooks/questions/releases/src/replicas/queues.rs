@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use futures::future::try_join_all;
 use midships_client_rocketmq::answer::NO_TOPIC;
-use midships_client_rocketmq::{CallError, MessageRequest, Reply, Request};
+use midships_client_rocketmq::{CallError, Reply, Request};
 
 use super::peer::Peer;
 use super::tables::Tables;
@@ -59,11 +59,7 @@ async fn read_topic(peer: Peer<'_>, topic: &str, master: &Tables) -> Result<Vec<
             );
         }
         if is_local && ends.start < ends.end {
-            let request = MessageRequest::FirstStored {
-                topic: topic.to_owned(),
-                queue,
-            };
-            ends.first = Some(peer.number(request).await?).filter(|time| *time > 0);
+            ends.first = Some(peer.first_stored(topic, queue).await?).filter(|time| *time > 0);
         }
         queues.push(ends);
     }

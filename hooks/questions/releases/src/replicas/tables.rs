@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
 use midships_client_rocketmq::fastjson::{self, Value};
-use midships_client_rocketmq::system::{is_system_group, is_system_topic};
+use midships_client_rocketmq::system::{is_system_group, is_system_topic, is_temporary};
 use midships_client_rocketmq::{ConsumerOffsets, DataVersion, ProductVersion, Reply, Request};
 use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
 use midships_operations_rocketmq::copies::queue_ends::Position;
@@ -31,11 +31,6 @@ fn digest_of(value: &Value) -> u64 {
     digest(value.clone().sorted().to_standard())
 }
 
-/// Whether `helm test` has created a topic or group. Their names are never used again.
-pub(super) fn is_temporary(name: &str) -> bool {
-    name.contains("midships-check-")
-}
-
 /// The names whose entries differ, or exist in only one table.
 fn differing<'a>(one: &'a Table, other: &'a Table) -> BTreeSet<&'a String> {
     let names = one.keys().chain(other.keys());
@@ -55,6 +50,8 @@ pub struct Tables {
     /// On 4.x, the version of the topic table, which a replica adopts when it fetches the tables.
     pub fetched_version: Option<DataVersion>,
     pub(super) version: i32,
+    /// When the topic table last changed, or 0 if that is unknown.
+    changed: i64,
     pub(super) settings: BTreeMap<String, String>,
     /// The number of queues of each topic.
     pub(super) queues: BTreeMap<String, u32>,
@@ -109,6 +106,11 @@ impl Tables {
         ProductVersion::of_release(major, minor, 0).is_some_and(|first| self.version >= first.0)
     }
 
+    /// Whether no topic has been deleted since a message was `stored`. Every deletion changes the topic table.
+    pub(super) fn rules_out_deletion(&self, stored: Option<i64>) -> bool {
+        self.changed > 0 && stored > Some(self.changed)
+    }
+
     pub(super) fn has(&self, setting: &str, value: &str) -> bool {
         self.settings.get(setting).is_some_and(|it| it == value)
     }
@@ -141,6 +143,7 @@ impl Tables {
                     self.queues
                         .insert(name, topic.read_queues.max(topic.write_queues));
                 }
+                self.changed = table.data_version.timestamp;
                 self.fetched_version = (!self.is_at_least(5, 0)).then_some(table.data_version);
             }
             Reply::SubscriptionGroups(table) => {
@@ -398,6 +401,22 @@ mod tests {
             let found = tables(change).compare(&replica);
             assert!(found.describe(kind).is_some(), "{kind:?}: {found:?}");
             assert_eq!(found.obstacle().is_some(), kind == Mismatch::Stale);
+        }
+    }
+
+    #[test]
+    fn only_a_message_from_after_the_last_change_of_the_table_rules_out_a_deletion() {
+        for (changed, stored, expected) in [
+            (5, Some(6), true),
+            (5, Some(5), false),
+            (5, None, false),
+            (0, Some(6), false),
+        ] {
+            let tables = Tables {
+                changed,
+                ..Tables::default()
+            };
+            assert_eq!(tables.rules_out_deletion(stored), expected);
         }
     }
 

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use midships_actions::checks::open_plan;
 use midships_client_kubernetes::{Client, Store};
-use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::Problem;
 use midships_operations_rocketmq::{Broker, Desired, Phase};
 
@@ -40,7 +39,8 @@ pub async fn affected(
                 .member(&broker.pod)
                 .is_some_and(|it| set.is_newer_than(&it.pod) != Ok(false)),
         };
-        if is_leaving && servers.is_master(&broker).await == Ok(true) {
+        // A broker that has missed one request may be the master.
+        if is_leaving && servers.is_master(&broker).await != Ok(false) {
             groups.insert(broker.name.clone());
             brokers.push(broker);
         } else if stays {
@@ -51,26 +51,34 @@ pub async fn affected(
     Ok(brokers)
 }
 
-/// Refuses a replica that is known to respond differently. The operations deal with brokers that do not respond.
+/// Refuses a replica that would respond differently, or whose comparison fails. The operations deal with brokers that do not respond.
 pub async fn require_alike(
     client: &Client,
     servers: &Rocketmq,
     brokers: &[Broker],
+    remedy: &str,
 ) -> Result<(), Failure> {
     for replica in brokers {
-        if let Some(master) = servers
+        let Some(master) = servers
             .master(brokers, &replica.name)
             .await
             .filter(|it| *it != replica)
-            && let Ok(found) = servers.compare(client, replica, master).await
-            && let Some(text) = found.repairable(false)
-        {
+        else {
+            continue;
+        };
+        let difference = match servers.compare(client, replica, master).await {
+            Ok(found) => found.repairable(false),
+            Err(fault) => servers
+                .commit_log(replica)
+                .await
+                .is_ok()
+                .then_some(fault.why),
+        };
+        if let Some(text) = difference {
             Err(Problem::new(
                 format!("pod {}", replica.pod),
                 format!("it may be elected, but it {text}"),
-                format!(
-                    "repair it as `doctor` advises, or {Upgrade} with `brokers.discardUnreadMessages: true` to elect it as it is"
-                ),
+                remedy,
             ))?;
         }
     }

@@ -11,9 +11,11 @@ use std::time::Duration;
 
 use midships_client_kubernetes::Store;
 use midships_engine::journal::Journal;
+use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::runner::{self, Surveys};
 use midships_engine::step::{Operation, Planning, Problem, Step};
 use midships_engine::world::{StoreFault, World};
+use midships_operations_members::Request;
 use midships_operations_rocketmq::copies::{CopyOperation, Task};
 use midships_operations_rocketmq::restore_masters::{RestoreMasters, restorable};
 use midships_operations_rocketmq::{Broker, Desired, Phase, release};
@@ -226,40 +228,63 @@ impl StoreOperations {
     }
 
     /// Makes the replicas of the masters with these pods equal to them.
-    pub fn align_with(&self, masters: &[String], execution: &Execution<'_>) -> Result<(), Failure> {
+    pub fn align_with(
+        &self,
+        request: &Request,
+        masters: &[String],
+        execution: &Execution<'_>,
+    ) -> Result<(), Failure> {
         let all = &self.restores.desired.brokers;
         let is_meant = |broker: &&Broker| {
             all.iter()
                 .any(|it| it.name == broker.name && masters.contains(&it.pod))
         };
-        self.align(all.iter().filter(is_meant).cloned().collect(), execution)
+        // A switchover and a rebuild refuse an unrepaired replica themselves. After a stop, the controllers may elect any.
+        let remedy = (*request == Request::Stop)
+            .then_some("repair or rebuild it as `doctor` advises, then stop the release");
+        self.align(
+            all.iter().filter(is_meant).cloned().collect(),
+            remedy,
+            execution,
+        )
     }
 
-    fn align(&self, brokers: Vec<Broker>, execution: &Execution<'_>) -> Result<(), Failure> {
+    /// Repairs the replicas among `brokers`. If that fails, a difference that clients would see is refused with `remedy`, if there is one.
+    fn align(
+        &self,
+        brokers: Vec<Broker>,
+        remedy: Option<&str>,
+        execution: &Execution<'_>,
+    ) -> Result<(), Failure> {
         let mut own = self.clone();
         own.restores.desired.brokers = brokers;
-        own.finish(Task::AlignReplicas, execution)
+        let Err(failure) = own.finish(Task::AlignReplicas, execution) else {
+            return Ok(());
+        };
+        failure.into_warning()?;
+        remedy.map_or(Ok(()), |remedy| {
+            with_client(&self.namespace, async |client| {
+                elections::require_alike(
+                    client,
+                    &self.servers,
+                    &own.restores.desired.brokers,
+                    remedy,
+                )
+                .await
+            })
+        })
     }
 
-    /// Repairs the replicas that this phase may elect. If that fails, only a difference that clients would see stops the run.
+    /// Repairs the replicas that this phase may elect.
     fn prepare_elections(&self, phase: Phase, execution: &Execution<'_>) -> Result<(), Failure> {
         let desired = &self.restores.desired;
         let brokers = with_client(&self.namespace, async |client| {
             elections::affected(client, &self.servers, desired, phase).await
         })?;
-        let Err(failure) = self.align(brokers.clone(), execution) else {
-            return Ok(());
-        };
-        match failure.problem() {
-            Some(problem) => log::note(&format!("WARNING: {}", log::told(problem))),
-            None => return Err(failure),
-        }
-        if desired.drain.discard_unread {
-            return Ok(());
-        }
-        with_client(&self.namespace, async |client| {
-            elections::require_alike(client, &self.servers, &brokers).await
-        })
+        let remedy = (!desired.drain.discard_unread).then(|| {
+            format!("repair it as `doctor` advises, or {Upgrade} with `brokers.discardUnreadMessages: true` to elect it as it is")
+        });
+        self.align(brokers, remedy.as_deref(), execution)
     }
 
     fn restore(
@@ -268,12 +293,8 @@ impl StoreOperations {
         execution: &Execution<'_>,
     ) -> Result<(), Failure> {
         // The restore refuses only the group whose replicas could not be merged.
-        if let Err(failure) = self.finish(Task::MergeReplicas, execution) {
-            let Some(problem) = failure.problem() else {
-                return Err(failure);
-            };
-            log::note(&format!("WARNING: {}", log::told(problem)));
-        }
+        self.finish(Task::MergeReplicas, execution)
+            .or_else(Failure::into_warning)?;
         carry_out(
             self.world((RESTORE_JOURNAL, Stores::new), execution)?,
             operation,
