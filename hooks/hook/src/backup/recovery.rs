@@ -57,12 +57,15 @@ pub fn run(arguments: &Restore) -> Result<(), Failure> {
             ..Checkpoint::default()
         };
         let unfinished = control.checkpoint::<Checkpoint>().filter(|it| it.request == digest && it.is_unfinished() && is_whole);
+        let mut request =
+            Request::of_release(release, &wanted, overwrite, &place.access)?.with(arguments)?;
         match unfinished {
             // The keys of an unfinished restore must not block the same command.
             Some(unfinished) if overwrite == Overwrite::Never => control.save(&Checkpoint {
                 owner: fresh.owner.clone(),
                 ..unfinished
             })?,
+            Some(unfinished) if request.can_move_on() => fresh.began = unfinished.began,
             // An overwrite starts again, with a new backup. But `latest` would now be what the first attempt has left.
             Some(unfinished) => {
                 control.log("an earlier run of this command did not finish, so the same data is restored again");
@@ -70,8 +73,6 @@ pub fn run(arguments: &Restore) -> Result<(), Failure> {
             }
             None => {}
         }
-        let mut request =
-            Request::of_release(release, &wanted, overwrite, &place.access)?.with(arguments)?;
         request.backup_first = (!arguments.skip_backup).then_some(release);
         request.run(control, fresh)
     })?;

@@ -188,6 +188,14 @@ impl<'a> Request<'a> {
         })
     }
 
+    /// Whether a new Job may resolve `--to latest` again after an unfinished attempt. That needs a source which has not recorded the
+    /// attempt, and an overwrite that removes all its keys.
+    pub fn can_move_on(&self) -> bool {
+        matches!(self.moment, Some((Moment::Latest, _)))
+            && !self.is_own
+            && self.overwrite == Overwrite::Everything
+    }
+
     /// The number of keys that a Redis target has now.
     pub fn target_keys(&self, control: &Control) -> Result<u64, Problem> {
         match &self.subject {
@@ -282,11 +290,14 @@ impl<'a> Request<'a> {
     ) -> Result<String, Problem> {
         let mut recording = Recording::read(&self.store, self.identities.clone())?;
         // The restore itself is recorded too, so a retry must not resolve `latest` again.
-        let pinned = state
-            .point
-            .as_deref()
-            .and_then(Point::parse)
-            .map(Moment::Before);
+        let pinned = state.point.as_deref().and_then(Point::parse);
+        if let Some(point) = pinned.filter(|_| *moment == Moment::Latest) {
+            control.log(&format!(
+                "WARNING: an earlier attempt has begun to write the data of {}, so later writes are not restored",
+                point.time()
+            ));
+        }
+        let pinned = pinned.map(Moment::Before);
         let moment = pinned.as_ref().unwrap_or(moment);
         match moment {
             Moment::At(time) => recording = recording.caught_up(control, Some(*time))?,
