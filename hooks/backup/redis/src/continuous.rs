@@ -39,7 +39,7 @@ impl Recording {
         })
     }
 
-    /// Gives a running recorder a few seconds to store the writes up to a time, or up to now. Without them, the last deletion
+    /// Waits for a running recorder to store the writes up to a time, or up to now. Without them, the last deletion
     /// could be an earlier one, and the end of the window could lie within a restore that has just finished.
     ///
     /// # Errors

@@ -4,7 +4,7 @@
 //! Chains are stored next to the release's directory, where no earlier version lists or deletes anything:
 //!
 //! ```text
-//! FULLNAME.continuous/presence.json
+//! FULLNAME.continuous/presence.json, or presence/log-0/0 ...
 //! FULLNAME.continuous/CHAIN/head.json
 //! FULLNAME.continuous/CHAIN/bases/ID/manifest.json
 //! FULLNAME.continuous/CHAIN/log-0/0 ... log-0/999, log-1/1000 ...
@@ -13,7 +13,11 @@
 //! Times are Unix microseconds on the recorder's clock.
 
 mod choice;
+mod heads;
 mod latest;
+mod losses;
+mod numbered;
+mod presence;
 pub mod recorder;
 mod retention;
 mod segment;
@@ -23,7 +27,6 @@ use std::io::Read;
 
 use jiff::Timestamp;
 use midships_engine::step::Problem;
-use midships_model::redis::other_site::Presence;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -36,7 +39,7 @@ use crate::manifest::{Contents, Manifest, new_id, time_of};
 use crate::store::Store;
 
 const FORMAT: u32 = 1;
-const PRESENCE: &str = "presence.json";
+const WRITE_ONCE_FORMAT: u32 = 2;
 const HEAD: &str = "head.json";
 const MAX_HEAD: u64 = 4 << 20;
 const READY: &str = "readyAt";
@@ -65,7 +68,7 @@ pub struct Cursor {
     pub offset: u64,
 }
 
-/// `head.json`, which is rewritten after each segment. Readers ignore segments that it does not count.
+/// The state of a chain, which is stored with each segment. Readers ignore segments that it does not count.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
@@ -95,11 +98,38 @@ pub struct Head {
     #[serde(skip_serializing_if = "Option::is_none")]
     peak: Option<(i64, u64)>,
     /// What a standby of a Redis Cluster needs to know.
-    #[serde(skip_serializing_if = "SiteState::is_default")]
+    #[serde(skip_serializing_if = "is_default")]
     site: SiteState,
     /// One per cursor if the shards are RocketMQ broker groups.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     logs: Vec<LogIndex>,
+    /// One per cursor of a Redis Cluster, unless version 0.5.0 or earlier wrote the head.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    shards: Vec<KeyCount>,
+    /// How much longer than one tick the recorder may take to store the next head.
+    #[serde(skip_serializing_if = "is_default")]
+    pause_milliseconds: u32,
+    /// Whether the frames after `through` change no data.
+    #[serde(skip_serializing_if = "is_default")]
+    is_idle: bool,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+/// Like [`Head::keys`] and its peak, for one shard.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(default)]
+struct KeyCount {
+    keys: u64,
+    peak: Option<(i64, u64)>,
+}
+
+fn raise(peak: &mut Option<(i64, u64)>, time: i64, keys: u64, cutoff: i64) {
+    if peak.is_none_or(|(when, most)| keys >= most || when < cutoff) {
+        *peak = Some((time, keys));
+    }
 }
 
 /// Where a chain holds the commit log of a RocketMQ broker group.
@@ -129,10 +159,6 @@ pub struct SiteState {
 }
 
 impl SiteState {
-    fn is_default(&self) -> bool {
-        *self == Self::default()
-    }
-
     /// Whether the chain has every write that the servers accepted before they became a standby.
     #[must_use]
     pub fn is_complete(&self) -> bool {
@@ -167,12 +193,23 @@ impl Head {
     /// forgotten.
     pub fn confirm(&mut self, time: i64, keys: u64, cutoff: i64) {
         (self.through, self.keys) = (time, keys);
-        if self
-            .peak
-            .is_none_or(|(when, most)| keys >= most || when < cutoff)
-        {
-            self.peak = Some((time, keys));
+        raise(&mut self.peak, time, keys, cutoff);
+    }
+
+    /// Like [`Self::confirm`], with the keys of each Redis shard.
+    pub fn confirm_shards(&mut self, time: i64, keys: &[u64], cutoff: i64) {
+        self.confirm(time, keys.iter().sum(), cutoff);
+        if self.cursors.iter().any(|cursor| cursor.slots.is_some()) {
+            self.shards.resize_with(keys.len(), KeyCount::default);
+            for (shard, keys) in self.shards.iter_mut().zip(keys) {
+                shard.keys = *keys;
+                raise(&mut shard.peak, time, *keys, cutoff);
+            }
         }
+    }
+
+    fn is_write_once(&self) -> bool {
+        self.format == WRITE_ONCE_FORMAT
     }
 }
 
@@ -238,41 +275,6 @@ impl Chain {
     #[must_use]
     pub fn base_store(&self) -> Store {
         self.store.child("bases")
-    }
-
-    /// Reads the current head, if there is one.
-    ///
-    /// # Errors
-    /// When it is unreadable or has a newer format.
-    pub fn read_head(&self) -> Result<Option<Head>> {
-        let Some(head) = read_json::<Head>(&self.store, HEAD)? else {
-            return Ok(None);
-        };
-        if head.format > FORMAT {
-            let why = format!(
-                "chain format {} is newer than this program's format {FORMAT}",
-                head.format
-            );
-            return Err(Problem::new(
-                &self.store,
-                why,
-                "use the midships version that wrote it, or a newer one",
-            ));
-        }
-        Ok(Some(head))
-    }
-
-    /// Replaces the head.
-    ///
-    /// # Errors
-    /// When the store fails.
-    pub fn write_head(&self, head: &Head) -> Result<()> {
-        let head = Head {
-            format: FORMAT,
-            ..head.clone()
-        };
-        let bytes = serde_json::to_vec(&head).map_err(|error| damaged(HEAD, error))?;
-        self.store.put(HEAD, bytes)
     }
 }
 
@@ -353,26 +355,6 @@ impl Archive {
         release.sibling(".continuous").map(Self)
     }
 
-    /// What the release has last stored about itself as the standby of a Redis Cluster.
-    ///
-    /// # Errors
-    /// When the store fails, or the file is damaged.
-    pub fn presence(&self) -> Result<Option<Presence>> {
-        if self.0.is_absent() {
-            return Ok(None);
-        }
-        read_json(&self.0, PRESENCE)
-    }
-
-    /// Replaces that.
-    ///
-    /// # Errors
-    /// When the store fails.
-    pub fn write_presence(&self, presence: &Presence) -> Result<()> {
-        let bytes = serde_json::to_vec(presence).map_err(|error| damaged(PRESENCE, error))?;
-        self.0.put(PRESENCE, bytes)
-    }
-
     /// An ID for a chain that starts now.
     #[must_use]
     pub fn new_id() -> String {
@@ -396,7 +378,7 @@ impl Archive {
         }
     }
 
-    /// Reads the heads and the manifests of all chains. It does not list their logs.
+    /// Reads the heads and the manifests of all chains. It lists no log, except the last directory of a write-once chain.
     ///
     /// # Errors
     /// When the directory cannot be listed.

@@ -249,6 +249,18 @@ impl Store {
         }
     }
 
+    /// Reads at most the first `length` bytes of a file, if it exists.
+    pub(crate) fn read_start(&self, file: &str, length: u64) -> Result<Option<Bytes>> {
+        let path = self.path(file);
+        match self
+            .runtime
+            .block_on(self.backend.get_range(&path, 0..length))
+        {
+            Err(object_store::Error::NotFound { .. }) => Ok(None),
+            read => read.map(Some).map_err(|error| self.problem(file, &error)),
+        }
+    }
+
     /// Opens files in order, and requests the next ones meanwhile, because the time for a small file is mostly latency.
     pub(crate) fn open_each(
         &self,

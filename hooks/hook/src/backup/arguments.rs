@@ -202,6 +202,12 @@ pub struct Record {
     /// The servers are RocketMQ brokers, in groups of this size
     #[arg(long, value_name = "N", requires = "servers")]
     pub group_size: Option<NonZeroUsize>,
+    /// Never overwrite an object, for a bucket with versioning or a lock
+    #[arg(long, help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub write_once: bool,
+    /// Send SHA-256 checksums, as Object Lock requires [default: only to Amazon S3]
+    #[arg(long, value_name = "BOOL", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub checksums: Option<bool>,
     /// Port for Prometheus metrics
     #[arg(long)]
     pub port: u16,

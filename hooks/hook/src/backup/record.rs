@@ -63,7 +63,10 @@ impl Host for &Recorder<'_> {
         let place = &self.arguments.place;
         let (store, encoding) = match place.desired.as_deref().map(mounted).transpose()? {
             Some(settings) => (settings.store()?, settings.encoding()?),
-            None => (storage::local(place, None)?, Encoding::default()),
+            None => (
+                storage::local(place, self.arguments.checksums)?,
+                Encoding::default(),
+            ),
         };
         Ok(Destination {
             store,
@@ -176,7 +179,11 @@ pub fn run(arguments: &Record) -> Result<(), Failure> {
             let continuous = &values.file.rendering.values.backup.continuous;
             recorder::Settings::of(continuous, storage::SPOOL.into(), note)
         }
-        None => recorder::Settings::new(storage::spool_directory(), note),
+        None => {
+            let mut settings = recorder::Settings::new(storage::spool_directory(), note);
+            settings.set_write_once(arguments.write_once);
+            settings
+        }
     };
     let brokers: Option<Box<dyn messages::Site>> = match (&values, arguments.group_size) {
         (Some(values), _) if !values.is_redis() => Some(Box::new(OfRelease::follow(

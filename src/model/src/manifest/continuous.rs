@@ -40,6 +40,36 @@ pub struct Continuous {
     #[schemars(title = "Buffer size", range(min = 16, max = 8192))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-unit" = "MB", "x-title-zh" = "缓冲区大小", "x-help-zh" = "用于暂存待上传写入的本地磁盘空间。写满后记录将出现缺口。", "x-mutability" = "online", "x-since" = "0.3.0"))]
     pub buffer_megabytes: u32,
+    /// How often new writes are uploaded, rounded up to a multiple of 3. A longer time needs fewer requests, but more is lost with the
+    /// site. A Redis Cluster uses at most 15.
+    #[schemars(title = "Upload interval", range(min = 3, max = 30))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-unit" = "s", "x-title-zh" = "上传间隔", "x-help-zh" = "上传新写入的间隔，向上取整为 3 的倍数。间隔越长，请求越少，但站点故障时丢失的数据越多。Redis Cluster 最多使用 15。", "x-mutability" = "online", "x-since" = "0.6.0"))]
+    #[serde(default = "default_interval")]
+    interval_seconds: u32,
+    /// Never overwrite an object, for a bucket with versioning or a lock. A change starts a new window. Version 0.5.0 cannot read such a
+    /// recording, so upgrade a standby first.
+    #[schemars(title = "Write objects once")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "对象只写一次", "x-help-zh" = "从不覆盖对象，适用于启用了版本控制或锁定的存储桶。修改后会开始新的恢复窗口。0.5.0 版本无法读取此类记录，请先升级备站点。", "x-mutability" = "online", "x-since" = "0.6.0"))]
+    #[serde(default)]
+    write_once: bool,
+}
+
+fn default_interval() -> u32 {
+    3
+}
+
+impl Continuous {
+    /// The value of `intervalSeconds`.
+    #[must_use]
+    pub fn interval_seconds(&self) -> u32 {
+        self.interval_seconds
+    }
+
+    /// The value of `writeOnce`.
+    #[must_use]
+    pub fn is_write_once(&self) -> bool {
+        self.write_once
+    }
 }
 
 impl Default for Continuous {
@@ -49,6 +79,8 @@ impl Default for Continuous {
             keep_hours: 72,
             base_interval_hours: 12,
             buffer_megabytes: 256,
+            interval_seconds: default_interval(),
+            write_once: false,
         }
     }
 }
@@ -83,6 +115,16 @@ struct MessageRecording {
     #[schemars(title = "Buffer size", range(min = 16, max = 8192))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-unit" = "MB", "x-title-zh" = "缓冲区大小", "x-help-zh" = "用于暂存待上传消息的本地磁盘空间。写满后记录器暂停，之后再追上。", "x-mutability" = "online", "x-since" = "0.5.0"))]
     buffer_megabytes: u32,
+    /// How often new messages are uploaded, rounded up to a multiple of 3. A longer time needs fewer requests, but more is lost with the
+    /// site.
+    #[schemars(title = "Upload interval", range(min = 3, max = 30))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-unit" = "s", "x-title-zh" = "上传间隔", "x-help-zh" = "上传新消息的间隔，向上取整为 3 的倍数。间隔越长，请求越少，但站点故障时丢失的数据越多。", "x-mutability" = "online", "x-since" = "0.6.0"))]
+    interval_seconds: u32,
+    /// Never overwrite an object, for a bucket with versioning or a lock. A change starts a new window. Version 0.5.0 cannot read such a
+    /// recording.
+    #[schemars(title = "Write objects once")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "对象只写一次", "x-help-zh" = "从不覆盖对象，适用于启用了版本控制或锁定的存储桶。修改后会开始新的恢复窗口。0.5.0 版本无法读取此类记录。", "x-mutability" = "online", "x-since" = "0.6.0"))]
+    write_once: bool,
 }
 
 impl Default for MessageRecording {
@@ -92,12 +134,16 @@ impl Default for MessageRecording {
             keep_hours,
             base_interval_hours,
             buffer_megabytes,
+            interval_seconds,
+            write_once,
         } = Continuous::default();
         Self {
             enabled,
             keep_hours,
             base_interval_hours,
             buffer_megabytes,
+            interval_seconds,
+            write_once,
         }
     }
 }

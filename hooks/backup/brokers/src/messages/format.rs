@@ -10,7 +10,7 @@ use midships_backup::continuous::recorder::State;
 use midships_client_rocketmq::ProductVersion;
 use serde::{Deserialize, Serialize};
 
-use super::tables::Tables;
+use super::tables::{TIMERS, Tables};
 
 pub(super) const PRODUCT: &str = "rocketmq";
 /// The format of bases and samples.
@@ -59,9 +59,21 @@ impl Sample {
     pub fn push(&self, state: &mut State, group: usize) -> Option<i64> {
         let bytes = serde_json::to_vec(self).ok()?;
         let (mut left, mut time) = (bytes.len(), None);
+        // The timer's clock advances on an idle broker too.
+        let is_idle = !self.is_removed && self.tables.0.keys().all(|name| name == TIMERS);
+        let push = if is_idle {
+            State::push_keepalive
+        } else {
+            State::push
+        };
         for piece in bytes.chunks(Frame::MAX_BYTES) {
             left -= piece.len();
-            time = Some(state.push(SAMPLE | u32::try_from(group).ok()?, left as u64, piece)?);
+            time = Some(push(
+                state,
+                SAMPLE | u32::try_from(group).ok()?,
+                left as u64,
+                piece,
+            )?);
         }
         time
     }

@@ -6,6 +6,7 @@
 mod backlogs;
 mod bases;
 mod handover;
+mod keepalive;
 mod session;
 mod site;
 mod tap;
@@ -30,7 +31,7 @@ pub fn run(control: &Control, site: &dyn Site) {
     let reporter = Reporter::new(site);
     let (mut may_resume, mut pacing) = (true, Pacing::new(site.settings().tick));
     while !site.is_stopping() {
-        if handover::rest(&reporter) {
+        if handover::rest(control, &reporter) {
             // The next chain shows the other site that this one is a primary again, so it must not wait.
             (may_resume, pacing) = (false, Pacing::new(site.settings().tick));
             continue;
@@ -67,7 +68,7 @@ fn start<'a>(
     }
     // A log is of no use before its base, so the servers are not even read until then.
     while let Some(wait) = pacing.wait(now()) {
-        if handover::rest(reporter) {
+        if handover::rest(control, reporter) {
             *pacing = Pacing::new(site.settings().tick);
             return Ok(None);
         }

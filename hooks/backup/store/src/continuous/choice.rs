@@ -5,19 +5,28 @@ use std::time::{Duration, Instant};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::{Base, Chain, Timeline, now, shown};
+use super::{Base, Chain, Head, Timeline, now, shown};
 use crate::Result;
 use crate::store::Store;
 use crate::waiting::poll;
 
 /// How long a recorder that is running may take to store a write.
 const STORED_WITHIN: Duration = Duration::from_secs(12);
+/// Bounds the wait, whatever a head announces.
+const LONGEST_WAIT: Duration = Duration::from_mins(2);
+
+impl Head {
+    /// How long a recorder that is running may take to store the next head.
+    fn patience(&self) -> Duration {
+        STORED_WITHIN + Duration::from_millis(self.pause_milliseconds.into())
+    }
+}
 
 impl Chain {
     /// Whether a running recorder would have extended it by now.
     #[must_use]
     pub fn is_stale(&self) -> bool {
-        Duration::from_micros(now().abs_diff(self.head.until)) >= STORED_WITHIN
+        Duration::from_micros(now().abs_diff(self.head.until)) >= self.head.patience()
     }
 
     /// The period around a time in which the recorder was behind.
@@ -36,7 +45,8 @@ impl Chain {
 /// In each method, `release` is the directory of the release's backups, and a refusal names the nearest times that can be restored.
 #[allow(clippy::missing_errors_doc, reason = "the comment above")]
 impl Timeline {
-    /// Gives a running recorder a few seconds to store the writes up to a time. Returns whether the timeline must be read again.
+    /// Waits for a running recorder to store the writes up to a time. An idle one is awaited too, because only its next head proves that
+    /// there were none. Returns whether the timeline must be read again.
     pub fn await_writes(&self, control: &Control, time: i64) -> Result<bool> {
         let goal = time.min(now());
         let is_catching_up = |chain: &&Chain| {
@@ -47,12 +57,14 @@ impl Timeline {
         };
         control.begin("waiting for the recorder to store the last writes", 0);
         // A write has the time of its arrival, which can be after the tick that confirms it. The window must reach that time too.
-        let mut arrival = None;
-        poll(control, Instant::now() + STORED_WITHIN, &mut || {
+        let (mut arrival, began) = (None, Instant::now());
+        poll(control, began + LONGEST_WAIT, &mut || {
             let Some(head) = chain.read_head()?.filter(|head| head.ended.is_empty()) else {
                 return Ok(true);
             };
-            Ok(head.through >= goal && head.until >= *arrival.get_or_insert(head.last_frame))
+            let has_arrived = head.through >= goal
+                && (head.is_idle || head.until >= *arrival.get_or_insert(head.last_frame));
+            Ok(has_arrived || began.elapsed() >= head.patience())
         })?;
         Ok(true)
     }

@@ -2,10 +2,11 @@
 
 use midships_engine::step::Problem;
 
+use super::losses::{Loss, Part, losses};
 use super::{Chain, Timeline};
 use crate::Result;
 use crate::catalog::Catalog;
-use crate::latest::{Kind, State, has_collapsed};
+use crate::latest::{Kind, State};
 use crate::store::Store;
 
 /// A window also sees every daily peak, so only a far steeper fall than that between two backups counts as a loss.
@@ -33,6 +34,54 @@ impl Chain {
     }
 }
 
+/// The release or the shard that ends with a small fraction of the most keys that any window had.
+fn fall_from_peak<'a>(windows: &[&'a Chain], newest: &'a Chain) -> Option<Loss<'a>> {
+    let now = newest.shards();
+    let compare = |&earlier: &&'a Chain| {
+        let shards = earlier.shards().into_iter().filter_map(|then| {
+            let same = now.iter().find(|it| it.slots == then.slots)?;
+            Some((Part::Shard(then.slots), then.peak, same.keys))
+        });
+        shards
+            .chain([(Part::Whole, earlier.peak(), newest.head.keys)])
+            .map(move |(part, had, left)| Loss {
+                part,
+                earlier,
+                had,
+                left,
+            })
+    };
+    windows
+        .iter()
+        .flat_map(compare)
+        .filter(|loss| loss.left.saturating_mul(PEAK_FACTOR) < loss.had)
+        .max_by_key(|loss| loss.had)
+}
+
+fn describe(loss: &Loss, newest: &Chain) -> String {
+    let (id, earlier, had, left) = (&newest.id, &loss.earlier.id, loss.had, loss.left);
+    match loss.part {
+        Part::Group(group) => format!(
+            "the commit log of broker group {group} ends at {left} bytes in the newest window, {id}, but at {had} in window {earlier}"
+        ),
+        Part::Whole if !newest.head.logs.is_empty() => format!(
+            "the commit logs of the newest window, {id}, end at {left} bytes, but those of window {earlier} at {had}"
+        ),
+        Part::Whole | Part::Shard(_) => describe_keys(loss, newest),
+    }
+}
+
+fn describe_keys(loss: &Loss, newest: &Chain) -> String {
+    let place = match loss.part {
+        Part::Shard(slots) => format!(" in the shard with the slots {slots}"),
+        Part::Whole | Part::Group(_) => String::new(),
+    };
+    format!(
+        "the newest window, {}, ends with only {} of the {} keys that window {} had{place}",
+        newest.id, loss.left, loss.had, loss.earlier.id
+    )
+}
+
 impl Timeline {
     fn ends(&self) -> impl Iterator<Item = State> {
         let chains = self.windows().rev().map(|(chain, _)| chain);
@@ -45,7 +94,8 @@ impl Timeline {
     /// The chain of the newest window, if there is one. `release` is the directory of the release's backups.
     ///
     /// # Errors
-    /// When a part of the recording is unreadable, or the window ends with far fewer keys than the release had earlier.
+    /// When a part of the recording is unreadable, or the window ends with far less data than the release, a broker group or a shard
+    /// had earlier.
     pub fn latest(&self, release: &Store) -> Result<Option<&Chain>> {
         if let Some(problem) = self.problems.last() {
             return Err(Problem {
@@ -56,60 +106,35 @@ impl Timeline {
                 ..problem.clone()
             });
         }
-        let Some((newest, _)) = self.windows().next_back() else {
+        let windows: Vec<_> = self.windows().map(|(chain, _)| chain).collect();
+        let Some(&newest) = windows.last() else {
             return Ok(None);
         };
-        if !newest.head.logs.is_empty() {
-            return self
-                .check_commit_logs(release, newest)
-                .map(|()| Some(newest));
+        let is_redis = newest.head.logs.is_empty();
+        if is_redis {
+            // A release may have no backups, and so no directory.
+            let catalog = Catalog::read(release).ok();
+            let others = self.ends().chain(catalog.iter().flat_map(Catalog::states));
+            newest.end().check_as_latest(release, others)?;
         }
-        // A release may have no backups, and so no directory.
-        let catalog = Catalog::read(release).ok();
-        let others = self.ends().chain(catalog.iter().flat_map(Catalog::states));
-        newest.end().check_as_latest(release, others)?;
-        let (keys, fullest) = (
-            newest.head.keys,
-            self.windows()
-                .map(|(chain, _)| (chain.peak(), &chain.id))
-                .max(),
-        );
-        match fullest.filter(|(peak, _)| keys.saturating_mul(PEAK_FACTOR) < *peak) {
+        if let Some(loss) = losses(&windows).first() {
+            let remedy = format!(
+                "name one of them instead of latest: --to {} or --to {}",
+                loss.earlier.id, newest.id
+            );
+            return Err(Problem::new(release, describe(loss, newest), remedy));
+        }
+        match fall_from_peak(&windows, newest).filter(|_| is_redis) {
             None => Ok(Some(newest)),
-            Some((peak, id)) => Err(Problem::new(
+            Some(loss) => Err(Problem::new(
                 release,
-                format!(
-                    "the newest window, {}, ends with only {keys} of the {peak} keys that window {id} had",
-                    newest.id
-                ),
+                describe_keys(&loss, newest),
                 format!(
                     "find the moment with `backup history` and name it instead of latest, or accept the end with --to {}",
                     newest.id
                 ),
             )),
         }
-    }
-
-    /// A commit log's end only grows, unless its brokers have lost their volumes.
-    fn check_commit_logs(&self, release: &Store, newest: &Chain) -> Result<()> {
-        let bytes = newest.head.keys;
-        let Some((older, _)) = self
-            .windows()
-            .rfind(|(chain, _)| has_collapsed(bytes, chain.head.keys))
-        else {
-            return Ok(());
-        };
-        Err(Problem::new(
-            release,
-            format!(
-                "the commit logs of the newest window, {}, end at {bytes} bytes, but those of window {} at {}",
-                newest.id, older.id, older.head.keys
-            ),
-            format!(
-                "name one of them instead of latest: --to {} or --to {}",
-                older.id, newest.id
-            ),
-        ))
     }
 
     /// Like [`Catalog::check_latest`], but also compares the newest backup with the windows that ended before it.

@@ -3,6 +3,7 @@
 mod pacing;
 mod queue;
 mod reporter;
+mod schedule;
 mod uploads;
 mod writer;
 

@@ -1,9 +1,9 @@
 //! Deletes what lies before the recovery window.
 
-use super::segment::PER_DIRECTORY;
-use super::{Archive, Chain, HEAD, Head};
+use super::losses::last_good;
+use super::numbered::{self, PER_DIRECTORY};
+use super::{Archive, Chain, HEAD};
 use crate::Result;
-use crate::latest::has_collapsed;
 use crate::manifest::FILE;
 
 impl Archive {
@@ -21,31 +21,27 @@ impl Archive {
         let Some((current, _)) = timeline.windows().find(|(chain, _)| chain.id == current) else {
             return Ok(());
         };
-        // Servers that come back empty after a long outage must not displace the last chain with their data.
-        let is_far_larger = |head: &Head| {
-            head.installation == current.head.installation
-                && has_collapsed(current.head.keys, head.keys)
+        let is_own = |chain: &&Chain| {
+            chain.head.installation == current.head.installation && chain.id <= current.id
         };
-        let last_good = timeline
-            .windows()
-            .rfind(|(chain, _)| is_far_larger(&chain.head));
-        for chain in &timeline.chains {
-            if chain.head.installation != current.head.installation || chain.id > current.id {
-                continue;
-            }
-            if chain.id == current.id
-                || last_good.is_some_and(|(good, _)| good.id == chain.id)
-                || chain.window().is_some_and(|(_, to)| to >= cutoff)
-            {
-                chain.trim(cutoff)?;
+        let windows = timeline.windows().map(|(chain, _)| chain);
+        let windows: Vec<_> = windows.filter(is_own).collect();
+        // Servers that come back empty after a long outage must not displace the last chain with their data.
+        let last_good = last_good(&windows);
+        let mut outcome = Ok(());
+        // A chain that is still locked in the bucket must not keep the others from being trimmed.
+        for chain in timeline.chains.iter().filter(is_own) {
+            let is_needed = chain.id == current.id
+                || last_good.iter().any(|good| good.id == chain.id)
+                || chain.window().is_some_and(|(_, to)| to >= cutoff);
+            let trimmed = if is_needed {
+                chain.trim(cutoff)
             } else {
-                chain.delete_bases(|_| true)?;
-                chain.delete_log(u64::MAX)?;
-                chain.store.delete(HEAD)?;
-                chain.store.delete_all()?;
-            }
+                chain.delete()
+            };
+            outcome = outcome.and(trimmed);
         }
-        Ok(())
+        outcome
     }
 }
 
@@ -60,6 +56,13 @@ impl Chain {
                 .iter()
                 .any(|base| base.manifest.id == id && base.ready > time)
         })
+    }
+
+    fn delete(&self) -> Result<()> {
+        self.delete_bases(|_| true)?;
+        self.delete_log(u64::MAX)?;
+        self.store.delete(HEAD)?;
+        self.store.delete_all()
     }
 
     fn trim(&self, cutoff: i64) -> Result<()> {
@@ -89,12 +92,9 @@ impl Chain {
 
     /// Deletes the directories whose segments all precede `first_needed`.
     fn delete_log(&self, first_needed: u64) -> Result<()> {
-        for name in self.store.directories()? {
-            let index = name
-                .strip_prefix("log-")
-                .and_then(|index| index.parse::<u64>().ok());
-            if index.is_some_and(|index| index < first_needed / PER_DIRECTORY) {
-                self.store.child(&name).delete_all()?;
+        for index in numbered::directories(&self.store)? {
+            if index < first_needed / PER_DIRECTORY {
+                self.store.child(&numbered::directory(index)).delete_all()?;
             }
         }
         Ok(())

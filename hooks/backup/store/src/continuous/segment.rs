@@ -14,6 +14,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use ring::digest::{Context, SHA256};
 
+use super::numbered::file;
 use super::{Base, Chain};
 use crate::Result;
 use crate::codec::{Encoding, Identities};
@@ -23,8 +24,6 @@ const MAGIC: [u8; 4] = *b"MSL1";
 const END: [u8; 24] = [0xff; 24];
 /// How many parts of a segment, each about as large as the largest frame, may wait for its checksum.
 const HASHED_BEHIND: usize = 8;
-/// Retention deletes whole directories, so that it never lists more segments than this.
-pub(super) const PER_DIRECTORY: u64 = 1_000;
 
 /// Bytes of one shard's replication stream that arrived together.
 #[derive(Clone, Copy, Debug)]
@@ -115,14 +114,6 @@ fn take<const N: usize>(input: &mut impl Read) -> io::Result<[u8; N]> {
     input.read_exact(&mut bytes).map(|()| bytes)
 }
 
-pub(super) fn directory(number: u64) -> String {
-    format!("log-{}", number / PER_DIRECTORY)
-}
-
-pub(super) fn file(number: u64) -> String {
-    format!("{}/{number}", directory(number))
-}
-
 impl Chain {
     /// Stores a segment. It replaces one that a killed recorder stored but did not count.
     ///
@@ -135,9 +126,23 @@ impl Chain {
         number: u64,
         buffer: &Buffer,
     ) -> Result<()> {
+        self.write_segment_after(&[], control, encoding, number, buffer)
+    }
+
+    /// Stores a segment whose file starts with `prefix`, which is neither compressed nor encrypted.
+    pub(super) fn write_segment_after(
+        &self,
+        prefix: &[u8],
+        control: &Control,
+        encoding: &Encoding,
+        number: u64,
+        buffer: &Buffer,
+    ) -> Result<()> {
         let file = file(number);
         let write = || {
-            let mut stage = encoding.encoder(Upload::new(&self.store, &file, buffer.bytes))?;
+            let mut upload = Upload::new(&self.store, &file, buffer.bytes);
+            upload.write_all(prefix)?;
+            let mut stage = encoding.encoder(upload)?;
             let mut content = Hashed(
                 MAGIC.chain(buffer.content()?).chain(&END[..]),
                 digest(number),
@@ -163,9 +168,8 @@ impl Chain {
         until: i64,
         visit: &mut dyn FnMut(Frame) -> Result<()>,
     ) -> Result<()> {
-        let numbers = base.first_segment..self.head.segments;
-        for (number, stored) in numbers.clone().zip(self.store.open_each(numbers.map(file))) {
-            let (mut stored, name) = (stored?, self.store.child(&file(number)).to_string());
+        for opened in self.open_segments(base.first_segment..self.head.segments) {
+            let (number, name, mut stored) = opened?;
             let (mut is_last, mut visited) = (false, control.advance(0));
             let read = frames(
                 &mut identities.decoder(&mut stored, &name)?,

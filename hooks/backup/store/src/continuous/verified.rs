@@ -9,7 +9,7 @@ use std::path::Path;
 use midships_engine::step::Problem;
 
 use super::Chain;
-use super::segment::{file, frames};
+use super::segment::frames;
 use crate::Result;
 use crate::codec::{Identities, damaged};
 
@@ -78,9 +78,8 @@ impl Chain {
         numbers: Range<u64>,
         directory: &'a Path,
     ) -> impl Iterator<Item = Result<VerifiedSegment>> + 'a {
-        let stored = self.store.open_each(numbers.clone().map(file));
-        numbers.zip(stored).map(move |(number, stored)| {
-            let (mut stored, name) = (stored?, self.store.child(&file(number)).to_string());
+        self.open_segments(numbers).map(move |opened| {
+            let (number, name, mut stored) = opened?;
             let mut writer = BufWriter::new(tempfile::tempfile_in(directory).map_err(no_room)?);
             let (mut places, mut position, mut written) = (Vec::new(), 0, Ok(()));
             frames(

@@ -2,6 +2,9 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that cannot continue fails")]
 
+mod bucket;
+mod losses;
+mod recorder;
 mod s3;
 mod uploads;
 

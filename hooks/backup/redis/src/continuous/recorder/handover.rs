@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use midships_backup::Result;
 use midships_backup::continuous::recorder::Handover;
-use midships_backup::continuous::{Archive, now};
+use midships_backup::continuous::{Archive, Buffer, now};
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
 use midships_model::redis::other_site::Presence;
 
 use super::site::Reporter;
@@ -16,7 +18,7 @@ pub(super) const BECAME_STANDBY: &str = "the release became a standby";
 const POLL: Duration = Duration::from_secs(1);
 
 /// Waits while the servers are a standby, and returns whether they were one.
-pub(super) fn rest(reporter: &Reporter) -> bool {
+pub(super) fn rest(control: &Control, reporter: &Reporter) -> bool {
     let (mut has_rested, mut is_marked) = (false, false);
     let mut published = None;
     while !reporter.site.is_stopping()
@@ -48,7 +50,7 @@ pub(super) fn rest(reporter: &Reporter) -> bool {
                     reporter.update(|status| status.handover_mut().announced = record.intent);
                 }
                 if is_standby && !is_marked && !presence.is_promoted {
-                    mark(reporter)?;
+                    mark(control, reporter)?;
                     is_marked = true;
                 }
                 Ok(())
@@ -73,13 +75,19 @@ fn publish(reporter: &Reporter, presence: &Presence, last: &mut Option<Presence>
     if !is_stored {
         // A write that fails may still have replaced the file.
         *last = None;
-        Archive::beside(&reporter.destination()?.store)?.write_presence(presence)?;
+        let archive = Archive::beside(&reporter.destination()?.store)?;
+        match reporter.settings() {
+            settings if settings.is_write_once() => {
+                archive.append_presence(presence, settings.retention)?;
+            }
+            _ => archive.write_presence(presence)?,
+        }
         *last = Some(presence.clone());
     }
     Ok(())
 }
 
-fn mark(reporter: &Reporter) -> Result<()> {
+fn mark(control: &Control, reporter: &Reporter) -> Result<()> {
     let destination = reporter.destination()?;
     let newest = Archive::beside(&destination.store)?
         .timeline()?
@@ -92,7 +100,13 @@ fn mark(reporter: &Reporter) -> Result<()> {
     if !chain.head.site().is_standby {
         chain.head.site_mut().is_standby = true;
         BECAME_STANDBY.clone_into(&mut chain.head.ended);
-        chain.write_head(&chain.head)?;
+        // A write-once chain gets a new head only with a segment.
+        let directory = &reporter.settings().directory;
+        let empty = Buffer::new(directory).map_err(|error| {
+            Problem::new(directory.display(), error, "check the recorder's disk")
+        })?;
+        chain.head.segments += 1;
+        chain.append(control, &destination.encoding, &empty, &chain.head)?;
     }
     let sealed = chain.head.site().is_complete().then_some(chain.id);
     reporter.update(|status| status.handover_mut().sealed = sealed);

@@ -1,4 +1,4 @@
-//! One process's work on one chain. At each tick it compares the taps with the servers, and seals a segment.
+//! One process's work on one chain. At each tick it compares the taps with the servers.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -176,9 +176,8 @@ impl<'a> Session<'a> {
         let state = &mut *self.writer.queue.state();
         state.catch_up();
         let cutoff = time.saturating_sub(microseconds(self.reporter.site.settings().retention));
-        state
-            .head
-            .confirm(time, shards.iter().map(Shard::keys).sum(), cutoff);
+        let keys: Vec<_> = shards.iter().map(Shard::keys).collect();
+        state.head.confirm_shards(time, &keys, cutoff);
         let fence = shards.first().and_then(|shard| shard.head.fence());
         state.head.site_mut().fence =
             fence.filter(|_| shards.iter().all(|shard| shard.head.fence() == fence));

@@ -11,6 +11,7 @@ use midships_backup::continuous::recorder::Queue;
 use midships_backup::continuous::{Cursor, Frame};
 use midships_client_redis::Information;
 
+use super::keepalive::is_keepalive;
 use super::site::Reporter;
 use crate::connection::{Connection, put_command, unavailable};
 use crate::threads::locked;
@@ -227,7 +228,10 @@ impl<'a> Tap<'a> {
         let mut acknowledged = Instant::now();
         while self.queue.state().is_recording() && locked(&self.link).source.is_some() {
             if let Some(count) = connection.receive_within(buffer, POLL)? {
-                self.queue.append(self.shard, &buffer[..count]);
+                match &buffer[..count] {
+                    bytes if is_keepalive(bytes) => self.queue.append_keepalive(self.shard, bytes),
+                    bytes => self.queue.append(self.shard, bytes),
+                }
                 if count < 4 << 10 {
                     sleep(BATCH);
                 }

@@ -64,6 +64,28 @@ fn latest_is_refused_after_the_data_was_lost() {
 
 #[test]
 #[ignore = "needs redis-server"]
+fn latest_is_refused_after_one_shard_was_lost() {
+    let nodes = cluster(3);
+    let recorder = Recorder::start(&nodes.iter().collect::<Vec<_>>(), |_| ());
+    recorder.settle();
+    for (node, tag) in nodes.iter().zip(["b", "c", "a"]) {
+        let pairs: Vec<_> = (0..20).map(|key| format!("{{{tag}}}{key} 1")).collect();
+        assert_eq!(node.run(&format!("MSET {}", pairs.join(" "))), "OK");
+    }
+    recorder.settle();
+    let Moment::EndOf(good) = recorder.end() else {
+        unreachable!()
+    };
+    nodes[1].run("MULTI\nDEBUG CHANGE-REPL-ID\nCLIENT KILL TYPE replica\nFLUSHALL\nEXEC");
+    until(|| recorder.recording().timeline().windows().count() == 2);
+    let refusal = recorder.replay(&Moment::Latest).err().unwrap();
+    assert!(refusal.remedy.contains(&format!("--to {good}")));
+    let restored = recorder.restored(&Moment::EndOf(good)).unwrap();
+    assert_eq!(restored.run("DBSIZE"), "60");
+}
+
+#[test]
+#[ignore = "needs redis-server"]
 fn latest_warns_if_the_recorder_is_down() {
     let server = Server::start("");
     let mut recorder = Recorder::start(&[&server], |_| ());

@@ -282,6 +282,41 @@ fn the_recorder_reports_a_fence_only_while_every_master_has_it() {
     assert_eq!(pair.recorder.recording().timeline().chains.len(), 1);
 }
 
+#[test]
+#[ignore = "needs redis-server"]
+fn a_write_once_recording_is_followed_across_chains() {
+    let mut pair = Pair::recorded_with(2, 1, Duration::ZERO, |it| it.set_write_once(true));
+    pair.resume();
+    for slot in 0..2 {
+        pair.write("INCR counter");
+        pair.await_equal();
+        pair.start_new_chain(slot);
+    }
+    pair.await_equal();
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn a_demotion_is_marked_in_both_formats() {
+    for is_write_once in [false, true] {
+        let server = Server::start("");
+        let recorder = Recorder::start(&[&server], |it| it.set_write_once(is_write_once));
+        server.run("SET key value");
+        recorder.settle();
+        server.run(&format!("REPLICAOF ..-feeder {FEEDER_PORT}"));
+        until(|| {
+            recorder.recording().timeline().chains[0]
+                .head
+                .site()
+                .is_standby
+        });
+        let restored = recorder.restored(&recorder.end()).unwrap();
+        assert_eq!(restored.run("GET key"), "value");
+        let stored = ["presence.json", "presence"].map(|it| recorder.chains().join(it).exists());
+        assert_eq!(stored, [!is_write_once, is_write_once]);
+    }
+}
+
 /// The pair's standby plays a demoted site. A second standby, with a recorder, is the other site.
 #[test]
 #[ignore = "needs redis-server"]

@@ -3,8 +3,10 @@
 use std::collections::VecDeque;
 use std::io;
 use std::sync::{Mutex, MutexGuard};
+use std::time::Instant;
 
 use super::reporter::Settings;
+use super::schedule::Schedule;
 use crate::continuous::{Buffer, Frame, Head, now};
 use crate::waiting::locked;
 
@@ -29,6 +31,7 @@ pub struct State {
     pub(super) sealed: VecDeque<(Buffer, Head)>,
     /// The size of the open segment and of those that are not stored yet.
     pub(super) buffered: u64,
+    pub(super) schedule: Schedule,
     /// `None` after the last segment.
     open: Option<Buffer>,
 }
@@ -47,11 +50,18 @@ impl State {
     /// Whether the store has the window of a base from this time. That takes a later segment.
     #[must_use]
     pub fn has_window(&self, ready: i64) -> bool {
-        ready < self.head.through && self.sealed.is_empty()
+        ready < self.schedule.through() && self.sealed.is_empty()
     }
 
     /// Appends a frame, and returns its time. `None` if the chain has ended.
     pub fn push(&mut self, shard: u32, offset: u64, bytes: &[u8]) -> Option<i64> {
+        let time = self.push_keepalive(shard, offset, bytes)?;
+        self.schedule.note_write(time);
+        Some(time)
+    }
+
+    /// Like [`Self::push`], for a frame that changes no data, and so can wait for the next upload of an idle recorder.
+    pub fn push_keepalive(&mut self, shard: u32, offset: u64, bytes: &[u8]) -> Option<i64> {
         let open = self.open.as_mut().filter(|_| self.head.ended.is_empty())?;
         let before = open.bytes();
         let time = now().max(self.head.last_frame.max(self.head.until) + 1);
@@ -96,6 +106,11 @@ impl State {
     fn replace_open(&mut self, next: Option<Buffer>) {
         if let Some(buffer) = std::mem::replace(&mut self.open, next) {
             self.head.segments += 1;
+            self.schedule
+                .note_upload(Instant::now(), &mut self.head, self.ready);
+            if self.is_closed() {
+                self.head.pause_milliseconds = 0;
+            }
             self.sealed.push_back((buffer, self.head.clone()));
         }
     }
@@ -118,6 +133,7 @@ impl Queue {
             bytes_since_base: 0,
             sealed: VecDeque::new(),
             buffered: 0,
+            schedule: Schedule::new(settings),
             open: Some(Buffer::new(&settings.directory)?),
         };
         Ok(Self {
@@ -133,15 +149,26 @@ impl Queue {
 
     /// Appends the next bytes of a shard's stream, or ends the chain if there is no room.
     pub fn append(&self, shard: usize, bytes: &[u8]) {
+        self.append_with(State::push, shard, bytes);
+    }
+
+    /// Like [`Self::append`], for bytes that change no data.
+    pub fn append_keepalive(&self, shard: usize, bytes: &[u8]) {
+        self.append_with(State::push_keepalive, shard, bytes);
+    }
+
+    fn append_with(
+        &self,
+        push: impl Fn(&mut State, u32, u64, &[u8]) -> Option<i64>,
+        shard: usize,
+        bytes: &[u8],
+    ) {
         let state = &mut *self.state();
         if state.buffered + bytes.len() as u64 > self.settings.buffer_bytes {
             state.end("the store was down or slow, and the buffer filled up");
         }
         let offset = state.head.cursors[shard].offset;
-        if state
-            .push(shard.try_into().unwrap_or(u32::MAX), offset, bytes)
-            .is_some()
-        {
+        if push(state, shard.try_into().unwrap_or(u32::MAX), offset, bytes).is_some() {
             state.head.cursors[shard].offset += bytes.len() as u64;
         }
     }
@@ -160,6 +187,18 @@ impl Queue {
                 Ok(next) => state.replace_open(Some(next)),
                 Err(error) => state.end(&format!("the recorder's disk failed: {error}")),
             }
+        }
+    }
+
+    /// Passes the open segment on if an upload is due at this tick.
+    pub(super) fn seal_if_due(&self) {
+        let state = self.state();
+        if state
+            .schedule
+            .is_due(Instant::now(), &state.head, state.ready)
+        {
+            drop(state);
+            self.seal();
         }
     }
 

@@ -15,6 +15,7 @@ use crate::waiting::locked;
 /// The last words of the cause of a gap, if empty servers have received a restore.
 pub const RESTORED: &str = "was restored";
 const PARTS_IN_FLIGHT: usize = 2;
+const TICK_SECONDS: u32 = 3;
 
 /// The recorder's limits.
 #[derive(Clone, Debug)]
@@ -24,7 +25,7 @@ pub struct Settings {
     pub directory: PathBuf,
     /// How many bytes may wait there.
     pub buffer_bytes: u64,
-    /// The time between segments.
+    /// The time between two comparisons with the servers, and the shortest between segments.
     pub tick: Duration,
     /// The longest time between bases.
     pub base_interval: Duration,
@@ -32,6 +33,9 @@ pub struct Settings {
     pub retention: Duration,
     /// Writes a log line.
     pub log: fn(&str),
+    /// The ticks between segments while there are writes.
+    pub(super) interval_ticks: u32,
+    is_write_once: bool,
 }
 
 impl Settings {
@@ -47,11 +51,24 @@ impl Settings {
         Self {
             directory,
             buffer_bytes: u64::from(values.buffer_megabytes) << 20,
-            tick: Duration::from_secs(3),
+            tick: Duration::from_secs(TICK_SECONDS.into()),
             base_interval: Duration::from_hours(values.base_interval_hours.into()),
             retention: Duration::from_hours(values.keep_hours.into()),
             log,
+            interval_ticks: values.interval_seconds().div_ceil(TICK_SECONDS),
+            is_write_once: values.is_write_once(),
         }
+    }
+
+    /// Whether no object may be written twice.
+    #[must_use]
+    pub fn is_write_once(&self) -> bool {
+        self.is_write_once
+    }
+
+    /// Changes that.
+    pub fn set_write_once(&mut self, is_write_once: bool) {
+        self.is_write_once = is_write_once;
     }
 }
 

@@ -73,15 +73,18 @@ impl Writer<'_> {
             Archive::beside(&destination.store)?.chain(&self.chain),
             head.segments - 1,
         );
-        let is_own = |stored: Head| {
+        let is_own = |stored: &Head| {
             stored.writer == head.writer
                 || (stored.writer == self.predecessor && stored.segments == number)
         };
-        if !chain.read_head()?.map_or(number == 0, is_own) {
+        let stored = chain.read_head_before(head)?;
+        if !stored.as_ref().map_or(number == 0, is_own) {
             return Ok(false);
         }
-        chain.write_segment(control, &destination.encoding, number, buffer)?;
-        chain.write_head(head)?;
+        // An upload that lost its response is complete, and the bucket may refuse a second one.
+        if stored.is_none_or(|stored| stored.segments < head.segments) {
+            chain.append(control, &destination.encoding, buffer, head)?;
+        }
         *kept = Some(destination);
         Ok(true)
     }

@@ -9,7 +9,7 @@ use super::pacing::{Pacing, microseconds};
 use super::queue::Queue;
 use super::reporter::Reporter;
 use crate::Result;
-use crate::continuous::{Archive, Head, now};
+use crate::continuous::{Archive, FORMAT, Head, WRITE_ONCE_FORMAT, now};
 use crate::draft::{Destination, Draft};
 use crate::manifest::{Contents, Manifest};
 use crate::waiting::poll;
@@ -41,7 +41,12 @@ impl<'a> Writer<'a> {
     ///
     /// # Errors
     /// When the local disk fails.
-    pub fn begin(reporter: &'a Reporter, head: Head) -> Result<Self> {
+    pub fn begin(reporter: &'a Reporter, mut head: Head) -> Result<Self> {
+        head.format = if reporter.settings().is_write_once() {
+            WRITE_ONCE_FORMAT
+        } else {
+            FORMAT
+        };
         let id = Archive::new_id();
         reporter.log(&format!("starting recording {id}"));
         Self::new(reporter, id, head, &[])
@@ -63,17 +68,37 @@ impl<'a> Writer<'a> {
             pacing.note(base.ready);
         }
         let is_open = |head: &Head| is_own(head) && head.ended.is_empty();
-        let Some(chain) = timeline.chains.pop().filter(|chain| is_open(&chain.head)) else {
+        let Some(mut chain) = timeline.chains.pop().filter(|chain| is_open(&chain.head)) else {
             return Ok(None);
         };
-        reporter.log(&format!("continuing recording {}", chain.id));
+        if chain.head.is_write_once() != reporter.settings().is_write_once() {
+            "backup.continuous.writeOnce was changed".clone_into(&mut chain.head.ended);
+            reporter.log(&format!(
+                "recording {} has ended: {}",
+                chain.id, chain.head.ended
+            ));
+            // This only explains the gap, and a head that cannot be replaced is the usual reason for the change.
+            let _ = chain.write_head(&chain.head);
+            return Ok(None);
+        }
         // A base may have been completed while the segments that it needs were still in the buffer. Their bytes arrive again, later.
         let bases = chain.bases.iter().map(|base| base.ready);
         let (usable, lost): (Vec<_>, Vec<_>) =
             bases.partition(|ready| *ready <= chain.head.through);
-        if !lost.is_empty() {
-            chain.delete_bases_after(chain.head.through)?;
+        if !lost.is_empty()
+            && let Err(problem) = chain.delete_bases_after(chain.head.through)
+        {
+            if !chain.head.is_write_once() {
+                return Err(problem);
+            }
+            // The base may be locked for days. It is never used if its chain does not grow.
+            reporter.log(&format!(
+                "WARNING: recording {} cannot continue, because a base that it has not reached cannot be deleted: {}",
+                chain.id, problem.why
+            ));
+            return Ok(None);
         }
+        reporter.log(&format!("continuing recording {}", chain.id));
         Self::new(reporter, chain.id, chain.head, &usable).map(Some)
     }
 
@@ -96,8 +121,8 @@ impl<'a> Writer<'a> {
         })
     }
 
-    /// Seals a segment at each tick, until the chain ends or the recorder stops, and then closes the queue. `confirm` returns whether the
-    /// log has every write from before its call.
+    /// Seals a segment at each tick at which one is due, until the chain ends or the recorder stops, and then closes the queue. `confirm`
+    /// returns whether the log has every write from before its call.
     pub fn run(&self, control: &Control, confirm: &mut dyn FnMut() -> Result<bool>) {
         let Self {
             reporter, queue, ..
@@ -105,12 +130,17 @@ impl<'a> Writer<'a> {
         loop {
             let (began, is_last) = (Instant::now(), reporter.is_stopping());
             let confirmed = confirm();
-            queue.state().is_late |= confirmed != Ok(true);
+            if confirmed != Ok(true) {
+                // Nothing shows that the servers are idle.
+                let mut state = queue.state();
+                state.is_late = true;
+                state.schedule.note_write(now());
+            }
             reporter.outcome("servers", &confirmed);
             if is_last || !queue.state().is_recording() {
                 break;
             }
-            queue.seal();
+            queue.seal_if_due();
             let mut is_over = || {
                 queue.seal_if_full();
                 Ok(reporter.is_stopping() || !queue.state().is_recording())
@@ -151,11 +181,14 @@ impl<'a> Writer<'a> {
         let store = Archive::beside(&destination.store)?
             .chain(&self.chain)
             .base_store();
-        Destination {
+        let manifest = Destination {
             store,
             ..destination
         }
-        .create(control, produce)
+        .create(control, produce)?;
+        // A base counts only once a stored head is later.
+        self.queue.state().schedule.note_write(now());
+        Ok(manifest)
     }
 
     /// Applies the retention once, as soon as the store has the window of the base from the time `ready`.

@@ -72,13 +72,22 @@ pub struct Pair {
 impl Pair {
     /// A primary of two shards with some keys. The feeder is not running yet.
     pub fn new(shards: usize, per_shard: usize, delay: Duration, base_interval: Duration) -> Self {
+        Self::recorded_with(shards, per_shard, delay, |settings| {
+            settings.base_interval = base_interval;
+        })
+    }
+
+    pub fn recorded_with(
+        shards: usize,
+        per_shard: usize,
+        delay: Duration,
+        choose: impl FnOnce(&mut midships_backup_redis::continuous::recorder::Settings),
+    ) -> Self {
         let nodes = cluster(2);
         for node in &nodes {
             node.run("CONFIG SET repl-diskless-sync-delay 0 repl-backlog-size 32mb");
         }
-        let recorder = Recorder::start(&nodes.iter().collect::<Vec<_>>(), |settings| {
-            settings.base_interval = base_interval;
-        });
+        let recorder = Recorder::start(&nodes.iter().collect::<Vec<_>>(), choose);
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = listener.local_addr().unwrap().port();
         let start = |index| {

@@ -1,0 +1,140 @@
+//! Where a chain keeps its head.
+//!
+//! In format 1, `head.json` is rewritten after each segment. A write-once chain has format 2: each segment starts with its head on one
+//! line, so a killed recorder leaves no segment that its successor would have to replace. Its `head.json` holds only the format, which
+//! makes earlier versions report the chain instead of overlooking it.
+
+use std::io::{BufRead, BufReader, Read};
+use std::ops::Range;
+
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+
+use super::segment::Buffer;
+use super::{Chain, FORMAT, HEAD, Head, MAX_HEAD, WRITE_ONCE_FORMAT, numbered, read_json};
+use crate::Result;
+use crate::codec::{Encoding, damaged};
+
+/// Nearly every head fits, so reading one rarely downloads much of its segment.
+const FIRST_READ: u64 = 16 << 10;
+
+impl Chain {
+    /// Reads the current head, if there is one.
+    ///
+    /// # Errors
+    /// When it is unreadable or has a newer format.
+    pub fn read_head(&self) -> Result<Option<Head>> {
+        if self.head.is_write_once() && self.head.segments > 0 {
+            let mut head = self.head.clone();
+            while let Some(next) = self.head_in(head.segments)? {
+                head = next;
+            }
+            return Ok(Some(head));
+        }
+        match read_json::<Head>(&self.store, HEAD)? {
+            Some(head) if head.format > WRITE_ONCE_FORMAT => Err(Problem::new(
+                &self.store,
+                format!(
+                    "chain format {} is newer than this program's format {WRITE_ONCE_FORMAT}",
+                    head.format
+                ),
+                "use the midships version that wrote it, or a newer one",
+            )),
+            Some(head) if head.is_write_once() => {
+                numbered::newest(&self.store)?.map_or(Ok(None), |number| self.head_in(number))
+            }
+            head => Ok(head),
+        }
+    }
+
+    /// Reads the current head for the recorder that is about to store `next`. A write-once chain needs no listing for that.
+    pub(super) fn read_head_before(&self, next: &Head) -> Result<Option<Head>> {
+        if !next.is_write_once() {
+            return self.read_head();
+        }
+        match (self.head_in(next.segments - 1)?, next.segments) {
+            (None, 2..) => self.head_in(next.segments - 2),
+            (found, _) => Ok(found),
+        }
+    }
+
+    /// The head in a segment of a write-once chain.
+    fn head_in(&self, number: u64) -> Result<Option<Head>> {
+        let file = numbered::file(number);
+        let invalid = || damaged(self.store.child(&file), "it does not start with its head");
+        for length in [FIRST_READ, MAX_HEAD] {
+            let Some(start) = self.store.read_start(&file, length)? else {
+                return Ok(None);
+            };
+            if let Some(end) = start.iter().position(|byte| *byte == b'\n') {
+                let head = serde_json::from_slice::<Head>(&start[..end]).ok();
+                let head = head.filter(|it| it.is_write_once() && it.segments == number + 1);
+                return head.map(Some).ok_or_else(invalid);
+            }
+        }
+        Err(invalid())
+    }
+
+    /// Replaces the head.
+    ///
+    /// # Errors
+    /// When the store fails, or the chain is write-once.
+    pub fn write_head(&self, head: &Head) -> Result<()> {
+        if head.is_write_once() || self.head.is_write_once() {
+            let why = "the head of a write-once chain cannot be replaced";
+            return Err(Problem::new(&self.store, why, "append a segment"));
+        }
+        let head = Head {
+            format: FORMAT,
+            ..head.clone()
+        };
+        let bytes = serde_json::to_vec(&head).map_err(|error| damaged(HEAD, error))?;
+        self.store.put(HEAD, bytes).map_err(|mut problem| {
+            problem.remedy += "; if the bucket forbids overwriting or limits the versions of an object, set \
+                backup.continuous.writeOnce=true";
+            problem
+        })
+    }
+
+    /// Stores the last segment that `head` counts, and the head.
+    ///
+    /// # Errors
+    /// When the store fails, or the head counts no segment.
+    pub fn append(
+        &self,
+        control: &Control,
+        encoding: &Encoding,
+        buffer: &Buffer,
+        head: &Head,
+    ) -> Result<()> {
+        let number = head.segments.checked_sub(1);
+        let number = number.ok_or_else(|| damaged(HEAD, "it counts no segment"))?;
+        if !head.is_write_once() {
+            self.write_segment(control, encoding, number, buffer)?;
+            return self.write_head(head);
+        }
+        if number == 0 && self.store.open_optional(HEAD)?.is_none() {
+            let marker = format!(r#"{{"format":{WRITE_ONCE_FORMAT}}}"#);
+            self.store.put(HEAD, marker.into())?;
+        }
+        let mut line = serde_json::to_vec(head).map_err(|error| damaged(HEAD, error))?;
+        line.push(b'\n');
+        self.write_segment_after(&line, control, encoding, number, buffer)
+    }
+
+    /// Opens segments in order, each at its encoded content, and names them.
+    pub(super) fn open_segments(
+        &self,
+        numbers: Range<u64>,
+    ) -> impl Iterator<Item = Result<(u64, String, impl Read)>> {
+        let opened = self.store.open_each(numbers.clone().map(numbered::file));
+        numbers.zip(opened).map(|(number, stored)| {
+            let (mut stored, file) = (BufReader::new(stored?), numbered::file(number));
+            if self.head.is_write_once() {
+                let skipped = stored.skip_until(b'\n');
+                skipped.map_err(|error| self.store.problem(&file, &error))?;
+            }
+            Ok((number, self.store.child(&file).to_string(), stored))
+        })
+    }
+}

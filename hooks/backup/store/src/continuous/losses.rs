@@ -1,0 +1,140 @@
+//! Finds what the newest window lacks of earlier ones, for `latest` and for the retention. Each broker group and each shard is compared
+//! on its own, because the loss of one hardly shows in the sum.
+
+use super::{Base, Chain};
+use crate::latest::has_collapsed;
+
+/// A shard with fewer keys loses half of them in ordinary use.
+const MIN_SHARD_KEYS: u64 = 10;
+
+/// What is compared.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Part<'a> {
+    Whole,
+    /// A RocketMQ broker group, by number.
+    Group(usize),
+    /// A shard of a Redis Cluster, by its slots. After slots have moved, its keys cannot be compared.
+    Shard(&'a str),
+}
+
+/// A part that ends with less than half of the bytes or keys that it had at the end of an earlier window.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Loss<'a> {
+    pub part: Part<'a>,
+    pub earlier: &'a Chain,
+    pub had: u64,
+    pub left: u64,
+}
+
+/// A shard at the end of a window.
+pub(super) struct Shard<'a> {
+    pub slots: &'a str,
+    pub keys: u64,
+    /// The part of `keys` that was counted in this shard, and is not an estimate.
+    counted: u64,
+    /// The most keys that were counted in it; 0 if they were too few to compare.
+    pub peak: u64,
+}
+
+impl Chain {
+    /// The shards of a Redis Cluster. Up to version 0.5.0 a head has only the sum, so the change since the last base is spread over them.
+    pub(super) fn shards(&self) -> Vec<Shard<'_>> {
+        let (head, count) = (&self.head, self.head.cursors.len() as u64);
+        let base = self.bases.iter().rfind(|base| base.ready <= head.through);
+        let shard = |index: usize| {
+            let in_base = |base: &Base| base.manifest.contents.objects.get(index)?.items;
+            let recorded = head.shards.get(index);
+            let (keys, counted) = if let Some(recorded) = recorded {
+                (recorded.keys, recorded.keys)
+            } else {
+                let (own, all) = (in_base(base?)?, base?.manifest.items()?);
+                let keys = match head.keys.checked_sub(all) {
+                    Some(growth) => own + growth / count,
+                    None => own.saturating_mul(head.keys) / all,
+                };
+                (keys, keys.min(own))
+            };
+            let peaks = self.bases.iter().filter_map(in_base);
+            let peak = peaks.chain(recorded.and_then(|it| Some(it.peak?.1))).max();
+            Some(Shard {
+                slots: head.cursors[index].slots.as_deref()?,
+                keys,
+                counted,
+                peak: peak.filter(|peak| *peak >= MIN_SHARD_KEYS).unwrap_or(0),
+            })
+        };
+        (0..head.cursors.len()).filter_map(shard).collect()
+    }
+
+    /// Where a broker group's commit log ends. It only grows, unless the brokers have lost their volumes.
+    fn log_end(&self, group: usize) -> Option<u64> {
+        Some(self.head.cursors.get(group)?.offset)
+    }
+
+    fn ends_without(&self, group: usize) -> bool {
+        self.head.logs.get(group).is_some_and(|log| log.is_removed)
+    }
+
+    /// Whether a group was scaled in or out during it. The items of a base are its groups.
+    fn has_scaled(&self, group: usize) -> bool {
+        let lacks_it = |base: &Base| base.manifest.items().is_some_and(|it| it <= group as u64);
+        self.ends_without(group)
+            || (group < self.head.logs.len() && self.bases.iter().any(lacks_it))
+    }
+}
+
+/// The losses of the last of `windows`, which are ordered oldest first. Those against the newest earlier window come first.
+pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<Loss<'a>> {
+    let Some((newest, others)) = windows.split_last() else {
+        return Vec::new();
+    };
+    let mut losses = Vec::new();
+    for (index, earlier) in others.iter().enumerate().rev() {
+        let later = &windows[index + 1..];
+        let (mut whole, mut parts) = (earlier.head.keys, Vec::new());
+        for group in 0..earlier.head.logs.len() {
+            let had = earlier.log_end(group).unwrap_or(0);
+            if earlier.ends_without(group) || later.iter().any(|it| it.has_scaled(group)) {
+                // A scale-in has drained it.
+                whole = whole.saturating_sub(had);
+            } else if later.iter().all(|it| it.log_end(group).is_some()) {
+                parts.push((Part::Group(group), had, newest.log_end(group).unwrap_or(0)));
+            }
+        }
+        parts.insert(0, (Part::Whole, whole, newest.head.keys));
+        let (now, fall) = (newest.shards(), whole.saturating_sub(newest.head.keys));
+        for then in earlier.shards() {
+            // An estimate is too high for a shard that hash tags leave empty, so it needs a fall of the sum as well.
+            let is_estimate_confirmed = fall >= then.keys / 2;
+            let had = if is_estimate_confirmed {
+                then.keys
+            } else {
+                then.counted
+            };
+            let same = now.iter().find(|it| it.slots == then.slots);
+            let same = same.filter(|_| had >= MIN_SHARD_KEYS);
+            parts.extend(same.map(|now| (Part::Shard(then.slots), had, now.keys)));
+        }
+        parts.retain(|(_, had, left)| has_collapsed(*left, *had));
+        losses.extend(parts.into_iter().map(|(part, had, left)| Loss {
+            part,
+            earlier,
+            had,
+            left,
+        }));
+    }
+    losses
+}
+
+/// For each part that the last of `windows` has lost, the newest window that had it. A window that is itself a loss against an earlier
+/// one does not displace that.
+pub(super) fn last_good<'a>(windows: &[&'a Chain]) -> Vec<&'a Chain> {
+    let mut kept: Vec<Loss> = Vec::new();
+    for loss in losses(windows) {
+        let covers = |newer: &Loss| newer.part == loss.part && !has_collapsed(newer.had, loss.had);
+        if !kept.iter().any(covers) {
+            kept.push(loss);
+        }
+    }
+    kept.into_iter().map(|loss| loss.earlier).collect()
+}

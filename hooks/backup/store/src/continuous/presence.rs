@@ -1,0 +1,66 @@
+//! What the standby of a Redis Cluster stores about itself: in one file that it rewrites, or in a write-once series.
+
+use std::time::Duration;
+
+use midships_model::redis::other_site::Presence;
+
+use super::{Archive, numbered, read_json};
+use crate::Result;
+use crate::codec::damaged;
+
+const FILE: &str = "presence.json";
+const SERIES: &str = "presence";
+
+fn encoded(presence: &Presence) -> Result<Vec<u8>> {
+    serde_json::to_vec(presence).map_err(|error| damaged(FILE, error))
+}
+
+impl Archive {
+    /// What the release has last stored about itself as the standby of a Redis Cluster.
+    ///
+    /// # Errors
+    /// When the store fails, or the file is damaged.
+    pub fn presence(&self) -> Result<Option<Presence>> {
+        if self.0.is_absent() {
+            return Ok(None);
+        }
+        let series = self.0.child(SERIES);
+        let newest = numbered::newest(&series)?;
+        let appended = newest.map_or(Ok(None), |it| read_json(&series, &numbered::file(it)))?;
+        let found = [read_json::<Presence>(&self.0, FILE)?, appended];
+        Ok(found.into_iter().flatten().max_by_key(|it| it.updated))
+    }
+
+    /// Replaces that.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub fn write_presence(&self, presence: &Presence) -> Result<()> {
+        self.0.put(FILE, encoded(presence)?)
+    }
+
+    /// Supersedes it with a new file, and deletes one that is older than `retention`.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub fn append_presence(&self, presence: &Presence, retention: Duration) -> Result<()> {
+        let series = self.0.child(SERIES);
+        let number = numbered::newest(&series)?.map_or(0, |newest| newest + 1);
+        series.put(&numbered::file(number), encoded(presence)?)?;
+        // A lock may forbid the following, which must not fail a promotion. Version 0.5.0 reads only the single file, where it would
+        // never see a promotion, so the file tells it to assume one.
+        if let Ok(Some(single)) = read_json::<Presence>(&self.0, FILE)
+            && single.updated > 0
+        {
+            let mut unknown = Presence::default();
+            unknown.is_promoted = true;
+            let _ = self.write_presence(&unknown);
+        }
+        let kept = retention.as_micros() / u128::from(Presence::INTERVAL.unsigned_abs());
+        let kept = u64::try_from(kept).unwrap_or(u64::MAX).max(1);
+        if let Some(expired) = number.checked_sub(kept) {
+            let _ = series.delete(&numbered::file(expired));
+        }
+        Ok(())
+    }
+}
