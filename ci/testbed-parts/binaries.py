@@ -114,6 +114,7 @@ def extras():
         go_part("cert-manager", "cert-manager's controllers", "about 4 minutes", ["cert-manager"], ["."], ""),
         Part("helmfile", "helmfile", "a few seconds", ["helmfile", "kustomize"], [*conda, "helmfile=1.5.2", "kustomize=5.8.1"], [], "bin"),
         Part("seaweedfs", "SeaweedFS", "a few seconds", ["weed"], [*conda, "seaweedfs=4.18"], [], "bin"),
+        Part("minio", "MinIO", "a few seconds", ["minio"], [*conda, "minio-server=2025.01.20.14.49.07"], [], "bin"),
         Part("age", "age", "a few seconds", ["age", "age-keygen"], [*conda, "age=1.3.1"], [], "bin"),
         Part("prometheus", "Prometheus", "half a minute", ["prometheus", "promtool"], [*unpack, "prometheus", "OUT"], script, "usr/bin"),
         Part("alertmanager", "Alertmanager", "15 seconds", ["alertmanager", "amtool"], [*unpack, "alertmanager", "OUT"], script, "usr/bin"),
