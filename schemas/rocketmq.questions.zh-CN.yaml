@@ -1823,6 +1823,20 @@ questions:
     min: 16
     max: 8192
     show_if: "backup.enabled=true&&backup.continuous.enabled=true"
+  - variable: backup.continuous.intervalSeconds
+    label: "时间点恢复：上传间隔 (s)"
+    description: "上传新消息的间隔，向上取整为 3 的倍数。间隔越长，请求越少，但站点故障时丢失的数据越多。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 专家"
+    type: "int"
+    min: 3
+    max: 30
+    show_if: "backup.enabled=true&&backup.continuous.enabled=true"
+  - variable: backup.continuous.writeOnce
+    label: "时间点恢复：对象只写一次"
+    description: "从不覆盖对象，适用于启用了版本控制或锁定的存储桶。修改后会开始新的恢复窗口。0.5.0 版本无法读取此类记录。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 专家"
+    type: "boolean"
+    show_if: "backup.enabled=true&&backup.continuous.enabled=true"
   - variable: restore.enabled
     label: "安装时恢复"
     description: "安装后恢复一次备份。之后的升级和 GitOps 同步不会重复执行。更改随升级生效，不重启任何 Pod。"

@@ -829,6 +829,12 @@ backup:
     # Local disk space for writes that wait for the destination. When it is full, the recording has a gap.
     # Unit: MB. Allowed: 16 to 8192.
     bufferMegabytes: 256
+    # How often new writes are uploaded, rounded up to a multiple of 3. A longer time needs fewer requests,
+    # but more is lost with the site. A Redis Cluster uses at most 15. Unit: s. Allowed: 3 to 30.
+    intervalSeconds: 3
+    # Never overwrite an object, for a bucket with versioning or a lock. A change starts a new window. Version
+    # 0.5.0 cannot read such a recording, so upgrade a standby first. Allowed: true, false.
+    writeOnce: false
 
 # Fill a new, empty release from a backup or from RDB files.
 restore:

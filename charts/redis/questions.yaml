@@ -1297,6 +1297,20 @@ questions:
     min: 16
     max: 8192
     show_if: "backup.enabled=true&&backup.continuous.enabled=true"
+  - variable: backup.continuous.intervalSeconds
+    label: "Point-in-time recovery: Upload interval (s)"
+    description: "How often new writes are uploaded, rounded up to a multiple of 3. A longer time needs fewer requests, but more is lost with the site. A Redis Cluster uses at most 15. Changes apply without a restart."
+    group: "Backup – Expert"
+    type: "int"
+    min: 3
+    max: 30
+    show_if: "backup.enabled=true&&backup.continuous.enabled=true"
+  - variable: backup.continuous.writeOnce
+    label: "Point-in-time recovery: Write objects once"
+    description: "Never overwrite an object, for a bucket with versioning or a lock. A change starts a new window. Version 0.5.0 cannot read such a recording, so upgrade a standby first. Changes apply without a restart."
+    group: "Backup – Expert"
+    type: "boolean"
+    show_if: "backup.enabled=true&&backup.continuous.enabled=true"
   - variable: restore.enabled
     label: "Restore at install"
     description: "Restore a backup once, after the install. Later upgrades and Argo CD or Flux syncs do not repeat it. Changes apply without a restart."

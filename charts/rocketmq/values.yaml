@@ -984,6 +984,12 @@ backup:
     # Local disk space for messages that wait for the destination. When it is full, the recorder pauses, and
     # catches up later. Unit: MB. Allowed: 16 to 8192.
     bufferMegabytes: 256
+    # How often new messages are uploaded, rounded up to a multiple of 3. A longer time needs fewer requests,
+    # but more is lost with the site. Unit: s. Allowed: 3 to 30.
+    intervalSeconds: 3
+    # Never overwrite an object, for a bucket with versioning or a lock. A change starts a new window. Version
+    # 0.5.0 cannot read such a recording. Allowed: true, false.
+    writeOnce: false
   # Scheduled proof that the recording can be restored.
   drill:
     # Restore the newest window of the continuous backup into a temporary broker, and compare its queues. The
