@@ -168,6 +168,7 @@ def point_in_time(trial: Trial) -> None:
         store.share("recovered", second)
         target = Site.prepare(replace(trial, bed=second), "recovered", store, wrong_key, 2)
         target.release.install()
+        target.release.helm_test()
         origin = ["--from", f"{first}/{source.release.full_name}"]
         refusal = lambda *flags: backup_command(target.release, "restore", *origin, *flags, exit_code=REFUSED)  # noqa: E731
         trial.check("key" in refusal("--to", "latest"), "the wrong key is not named")
@@ -185,7 +186,7 @@ def point_in_time(trial: Trial) -> None:
 
 @scenario("rocketmq-restore-messages")
 def restore_messages(trial: Trial) -> None:
-    """4.9.7 without controllers: a time is restored with the Job killed, and the replica is a whole copy."""
+    """4.9.7 without controllers: a time is restored after `helm test` with the Job killed, and the replica is a whole copy."""
     with trial.bed.namespace("accept-rocketmq-restore") as namespace, TemporaryDirectory() as home:
         store = ObjectStore(trial, namespace)
         backup = {"enabled": True, "schedule": "", "destination": store.location}
@@ -200,6 +201,7 @@ def restore_messages(trial: Trial) -> None:
             sent = times(client("times"))
         source.helm("uninstall")
         target.install()
+        target.helm_test()
         restore_with_a_kill(target, "copying", "--from", f"{namespace}/{source.full_name}", "--to", moment.isoformat())
         with java_program(trial.bed, Path(home), ["Courier", target.name_server(0)]) as client:
             newest = check_consumers(trial, client, sent, read, moment.timestamp())

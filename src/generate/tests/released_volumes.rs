@@ -199,3 +199,36 @@ fn a_restored_store_is_recognized_loaded_and_indexed_once() {
         }
     }
 }
+
+#[test]
+fn a_restore_replaces_the_messages_of_a_test_but_no_later_one() {
+    for (log, note, is_replaced) in [
+        ("test", "4 4", true),
+        ("test", "4", true),
+        ("test and client", "4 4", false),
+        ("test", "", false),
+    ] {
+        for volume in volumes("replacement") {
+            let prepare = r#"rm -rf store/commitlog; mkdir -p store/commitlog
+                { printf %s "$1"; head -c 64 /dev/zero; } >store/commitlog/00000000000000000000
+                [ -z "$2" ] || echo "$2" >replacement/midships-replaces"#;
+            printed(volume.shell(prepare, &[log, note]));
+            printed(volume.chart(START));
+            assert_eq!(volume.log_files() == WHOLE_LOG, is_replaced, "{log} {note}");
+        }
+    }
+}
+
+#[test]
+fn a_restored_file_gets_its_age_after_its_last_change() {
+    for volume in volumes("replacement") {
+        let stage = "mkdir restore; mv replacement restore/1; echo '00000000000000000000 7200' >restore/1/midships-ages";
+        printed(volume.shell(stage, &[]));
+        volume.hook(&["offer", "restore/1", "8388608"]);
+        let old = volume.shell(
+            "cd replacement/commitlog; find . -type f -mmin +119 -mmin -122",
+            &[],
+        );
+        assert_eq!(printed(old), "./00000000000000000000\n");
+    }
+}

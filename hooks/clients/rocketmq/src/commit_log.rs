@@ -25,6 +25,8 @@ pub struct CommitLog {
     pub boot: u64,
     /// When its oldest message was stored.
     pub earliest: u64,
+    /// How many bytes were transferred to find `start`.
+    pub transferred: u64,
 }
 
 impl CommitLog {
@@ -39,6 +41,7 @@ impl CommitLog {
             unindexed: number("dispatchBehindBytes").unwrap_or(0),
             boot: number("bootTimestamp").unwrap_or(0),
             earliest: number("earliestMessageTimeStamp").unwrap_or(0),
+            transferred: 0,
         })
     }
 

@@ -183,6 +183,16 @@ impl<'a> Record<'a> {
             .unwrap_or_default()
     }
 
+    /// How many offsets of its queue it takes. A batch queue stores several messages in one record.
+    #[must_use]
+    pub fn count(&self) -> u64 {
+        const INNER_BATCH: u32 = 1 << 7;
+        if self.system_flag & INNER_BATCH == 0 {
+            return 1;
+        }
+        self.property("INNER_NUM").parse().unwrap_or(1)
+    }
+
     /// Whether a broker adds it to its queue.
     #[must_use]
     pub fn is_queued(&self) -> bool {

@@ -135,6 +135,7 @@ impl Client {
             .and_then(|text| json(text.as_bytes())?["timestamp"].as_u64());
         let (end, boot) = end.zip(boot).ok_or_else(|| unreadable(address, WORDS))?;
         let end = end.max(0).unsigned_abs();
+        let mut transferred = 0;
         let (start, earliest) = match recent {
             Some(log) if log.boot == boot && (1..=end).contains(&log.end) => {
                 (log.start, log.earliest)
@@ -143,6 +144,7 @@ impl Client {
             _ => {
                 let bytes = self.record_at(address, 0).await?;
                 let oldest = Record::parse(&bytes).ok_or_else(|| unreadable(address, WORDS))?;
+                transferred = bytes.len() as u64;
                 (oldest.log_offset, oldest.stored.unsigned_abs())
             }
         };
@@ -151,6 +153,7 @@ impl Client {
             end,
             boot,
             earliest,
+            transferred,
             ..CommitLog::default()
         })
     }

@@ -254,7 +254,9 @@ pub fn drill(selection: &Selection, program: Option<&Path>) -> Result<(), Failur
             .then(|| program.unwrap_or(Path::new("mqbroker")));
         let scratch = tools.workshop().scratch;
         return succeeded(TASK.run_detached(&|control| {
-            messages::drill::run(control, (store.clone(), keys.clone()), scratch, program)
+            let summary =
+                messages::drill::run(control, (store.clone(), keys.clone()), scratch, program)?;
+            windows::require_recent(&store).map(|()| summary)
         }));
     }
     let recording = Recording::read(&store, identities(place, selection.identity.as_deref())?);
@@ -299,6 +301,7 @@ pub fn drill(selection: &Selection, program: Option<&Path>) -> Result<(), Failur
             workshop.program,
             workshop.release,
         )?;
+        windows::require_recent(&store)?;
         Ok(format!(
             "drill passed: the data of {} restores {keys} keys",
             point.time()

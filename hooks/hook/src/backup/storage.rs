@@ -46,11 +46,16 @@ pub fn mounted(location: &Location) -> Result<Store> {
             )?
         }
     };
-    let limit = std::env::var("MIDSHIPS_EPHEMERAL_STORAGE")
-        .ok()
-        .and_then(|bytes| bytes.parse::<u64>().ok());
-    let room = spool_room(Path::new(SPOOL), limit.unwrap_or(0));
+    let room = spool_room(Path::new(SPOOL), ephemeral_limit().unwrap_or(0));
     Ok(store.spooling(SPOOL.into(), room).child(&location.prefix))
+}
+
+/// The container's limit of ephemeral storage, if the chart passes it.
+pub fn ephemeral_limit() -> Option<u64> {
+    std::env::var("MIDSHIPS_EPHEMERAL_STORAGE")
+        .ok()?
+        .parse()
+        .ok()
 }
 
 /// How much of the pod's ephemeral storage a spool may use. Logs count towards that limit too, and a pod that exceeds it is evicted.

@@ -1,7 +1,9 @@
-//! The recoverable windows and their gaps, as `backup list` prints them.
+//! The recoverable windows and their gaps, as `backup list` prints them and a drill checks them.
 
 use midships_answers::{Column, table};
-use midships_backup::continuous::{Chain, Timeline, shown};
+use midships_backup::continuous::{Archive, Chain, Timeline, now, shown};
+use midships_backup::store::Store;
+use midships_engine::step::Problem;
 use serde_json::{Value, json};
 
 const COLUMNS: [Column; 4] = [
@@ -10,6 +12,27 @@ const COLUMNS: [Column; 4] = [
     Column::Text("TO"),
     Column::Text("NOTE"),
 ];
+
+/// How long ago the newest window may end for a drill to pass, in microseconds. It allows for a restart of the recorder.
+const MAX_AGE: i64 = 10 * 60 * 1_000_000;
+
+/// Fails a drill whose window could be restored, but no longer protects the release. The recording of a standby ends on purpose.
+pub fn require_recent(release: &Store) -> Result<(), Problem> {
+    let timeline = Archive::beside(release)?.timeline()?;
+    match timeline.windows().next_back() {
+        Some((chain, (_, end))) if now() - end > MAX_AGE && !chain.head.site().is_standby => {
+            Err(Problem::new(
+                release,
+                format!(
+                    "its newest window can be restored, but is stale: it ends at {}",
+                    shown(end)
+                ),
+                "get the recorder running; `doctor` and its log show why it is not",
+            ))
+        }
+        _ => Ok(()),
+    }
+}
 
 /// The periods of a window in which the recorder was behind.
 fn inexact(chain: &Chain, start: i64) -> impl Iterator<Item = &(i64, i64)> {

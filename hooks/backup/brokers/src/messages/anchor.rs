@@ -38,20 +38,8 @@ impl Anchor {
             Ok(MessageReply::Messages(found)) => Ok(found.iter().any(|it| {
                 Self::new(log_offset, (it.stored, it.born), it.queue, it.offset) == *self
             })),
-            // In the middle of another message, a broker takes any four bytes for a length.
-            Err(CallError::Declined { remark, .. })
-                if ["can not find message", "IllegalArgument"]
-                    .iter()
-                    .any(|it| remark.contains(it)) =>
-            {
-                Ok(false)
-            }
-            Err(CallError::NoAnswer { source, .. })
-                if source.kind() == std::io::ErrorKind::InvalidData =>
-            {
-                Ok(false)
-            }
-            Ok(_) | Err(CallError::Malformed { .. }) => Ok(false),
+            Ok(_) => Ok(false),
+            Err(error) if error.is_no_record() => Ok(false),
             Err(error) => Err(error),
         }
     }

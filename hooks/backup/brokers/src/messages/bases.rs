@@ -1,6 +1,5 @@
 //! Takes a chain's bases, and applies the retention after each. A base has no messages: it names where they start in the log.
 
-use std::collections::BTreeMap;
 use std::sync::OnceLock;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -9,14 +8,14 @@ use midships_backup::Result;
 use midships_backup::continuous::recorder::{Trimming, microseconds};
 use midships_backup::continuous::{Base, now};
 use midships_backup::metadata::{self, Document, Export};
-use midships_backup::waiting::locked;
+use midships_backup::waiting::{locked, poll};
 use midships_engine::step::Problem;
 use midships_engine::task::{Control, Task};
 
-use super::format::{FORMAT, GroupOrigin, Origin, PRODUCT, Sample};
+use super::format::{Ends, FORMAT, GroupOrigin, Origin, PRODUCT, Sample};
 use super::session::Session;
 use super::survey::{Brokers, Member};
-use super::tables::queue_count;
+use super::topic_table::TopicTable;
 use crate::block_on;
 
 const POLL: Duration = Duration::from_millis(100);
@@ -104,7 +103,10 @@ fn take(control: &Control, session: &Session) -> Result<(String, i64, Origin)> {
     }
     for (number, group) in origin.groups.iter_mut().enumerate() {
         group.ends = block_on(queue_ends(&brokers, number, &group.sample))?;
+        let own = locked(&session.groups)[number].clone();
+        locked(&own.tap.watch).learn(&group.ends);
     }
+    await_logs(control, session, &origin)?;
     origin.accounts = session.site.accounts()?;
     let version = origin.groups.iter().map(|group| group.sample.version).max();
     let content = serde_json::to_vec(&origin)
@@ -125,6 +127,27 @@ fn take(control: &Control, session: &Session) -> Result<(String, i64, Origin)> {
         Ok(contents)
     })?;
     Ok((manifest.id, ready, origin))
+}
+
+/// Waits until the chain has all that a base refers to. A master that loses its role may take sampled messages with it.
+fn await_logs(control: &Control, session: &Session, origin: &Origin) -> Result<()> {
+    let mut is_covered = || {
+        let state = session.writer.queue.state();
+        let mut groups = origin.groups.iter().zip(&state.head.cursors);
+        Ok(groups.all(|(group, cursor)| {
+            group.start.checked_rem(group.sample.file_size) == Some(0)
+                && cursor.offset >= group.start.max(group.sample.end)
+        }))
+    };
+    poll(control, Instant::now() + RETRY, &mut is_covered)?
+        .then_some(())
+        .ok_or_else(|| {
+            Problem::new(
+                "base",
+                "the recording lacks messages that a master had",
+                "wait for the recorder to take another",
+            )
+        })
 }
 
 fn scaling() -> Problem {
@@ -160,27 +183,20 @@ fn list_groups(session: &Session) -> Option<(Origin, u64)> {
         first_segment = first_segment.min(segment);
         origin.groups.push(GroupOrigin {
             since: log.since,
-            start: offset.max(sample.start),
+            start: sample.first_file(offset),
             sampled,
             sample,
-            ends: BTreeMap::new(),
+            ends: Ends::new(),
         });
     }
     Some((origin, first_segment))
 }
 
 /// Some system queues have offsets, but no topic.
-async fn queue_ends(
-    brokers: &Brokers,
-    number: usize,
-    sample: &Sample,
-) -> Result<BTreeMap<String, BTreeMap<u32, u64>>> {
-    let mut ends = BTreeMap::<_, BTreeMap<_, _>>::new();
-    for (name, topic) in sample.tables.topics()? {
-        ends.insert(
-            name,
-            (0..queue_count(&topic)).map(|queue| (queue, 0)).collect(),
-        );
+async fn queue_ends(brokers: &Brokers, number: usize, sample: &Sample) -> Result<Ends> {
+    let mut ends = Ends::new();
+    for (name, count) in TopicTable::of(&sample.tables)?.queues {
+        ends.insert(name, (0..count).map(|queue| (queue, 0)).collect());
     }
     for (key, queues) in sample.tables.offsets()? {
         let topic = key.split('@').next().unwrap_or_default();
@@ -190,10 +206,6 @@ async fn queue_ends(
     }
     let members = brokers.members(number).await;
     let master = Member::master(&members, number)?;
-    for (topic, queues) in &mut ends {
-        for (queue, end) in queues {
-            *end = brokers.queue_end(&master.address, topic, *queue).await?;
-        }
-    }
+    brokers.read_ends(&master.address, &mut ends).await?;
     Ok(ends)
 }

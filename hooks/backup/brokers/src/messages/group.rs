@@ -1,22 +1,42 @@
 //! Turns the scan of a broker group into the files of its store.
 
 use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::Range;
+use std::time::Duration;
 
 use midships_backup::Result;
-use midships_backup::continuous::{Frame, now};
+use midships_backup::continuous::now;
 use midships_client_rocketmq::ProductVersion;
-use midships_client_rocketmq::commit_log::{Record, Splitter};
 use midships_client_rocketmq::system::is_system_topic;
+use midships_engine::step::Problem;
 use midships_operations_rocketmq::copies::queue_ends::Queue;
 use serde_json::{Map, Value, json};
 
 use super::format::Sample;
-use super::scan::{Scan, damaged, extend};
+use super::numbering::Numbering;
+use super::scan::{Scan, damaged};
+use super::survey::{Member, hours};
 use super::tables::{
-    GROUPS, OFFSETS, Offsets, TOPICS, Tables, TimerProgress, has_simple_queues, offsets_file,
+    DELAY_LEVELS, GROUPS, MEANINGFUL, OFFSETS, Offsets, RETENTION, SETTINGS, TIMER_WHEEL, TOPICS,
+    Tables, TimerProgress, has_simple_queues, offsets_file,
 };
 use super::timers::{self, Timers};
+use super::topics::Topics;
+
+/// Its queues hold the delayed messages of each level.
+const DELAYED: &str = "SCHEDULE_TOPIC_XXXX";
+
+/// The restored messages of a queue.
+#[derive(Debug, Default)]
+pub(super) struct RestoredQueue {
+    pub numbering: Numbering,
+    /// The lowest offset of its consumer groups, if it has any.
+    pub read_before: Option<u64>,
+}
+
+/// By topic and queue ID.
+type Queues = BTreeMap<String, BTreeMap<u32, RestoredQueue>>;
 
 /// The store of one broker group.
 #[derive(Debug)]
@@ -32,50 +52,71 @@ pub struct GroupPlan {
     pub ends: BTreeMap<Queue, u64>,
     /// The entries that make a queue whose messages have all expired continue at its end.
     pub padded: BTreeMap<Queue, Range<u64>>,
-    since: i64,
-    deleted_before: BTreeMap<String, u64>,
-    timers: (Timers, TimerProgress),
+    pub(super) since: i64,
+    /// The number of recorded messages up to the cut, and of those that had expired by then.
+    pub(super) recorded: u64,
+    pub(super) expired: u64,
+    pub(super) queues: Queues,
+    pub(super) timers: (Timers, TimerProgress),
     pub(super) topics: Map<String, Value>,
+    pub(super) warnings: Vec<String>,
+    settings: BTreeMap<String, String>,
     offsets: Offsets,
     tables: Tables,
 }
 
 impl GroupPlan {
     pub(super) fn of(mut scan: Scan) -> Result<Self> {
+        scan.review_base()?;
         let mut sample = std::mem::take(&mut scan.origin.sample);
         if sample.file_size == 0 {
             // Of the tables of a later time, only the definitions can be used.
             sample = Sample {
                 start: 0,
                 before: 0,
+                sequence: 0,
                 ..scan.first_sample.take().unwrap_or_default()
             };
             sample
                 .tables
                 .0
-                .retain(|name, _| [TOPICS, GROUPS].contains(&name.as_str()));
+                .retain(|name, _| [TOPICS, GROUPS, SETTINGS].contains(&name.as_str()));
         }
-        let start = scan.origin.start.max(sample.start);
-        if start.checked_rem(sample.file_size) != Some(0) || scan.end < start.max(scan.base.1) {
+        scan.history.cut(sample.sequence);
+        let start = sample.first_file(scan.origin.start);
+        if sample.file_size == 0 || scan.end < start.max(scan.base_end) {
             return Err(damaged("it lacks a part of a broker group"));
         }
-        let topics = topics(&mut scan, &sample)?;
-        let (ends, padded) = queue_ends(&scan, start, &topics);
+        let mut topics = Topics::of(&scan, &sample)?;
+        let mut queues = restored_queues(&scan, start, &mut topics)?;
+        let (ends, padded) = queue_ends(&scan, start, &topics, &queues);
         let mut offsets = sample.tables.offsets()?;
         scan.pops.forget_revived(&sample.names[0], &offsets);
         scan.pops.rewind(&mut offsets);
-        for (key, queues) in &mut offsets {
+        for (key, committed) in &mut offsets {
             let topic = key.split('@').next().unwrap_or_default();
-            // An offset beyond the end would skip new messages.
-            for (queue, offset) in queues
-                .iter_mut()
-                .filter(|_| topics.get(topic).is_none_or(has_simple_queues))
-            {
-                *offset = (*offset).min(
-                    ends.get(&(topic.to_owned(), *queue))
-                        .map_or(0, |end| end.cast_signed()),
-                );
+            for (id, offset) in committed {
+                let queue = queues.get_mut(topic).and_then(|it| it.get_mut(id));
+                if let Some((queue, own)) = queue.zip(u64::try_from(*offset).ok()) {
+                    let own = queue.numbering.resume_at(own);
+                    queue.read_before = Some(queue.read_before.map_or(own, |it| it.min(own)));
+                    *offset = own.cast_signed();
+                }
+                // An offset beyond the end would skip new messages.
+                if topics.table.get(topic).is_none_or(has_simple_queues) {
+                    let end = ends.get(&(topic.to_owned(), *id));
+                    *offset = (*offset).min(end.map_or(0, |end| end.cast_signed()));
+                }
             }
+        }
+        let (settings, delivered) = (sample.tables.settings()?, sample.tables.delay_progress()?);
+        let is_pending = |((topic, id), end): (&Queue, &u64)| {
+            topic == DELAYED && delivered.get(&id.saturating_add(1)).unwrap_or(&0) < end
+        };
+        if !settings.contains_key(DELAY_LEVELS) && ends.iter().any(is_pending) {
+            topics.warnings.push(format!(
+                "this recording lacks {DELAY_LEVELS}; delayed messages are due at the right time only if the brokers have the recorded ones' value"
+            ));
         }
         Ok(Self {
             log: start..scan.end,
@@ -84,16 +125,73 @@ impl GroupPlan {
             ends,
             padded,
             since: scan.origin.since,
-            deleted_before: scan
-                .topics
-                .into_iter()
-                .map(|(name, topic)| (name, topic.deleted_before))
-                .collect(),
+            recorded: scan.messages,
+            expired: scan
+                .messages_before
+                .range(..=start)
+                .next_back()
+                .map_or(0, |(_, count)| *count),
+            queues,
             timers: (scan.timers, sample.tables.timer_progress()?),
-            topics,
+            topics: topics.table,
+            warnings: topics.warnings,
+            settings,
             offsets,
             tables: sample.tables,
         })
+    }
+
+    /// The recorded settings that a broker needs to deliver these messages at the right time.
+    pub fn required_settings(&self) -> impl Iterator<Item = (&str, &str)> {
+        let recorded = MEANINGFUL
+            .into_iter()
+            .filter_map(|key| Some((key, self.settings.get(key)?.as_str())));
+        // Without a timer wheel, there are no timer messages.
+        recorded.filter(|(key, value)| *key != TIMER_WHEEL || *value == "true")
+    }
+
+    /// Checks that a broker has the [`Self::required_settings`].
+    ///
+    /// # Errors
+    /// When one differs.
+    pub fn require_settings(&self, member: &Member) -> Result<()> {
+        let mut required = self.required_settings();
+        match required.find(|(key, value)| {
+            !member
+                .setting(key)
+                .split_whitespace()
+                .eq(value.split_whitespace())
+        }) {
+            Some((key, value)) => Err(Problem::new(
+                format!("brokers.configuration.{key}"),
+                format!(
+                    "it is `{}`, but the recorded brokers had `{value}`, so scheduled messages would come at another time, or never",
+                    member.setting(key)
+                ),
+                format!(
+                    "upgrade this release with `{value}`; you can change it after those messages are delivered"
+                ),
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// A digest of the decisions that change bytes of the commit log.
+    #[must_use]
+    pub fn digest(&self) -> u64 {
+        let mut hasher = DefaultHasher::new();
+        for (topic, queues) in &self.queues {
+            for (id, queue) in queues {
+                (topic, id, &queue.numbering).hash(&mut hasher);
+            }
+        }
+        hasher.finish()
+    }
+
+    /// How long the recorded master kept a commit log file, if the recording has that.
+    #[must_use]
+    pub fn retention(&self) -> Option<Duration> {
+        hours(self.settings.get(RETENTION)?)
     }
 
     /// The files of the store other than the commit log, by path. The target keeps the topics and groups that the recording lacks.
@@ -134,75 +232,84 @@ impl GroupPlan {
     }
 }
 
-/// The topic table at the cut. It also completes the deletions in `scan`.
-fn topics(scan: &mut Scan, sample: &Sample) -> Result<Map<String, Value>> {
-    let (mut topics, mut later) = (sample.tables.topics()?, scan.last_topics.topics()?);
-    for (name, before) in &sample.deleted {
-        let topic = scan.topics.entry(name.clone()).or_default();
-        topic.deleted_before = topic.deleted_before.max(*before);
-    }
-    for (name, topic) in &mut scan.topics {
-        if topics.contains_key(name) || is_system_topic(name, |_| false) {
-            continue;
+/// The runs of each queue that are neither deleted nor expired before `start`.
+fn restored_queues(scan: &Scan, start: u64, topics: &mut Topics) -> Result<Queues> {
+    let mut restored = Queues::new();
+    for (name, topic) in &scan.topics {
+        let deleted_before = topics.deletions.get(name).map_or(0, |it| it.before);
+        let (is_system, queues) = (
+            is_system_topic(name, |_| false),
+            restored.entry(name.clone()).or_default(),
+        );
+        for (id, runs) in &topic.queues {
+            let kept = runs
+                .iter()
+                .filter(|it| it.first.position >= deleted_before && it.last.position >= start);
+            let mut numbering = Numbering::of(kept, start > 0);
+            if is_system || !topics.table.get(name).is_none_or(has_simple_queues) {
+                if numbering.has_overlap() && !is_system {
+                    return Err(damaged(format!(
+                        "the offsets of queue {id} of topic {name} start again, but nothing shows that the topic was deleted"
+                    )));
+                }
+                numbering.keep_offsets();
+            }
+            if numbering.is_changed() {
+                topics.warnings.push(format!(
+                    "queue {id} of topic {name} had skipped or repeated offsets, as after a lost queue or master; its messages are all restored \
+                     with consecutive ones, and consumers may read some again"
+                ));
+            }
+            queues.insert(
+                *id,
+                RestoredQueue {
+                    numbering,
+                    read_before: None,
+                },
+            );
         }
-        if topic
-            .queues
-            .values()
-            .all(|last| last.position < sample.before)
-        {
-            topic.deleted_before = topic.deleted_before.max(sample.before);
-        } else {
-            // It was created after the sample.
-            let queues = topic
-                .queues
-                .keys()
-                .max()
-                .map_or(1, |id| id.saturating_add(1));
-            let plain = || json!({"topicName": name, "readQueueNums": queues, "writeQueueNums": queues, "perm": 6});
-            topics.insert(name.clone(), later.remove(name).unwrap_or_else(plain));
-        }
     }
-    // The target's brokers create these for their own names.
-    topics.retain(|name, _| {
-        !sample
-            .names
-            .iter()
-            .any(|own| name.contains(own.as_str()) && is_system_topic(name, |it| it == own))
-    });
-    Ok(topics)
+    Ok(restored)
 }
 
 /// The end of each queue, and the padding of those that have no message from `start` on.
 fn queue_ends(
     scan: &Scan,
     start: u64,
-    topics: &Map<String, Value>,
+    topics: &Topics,
+    queues: &Queues,
 ) -> (BTreeMap<Queue, u64>, BTreeMap<Queue, Range<u64>>) {
+    let deletion = |name: &str| topics.deletions.get(name).copied().unwrap_or_default();
     let mut last = BTreeMap::new();
-    for (name, queues) in &scan.origin.ends {
-        if scan
-            .topics
-            .get(name)
-            .is_none_or(|topic| topic.deleted_before < scan.base.0)
+    for (name, trace) in &scan.history.traces {
+        // A replica that has become the master still has the queues of deleted topics.
+        let is_gone = topics.deletions.contains_key(name)
+            && !topics.table.contains_key(name)
+            && !is_system_topic(name, |_| false);
+        if let Some(probe) = trace
+            .probes
+            .last()
+            .filter(|it| it.sequence >= deletion(name).sequence && !is_gone)
         {
             last.extend(
-                queues
+                probe
+                    .ends
                     .iter()
                     .map(|(id, end)| ((name.clone(), *id), (*end, false))),
             );
         }
     }
     for (name, topic) in &scan.topics {
-        let kept = topic
-            .queues
-            .iter()
-            .filter(|(_, it)| it.position >= topic.deleted_before);
-        last.extend(kept.map(|(id, it)| {
-            (
-                (name.clone(), *id),
-                (it.offset.saturating_add(1), it.position >= start),
-            )
-        }));
+        for (id, runs) in &topic.queues {
+            let restored = queues.get(name).and_then(|it| it.get(id)?.numbering.end());
+            let expired = runs
+                .last()
+                .filter(|it| it.first.position >= deletion(name).before);
+            let end = restored
+                .map(|end| (end, true))
+                .or(expired.map(|it| (it.offsets.end, false)));
+            last.extend(end.map(|end| ((name.clone(), *id), end)));
+        }
     }
     // Names come from the store, and become paths. Padding looks expired only if the log starts after offset 0.
     let is_name = |name: &str| {
@@ -213,7 +320,9 @@ fn queue_ends(
     };
     last.retain(|(name, _), (end, has_messages)| {
         let can_pad = start > 0 && is_name(name) && name != timers::TOPIC;
-        *end > 0 && (*has_messages || can_pad) && topics.get(name).is_none_or(has_simple_queues)
+        *end > 0
+            && (*has_messages || can_pad)
+            && topics.table.get(name).is_none_or(has_simple_queues)
     });
     let padded = last
         .iter()
@@ -226,62 +335,4 @@ fn queue_ends(
             .collect(),
         padded,
     )
-}
-
-/// The second pass over a group's frames.
-pub(super) struct LogCopy<'a> {
-    group: &'a GroupPlan,
-    log: Splitter,
-    pending_timers: u64,
-    pub messages: u64,
-}
-
-impl<'a> LogCopy<'a> {
-    pub fn new(group: &'a GroupPlan) -> Self {
-        Self {
-            group,
-            log: Splitter::new(group.log.start),
-            pending_timers: 0,
-            messages: 0,
-        }
-    }
-
-    pub fn is_complete(&self) -> bool {
-        self.log.position() >= self.group.log.end
-    }
-
-    /// Appends the restored form of a frame's records to `output`.
-    pub fn add(&mut self, frame: &Frame, output: &mut Vec<u8>) -> Result<()> {
-        let group = self.group;
-        if frame.time <= group.since || self.is_complete() {
-            return Ok(());
-        }
-        extend(&mut self.log, frame)?;
-        while !self.is_complete()
-            && let Some((bytes, record)) = self.log.take(group.log.end).map_err(damaged)?
-        {
-            let at = output.len();
-            output.extend_from_slice(bytes);
-            let Some(record) = record.filter(Record::is_queued) else {
-                continue;
-            };
-            if record.topic == timers::TOPIC {
-                if group.timers.0.is_pending(&record, group.timers.1) {
-                    Record::renumber(&mut output[at..], self.pending_timers);
-                    self.pending_timers += 1;
-                } else {
-                    Record::hide(&mut output[at..]);
-                }
-            } else if group
-                .deleted_before
-                .get(&*record.topic)
-                .is_some_and(|end| record.log_offset < *end)
-            {
-                Record::hide(&mut output[at..]);
-            } else {
-                self.messages += u64::from(!is_system_topic(&record.topic, |_| false));
-            }
-        }
-        Ok(())
-    }
 }

@@ -1,6 +1,6 @@
 //! Verifies a recording up to a time, and produces the files of each group's store as of then.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use midships_backup::Result;
 use midships_backup::codec::Identities;
@@ -13,8 +13,10 @@ use midships_engine::task::Control;
 use serde::{Deserialize, Serialize};
 
 use super::format::{FORMAT, Origin, PRODUCT, SAMPLE, SKEW, Sample};
-use super::group::{GroupPlan, LogCopy};
+use super::group::GroupPlan;
+use super::log_copy::{Ledger, LogCopy};
 use super::scan::{Scan, damaged};
+use super::survey::Brokers;
 use super::tables::is_compacted;
 use crate::document;
 
@@ -54,6 +56,7 @@ pub struct Plan<'a> {
     identities: &'a Identities,
     /// The time of the last frame that is needed.
     horizon: i64,
+    point: Point,
 }
 
 /// A refusal names the nearest times that can be restored.
@@ -84,6 +87,33 @@ impl Recording {
             identities,
             release,
         })
+    }
+
+    /// Leaves out the windows that hold only what `helm test` has sent to the `target`, which waits for the restore.
+    pub async fn omit_tests_of(&mut self, target: &Brokers) {
+        let mut tests = BTreeSet::new();
+        for group in 0..target.groups.len() {
+            // The restore itself reports a broker that does not respond.
+            for member in target.members(group).await.iter().flatten() {
+                tests.extend(
+                    target
+                        .test_messages(member)
+                        .await
+                        .into_iter()
+                        .flatten()
+                        .flatten(),
+                );
+            }
+        }
+        self.timeline.chains.retain(|chain| {
+            let mut anchors = chain
+                .head
+                .cursors
+                .iter()
+                .filter(|it| !it.id.is_empty())
+                .peekable();
+            anchors.peek().is_none() || !anchors.all(|it| tests.contains(&it.id))
+        });
     }
 
     /// The end of the newest window, unless the brokers had lost their messages before it.
@@ -174,12 +204,18 @@ impl Recording {
         {
             control.log(&format!("WARNING: topic {name} is compacted, so it lacks the messages that had left the commit log"));
         }
+        for (number, group) in groups.iter().enumerate() {
+            for warning in &group.warnings {
+                control.log(&format!("WARNING: group {number}: {warning}"));
+            }
+        }
         Ok(Plan {
             groups,
             chain,
             base,
             identities: &self.identities,
             horizon,
+            point,
         })
     }
 }
@@ -279,8 +315,25 @@ impl Plan<'_> {
         control: &Control,
         write: &mut dyn FnMut(usize, &[u8]) -> Result<()>,
     ) -> Result<u64> {
+        Ok(self
+            .copy(control, write)?
+            .iter()
+            .map(|it| it.restored)
+            .sum())
+    }
+
+    /// The same, with what has become of each group's messages.
+    ///
+    /// # Errors
+    /// Also when a recorded message is neither restored, deleted nor expired.
+    pub fn copy(
+        &self,
+        control: &Control,
+        write: &mut dyn FnMut(usize, &[u8]) -> Result<()>,
+    ) -> Result<Vec<Ledger>> {
+        let copy = |group| LogCopy::new(group, self.point.time / 1_000);
         let (mut copies, mut output): (Vec<_>, _) =
-            (self.groups.iter().map(LogCopy::new).collect(), Vec::new());
+            (self.groups.iter().map(copy).collect(), Vec::new());
         self.chain.read_log(
             control,
             self.identities,
@@ -299,9 +352,6 @@ impl Plan<'_> {
                 }
             },
         )?;
-        if !copies.iter().all(LogCopy::is_complete) {
-            return Err(damaged("it has changed since it was verified"));
-        }
-        Ok(copies.iter().map(|copy| copy.messages).sum())
+        copies.into_iter().map(LogCopy::finish).collect()
     }
 }

@@ -9,8 +9,10 @@ use midships_client_rocketmq::system::is_system_topic;
 use midships_engine::step::Problem;
 
 use super::format::{GroupOrigin, Sample};
+use super::history::History;
 use super::pops::Pops;
-use super::tables::{OFFSETS, TOPICS, Tables};
+use super::runs::Topic;
+use super::tables::OFFSETS;
 use super::timers::{self, Timers};
 
 /// The most samples that wait for the log, which bounds the memory. Later ones are merged.
@@ -43,21 +45,6 @@ pub(super) fn extend(log: &mut Splitter, frame: &Frame) -> Result<()> {
     Ok(())
 }
 
-/// The last message of a queue.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Last {
-    pub position: u64,
-    pub offset: u64,
-}
-
-/// What the log has of one topic.
-#[derive(Debug, Default)]
-pub(super) struct Topic {
-    pub queues: BTreeMap<u32, Last>,
-    /// Its messages before this offset were deleted with an earlier topic of the same name. Recovery would queue them again.
-    pub deleted_before: u64,
-}
-
 #[derive(Debug, Default)]
 pub(super) struct Scan {
     /// Its `sample` moves forward.
@@ -67,13 +54,17 @@ pub(super) struct Scan {
     pub topics: BTreeMap<String, Topic>,
     pub timers: Timers,
     pub pops: Pops,
-    /// The last topic table, even if it is from after the cut.
-    pub last_topics: Tables,
+    pub history: History,
+    /// The number of messages before the cut, without those of system topics.
+    pub messages: u64,
+    /// That number at the start of each commit log file.
+    pub messages_before: BTreeMap<u64, u64>,
     /// The first sample, even if it is from after the cut.
     pub first_sample: Option<Sample>,
     pub is_cut: bool,
-    /// The `before` and the `end` of the base's sample.
-    pub base: (u64, u64),
+    /// The `end` of the base's sample.
+    pub base_end: u64,
+    has_reviewed_base: bool,
     log: Option<Splitter>,
     waiting: VecDeque<Sample>,
 }
@@ -82,7 +73,7 @@ impl Scan {
     pub fn of_base(origin: GroupOrigin) -> Self {
         Self {
             end: origin.start,
-            base: (origin.sample.before, origin.sample.end),
+            base_end: origin.sample.end,
             log: Some(Splitter::new(origin.start)),
             origin,
             ..Self::default()
@@ -112,9 +103,12 @@ impl Scan {
         });
         extend(&mut log, frame)?;
         while let Some((bytes, record)) = log.take(u64::MAX).map_err(damaged)? {
-            let Some(record) = record else { continue };
+            let Some(record) = record else {
+                self.messages_before.insert(log.position(), self.messages);
+                continue;
+            };
             // The base's tables refer to the messages before them, whatever the broker's clock says.
-            self.is_cut = record.stored > limit && record.log_offset >= self.base.1;
+            self.is_cut = record.stored > limit && record.log_offset >= self.base_end;
             if self.is_cut {
                 break;
             }
@@ -132,6 +126,8 @@ impl Scan {
         let is_system = is_system_topic(&record.topic, |_| false);
         if is_system {
             self.pops.note(record);
+        } else {
+            self.messages += 1;
         }
         if record.topic == timers::TOPIC {
             return self.timers.note(record);
@@ -140,50 +136,49 @@ impl Scan {
             self.topics
                 .insert(record.topic.to_string(), Topic::default());
         }
-        let Some(topic) = self.topics.get_mut(&*record.topic) else {
-            return;
-        };
-        let last = Last {
-            position: record.log_offset,
-            offset: record.offset,
-        };
-        let restarted = topic
-            .queues
-            .insert(record.queue, last)
-            .filter(|_| record.offset == 0);
-        let end_at_base = self
-            .origin
-            .ends
-            .get(&*record.topic)
-            .and_then(|ends| ends.get(&record.queue));
-        let is_gone =
-            record.log_offset < self.base.0 && end_at_base.is_some_and(|end| record.offset >= *end);
-        if let Some(deleted) = is_gone.then_some(last).or(restarted).filter(|_| !is_system) {
-            topic.deleted_before = topic.deleted_before.max(deleted.position + 1);
+        if let Some(topic) = self.topics.get_mut(&*record.topic) {
+            let trace = self.history.traces.get(&*record.topic);
+            topic.note(record, is_system, trace.and_then(|it| it.deleted_by));
         }
     }
 
+    /// Passes the base to the history, which may not have met its tables in a frame. It precedes every later sample.
+    pub fn review_base(&mut self) -> Result<()> {
+        if std::mem::replace(&mut self.has_reviewed_base, true) {
+            return Ok(());
+        }
+        let GroupOrigin { sample, ends, .. } = &mut self.origin;
+        if sample.file_size == 0 {
+            return Ok(());
+        }
+        self.history.review_base(sample, std::mem::take(ends))
+    }
+
     /// Takes a sample. Unless it is from before the cut, it only describes what was created just before.
-    pub fn add_sample(&mut self, time: i64, sample: Sample, is_before_cut: bool) -> Result<()> {
+    pub fn add_sample(&mut self, time: i64, mut sample: Sample, is_before_cut: bool) -> Result<()> {
+        if time <= self.origin.since {
+            return Ok(());
+        }
         if time <= self.origin.sampled {
-            if self.pops.count() > MANY_POPS && time > self.origin.since && sample.end <= self.end {
+            if self.pops.count() > MANY_POPS && sample.end <= self.end {
                 self.pops
                     .forget_revived(&sample.names[0], &sample.tables.offsets()?);
             }
+            self.history.review(&mut sample)?;
             return Ok(());
         }
+        self.review_base()?;
+        self.history.review(&mut sample)?;
         if self.origin.sample.file_size == 0 && self.first_sample.is_none() {
             self.first_sample = Some(sample.clone());
         }
-        self.last_topics.0.extend(
-            sample
-                .tables
-                .0
-                .get_key_value(TOPICS)
-                .map(|(name, text)| (name.clone(), text.clone())),
-        );
         if !is_before_cut {
             return Ok(());
+        }
+        // A former master's last messages may never arrive, and its samples must not hold up those of its successor.
+        while let Some(mut earlier) = self.waiting.pop_back_if(|it| it.end > sample.end) {
+            earlier.update(sample);
+            sample = earlier;
         }
         let is_full = self.waiting.len() >= MAX_WAITING;
         match self.waiting.back_mut() {

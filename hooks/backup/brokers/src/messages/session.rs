@@ -12,10 +12,12 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use super::anchor::Anchor;
-use super::format::{SKEW, Sample};
+use super::format::{Coverage, Ends, SKEW, Sample};
 use super::survey::{Brokers, Member, Site, unavailable};
-use super::tables::{TOPICS, Tables, is_compacted, queue_count};
+use super::tables::{TOPICS, Tables, is_compacted};
 use super::tap::{Source, Tap};
+use super::target::MAX_TEST_BYTES;
+use super::watch::{Interval, Watch};
 use crate::block_on;
 
 /// How long the taps may take to reach what the masters had at the start of a tick.
@@ -33,6 +35,17 @@ pub(super) struct Group {
     /// The anchors of earlier ticks that no master has confirmed yet.
     unverified: Mutex<Vec<Anchor>>,
     verified: Mutex<Option<Anchor>>,
+    /// The brokers that responded at the last tick.
+    members: Mutex<Vec<Member>>,
+    /// The master of the last sample.
+    sampled: Mutex<Option<Sampled>>,
+}
+
+struct Sampled {
+    address: String,
+    boot: u64,
+    /// Whether a tick has found no master since. On 5.x, a change of settings looks like a restart too.
+    was_down: bool,
 }
 
 pub(super) struct Session<'a> {
@@ -112,6 +125,8 @@ impl Session<'_> {
                     sample: Mutex::default(),
                     unverified: Mutex::default(),
                     verified: Mutex::default(),
+                    members: Mutex::default(),
+                    sampled: Mutex::default(),
                 });
                 groups.push(group.clone());
                 start(group);
@@ -130,6 +145,7 @@ impl Session<'_> {
                     locked(&groups[number].tap.link).source = None;
                     locked(&groups[number].unverified).clear();
                     *locked(&groups[number].sample) = None;
+                    *locked(&groups[number].tap.watch) = Watch::default();
                 }
                 _ => {}
             }
@@ -151,7 +167,9 @@ impl Session<'_> {
         {
             locked(&group.unverified).push(anchor.clone());
         }
-        let members = brokers.members(number).await;
+        let earlier = std::mem::take(&mut *locked(&group.members));
+        let members = brokers.members_since(number, &earlier).await;
+        *locked(&group.members) = members.iter().flatten().cloned().collect();
         let master = Member::master(&members, number);
         if let Ok(master) = master {
             if let Some(setting) = master.unsupported_setting() {
@@ -181,9 +199,16 @@ impl Session<'_> {
             self.start_copy(number, group, &members, master);
         }
         let offered = self.offer(number, group, &members, master.as_ref().ok().copied());
+        if let Some(sampled) = locked(&group.sampled).as_mut() {
+            sampled.was_down |= master.is_err();
+        }
         let master = master?;
-        let is_sampled =
-            self.writer.queue.has_room() && self.sample(brokers, number, group, master).await?;
+        let has_room = self.writer.queue.has_room();
+        if !has_room {
+            // Topics can change unseen meanwhile, so a restart no longer explains the next table.
+            *locked(&group.sampled) = None;
+        }
+        let is_sampled = has_room && self.sample(brokers, number, group, master).await?;
         offered.map(|()| is_sampled.then_some(master.log.end))
     }
 
@@ -197,26 +222,32 @@ impl Session<'_> {
         master: &Member,
     ) -> Result<Option<&'static str>> {
         const LOST: &str = "lacks messages that were recorded, after an asynchronous failover, a power loss or a lost volume";
-        if master.log.end < cursor.offset {
-            return Ok(Some(LOST));
-        }
-        let anchors = locked(&group.unverified).clone();
+        let (mut has_lost, anchors) = (
+            master.log.end < cursor.offset,
+            locked(&group.unverified).clone(),
+        );
         for anchor in anchors
             .iter()
             .filter(|it| it.position() >= Some(master.log.start))
         {
-            let is_held = anchor.is_held_by(&brokers.client, &master.address).await;
-            if !is_held.map_err(|error| unavailable(&master.address, &error))? {
-                return Ok(Some(LOST));
+            if !has_lost {
+                let is_held = anchor.is_held_by(&brokers.client, &master.address).await;
+                has_lost = !is_held.map_err(|error| unavailable(&master.address, &error))?;
             }
         }
         locked(&group.unverified).clear();
+        // A restore replaces the messages of `helm test`, and no others.
+        let had_only_tests = has_lost
+            && cursor.offset <= MAX_TEST_BYTES
+            && locked(&group.tap.watch).has_only_tests();
         let head = &self.writer.queue.state().head;
         let stored = i64::try_from(master.log.earliest)
             .unwrap_or(0)
             .saturating_mul(1_000);
-        let was_empty = cursor.id.is_empty() && head.logs()[number].since < head.through;
-        Ok((was_empty && (1..head.through - SKEW).contains(&stored)).then_some(RESTORED))
+        let was_unused =
+            (cursor.id.is_empty() || had_only_tests) && head.logs()[number].since < head.through;
+        let is_restored = was_unused && (1..head.through - SKEW).contains(&stored);
+        Ok(is_restored.then_some(RESTORED).or(has_lost.then_some(LOST)))
     }
 
     /// Sets the offset at which the copy of a log starts, unless it has started and is not scattered.
@@ -324,61 +355,63 @@ impl Session<'_> {
         master: &Member,
     ) -> Result<bool> {
         let tables = brokers.tables(master).await?;
-        let log = brokers.log(&master.address).await?;
-        if log.boot != master.log.boot {
-            return Ok(false);
-        }
-        let earlier = locked(&group.sample)
-            .as_ref()
-            .map(|(_, sample)| sample.tables.clone())
-            .unwrap_or_default();
+        let recorded = self.writer.queue.state().head.cursors[number].offset;
+        let (changes, is_behind) = match &*locked(&group.sample) {
+            Some((_, earlier)) => (
+                tables.changes_since(&earlier.tables),
+                recorded < earlier.end,
+            ),
+            None => (tables.clone(), true),
+        };
+        let interval = match &*locked(&group.sampled) {
+            Some(it)
+                if it.address == master.address && it.was_down && it.boot != master.log.boot =>
+            {
+                Interval::Restart
+            }
+            _ if is_behind => Interval::Behind,
+            Some(it) if it.address != master.address => Interval::Failover,
+            _ => Interval::Ordinary,
+        };
         let mut sample = Sample {
             start: master.log.start,
             before: master.log.end.saturating_sub(master.log.unindexed),
-            end: log.end,
             file_size: master.file_size(),
             version: master.version,
             names: ["brokerClusterName", "brokerName"].map(|key| master.setting(key).to_owned()),
-            tables: tables.changes_since(&earlier),
+            tables: changes,
             ..Sample::default()
         };
+        let read = async |ends: &mut Ends| brokers.read_ends(&master.address, ends).await;
+        let findings = Watch::probe(&group.tap.watch, interval, read, &tables, &mut sample).await?;
+        let log = brokers
+            .log(&master.address, master.version, Some(&master.log))
+            .await?;
+        if log.boot != master.log.boot {
+            return Ok(false);
+        }
+        sample.end = log.end;
         if sample.tables.0.contains_key(TOPICS) {
-            let deleted = self
-                .review_topics(brokers, master, &earlier, &tables)
-                .await?;
-            sample.deleted = deleted
-                .into_iter()
-                .map(|topic| (topic, sample.before))
-                .collect();
+            self.report_compaction(&tables)?;
         }
         let Some(time) = sample.push(&mut self.writer.queue.state(), number) else {
             return Ok(false);
         };
+        locked(&group.tap.watch).accept(findings);
         sample.deleted.clear();
+        sample.probes.clear();
+        sample.coverage = Coverage::Unknown;
+        *locked(&group.sampled) = Some(Sampled {
+            address: master.address.clone(),
+            boot: log.boot,
+            was_down: false,
+        });
         *locked(&group.sample) = Some((time, Sample { tables, ..sample }));
         Ok(true)
     }
 
-    /// Returns the topics that were deleted. A new master may merely not know a topic yet, but it then still has its queues.
-    async fn review_topics(
-        &self,
-        brokers: &Brokers,
-        master: &Member,
-        earlier: &Tables,
-        tables: &Tables,
-    ) -> Result<Vec<String>> {
-        let (topics, mut deleted) = (tables.topics()?, Vec::new());
-        for (name, topic) in earlier
-            .topics()?
-            .into_iter()
-            .filter(|(name, _)| !topics.contains_key(name))
-        {
-            let mut messages = 0;
-            for queue in 0..queue_count(&topic) {
-                messages += brokers.queue_end(&master.address, &name, queue).await?;
-            }
-            deleted.extend((messages == 0).then_some(name));
-        }
+    fn report_compaction(&self, tables: &Tables) -> Result<()> {
+        let topics = tables.topics()?;
         let compacted = topics.iter().find(|(_, topic)| is_compacted(topic));
         let why = "it is compacted, and the recording has only its messages that are still in the commit log";
         let outcome = compacted.map_or(Ok(()), |(name, _)| {
@@ -389,6 +422,6 @@ impl Session<'_> {
             ))
         });
         self.writer.reporter.outcome("topics", &outcome);
-        Ok(deleted)
+        Ok(())
     }
 }

@@ -1,20 +1,25 @@
 //! Asks the brokers for their roles and logs, and decides which of them a recorder may follow.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures::future::join_all;
+use futures::{TryStreamExt, stream};
 use midships_backup::Result;
 use midships_backup::continuous::now;
 use midships_client_rocketmq::commit_log::CommitLog;
-use midships_client_rocketmq::{
-    Answer, CallError, Client, MessageReply, MessageRequest, ProductVersion, Reply, Request,
-};
+use midships_client_rocketmq::{Answer, CallError, Client, ProductVersion, Reply, Request};
 use midships_engine::step::Problem;
 use midships_model::rocketmq::recording::is_recordable;
 use midships_operations_rocketmq::view::{BrokerSettings, ID_SETTING};
 
-use super::tables::Tables;
+use super::format::Ends;
+use super::tables::{RETENTION, Tables};
+
+/// How many queues are read concurrently.
+const AT_ONCE: usize = 16;
+/// The bytes per second that are spent on finding the start of a log, which transfers its oldest message.
+const START_BUDGET: u64 = 32 << 10;
 
 /// Where a recorder finds the brokers. It asks at each tick, so that it follows scaling and new credentials.
 pub trait Site: Sync {
@@ -52,6 +57,8 @@ pub struct Member {
     /// The extent of its commit log.
     pub log: CommitLog,
     pub(super) settings: BTreeMap<String, String>,
+    /// Until when the start of its log is reused.
+    start_expires: Option<Instant>,
 }
 
 pub(super) fn unavailable(address: &str, error: &CallError) -> Problem {
@@ -60,6 +67,12 @@ pub(super) fn unavailable(address: &str, error: &CallError) -> Problem {
         error.after_address(address),
         "check that the broker is ready",
     )
+}
+
+pub(super) fn hours(text: &str) -> Option<Duration> {
+    Some(Duration::from_secs(
+        text.parse::<u64>().ok()?.saturating_mul(3_600),
+    ))
 }
 
 impl Brokers {
@@ -76,7 +89,17 @@ impl Brokers {
             .map_err(|error| unavailable(address, &error))
     }
 
-    pub(super) async fn log(&self, address: &str) -> Result<CommitLog> {
+    /// The start of a `recent` report may be reused. On 5.x, the runtime information walks the whole timer wheel, so it is avoided.
+    pub(super) async fn log(
+        &self,
+        address: &str,
+        version: ProductVersion,
+        recent: Option<&CommitLog>,
+    ) -> Result<CommitLog> {
+        if version >= ProductVersion::FIRST_OF_FIVE {
+            let log = self.client.log_extent(address, recent).await;
+            return log.map_err(|error| unavailable(address, &error));
+        }
         let log = match self.call(address, Request::RuntimeInformation).await?.reply {
             Reply::Runtime(table) => CommitLog::of(&table),
             _ => None,
@@ -90,26 +113,44 @@ impl Brokers {
         })
     }
 
-    async fn member(&self, address: &str) -> Result<Member> {
+    async fn member(&self, address: &str, earlier: &[Member]) -> Result<Member> {
         let Answer { version, reply } = self.call(address, Request::BrokerConfiguration).await?;
         let settings = match reply {
             Reply::Configuration(settings) => settings,
             _ => BTreeMap::new(),
         };
+        let recent = earlier
+            .iter()
+            .find(|it| it.address == address && it.start_expires > Some(Instant::now()));
+        let log = self.log(address, version, recent.map(|it| &it.log)).await?;
+        let start_expires = match log.transferred {
+            0 => recent.and_then(|it| it.start_expires),
+            bytes => Some(Instant::now() + Duration::from_secs(bytes / START_BUDGET)),
+        };
         Ok(Member {
             address: address.to_owned(),
             version,
-            log: self.log(address).await?,
+            log,
             settings,
+            start_expires,
         })
     }
 
     /// Each broker of a group, or why it did not respond.
     pub async fn members(&self, group: usize) -> Vec<Result<Member>> {
+        self.members_since(group, &[]).await
+    }
+
+    /// The same, with less work for the brokers that have responded `earlier`.
+    pub(super) async fn members_since(
+        &self,
+        group: usize,
+        earlier: &[Member],
+    ) -> Vec<Result<Member>> {
         join_all(
             self.groups[group]
                 .iter()
-                .map(|address| self.member(address)),
+                .map(|address| self.member(address, earlier)),
         )
         .await
     }
@@ -123,31 +164,37 @@ impl Brokers {
             &self.client,
             &master.address,
             master.version,
-            master.setting("timerWheelEnable") == "true",
+            &master.settings,
         )
         .await;
         tables.map_err(|error| unavailable(&master.address, &error))
     }
 
-    /// The offset of a queue's next message.
+    /// The offset of a queue's next message. For a static topic, `queue` is the physical ID.
     ///
     /// # Errors
     /// When the broker does not respond.
     pub async fn queue_end(&self, address: &str, topic: &str, queue: u32) -> Result<u64> {
-        let request = MessageRequest::Bound {
-            topic: topic.to_owned(),
-            queue,
-            is_end: true,
-        };
-        match self.client.call_for_messages(address, &request).await {
-            Ok(MessageReply::Offset(offset)) => Ok(offset),
-            Ok(_) => Err(Problem::new(
-                address,
-                "it did not report a queue's end",
-                "check that it is a broker",
-            )),
-            Err(error) => Err(unavailable(address, &error)),
-        }
+        let end = self
+            .client
+            .stored_bound(address, (topic, queue), true)
+            .await;
+        end.map_err(|error| unavailable(address, &error))
+    }
+
+    /// Sets each entry to the end of its queue.
+    pub(super) async fn read_ends(&self, address: &str, ends: &mut Ends) -> Result<()> {
+        let queues = ends.iter_mut().flat_map(|(topic, queues)| {
+            queues
+                .iter_mut()
+                .map(move |(id, end)| Ok((topic, *id, end)))
+        });
+        stream::iter(queues)
+            .try_for_each_concurrent(AT_ONCE, |(topic, id, end)| async move {
+                *end = self.queue_end(address, topic, id).await?;
+                Ok(())
+            })
+            .await
     }
 }
 
@@ -194,6 +241,12 @@ impl Member {
             .unwrap_or(0)
     }
 
+    /// How long it keeps a commit log file.
+    #[must_use]
+    pub fn retention(&self) -> Option<Duration> {
+        hours(self.setting(RETENTION))
+    }
+
     /// A setting with which its commit log is not all of its messages and their progress, as `KEY=VALUE`.
     #[must_use]
     pub fn unsupported_setting(&self) -> Option<String> {
@@ -220,8 +273,7 @@ impl Member {
 
     /// Whether it has every message of its master that has not expired. Brokers delete expired files independently of each other.
     pub(super) fn is_whole(&self, master: &Self) -> bool {
-        let hours = self.setting("fileReservedTime").parse().unwrap_or(u64::MAX);
-        let retention = Duration::from_secs(hours.saturating_mul(3_600));
+        let retention = self.retention().unwrap_or(Duration::MAX);
         self.log
             .retained_start(retention, now().unsigned_abs() / 1_000)
             <= master.log.start

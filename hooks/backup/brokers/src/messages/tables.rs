@@ -16,6 +16,13 @@ const DELAYS: &str = "delayOffset.json";
 const MODES: &str = "messageRequestMode.json";
 /// Not a file: a [`TimerProgress`].
 pub(super) const TIMERS: &str = "timers";
+/// Not a file: the values of [`MEANINGFUL`] and [`RETENTION`]. Recordings of 0.5.0 lack it.
+pub(super) const SETTINGS: &str = "settings";
+/// The settings without which a broker delivers a stored message at another time, or never.
+pub(super) const MEANINGFUL: [&str; 2] = [DELAY_LEVELS, TIMER_WHEEL];
+pub(super) const DELAY_LEVELS: &str = "messageDelayLevel";
+pub(super) const TIMER_WHEEL: &str = "timerWheelEnable";
+pub(super) const RETENTION: &str = "fileReservedTime";
 
 /// The request code of each table. Topics come last, so that they include those that the offsets name.
 const REQUESTS: [(&str, i32); 6] = [
@@ -67,12 +74,14 @@ impl Tables {
         client: &Client,
         address: &str,
         version: ProductVersion,
-        has_timers: bool,
+        settings: &BTreeMap<String, String>,
     ) -> std::result::Result<Self, CallError> {
-        let mut tables = BTreeMap::new();
+        let keys = MEANINGFUL.into_iter().chain([RETENTION]);
+        let recorded: BTreeMap<_, _> = keys.filter_map(|key| settings.get_key_value(key)).collect();
+        let mut tables = BTreeMap::from([(SETTINGS.to_owned(), json!(recorded).to_string())]);
         for (name, code) in REQUESTS {
             let exists = match name {
-                TIMERS => has_timers,
+                TIMERS => settings.get(TIMER_WHEEL).is_some_and(|it| it == "true"),
                 MODES => version >= ProductVersion::FIRST_OF_FIVE,
                 _ => true,
             };
@@ -138,6 +147,24 @@ impl Tables {
     pub(super) fn timer_progress(&self) -> Result<TimerProgress> {
         let progress = Option::<TimerProgress>::deserialize(self.json(TIMERS)?);
         Ok(progress.map_err(|_| invalid(TIMERS))?.unwrap_or_default())
+    }
+
+    /// The recorded settings. Only a broker with a timer wheel reports its progress, which older recordings have too.
+    pub(super) fn settings(&self) -> Result<BTreeMap<String, String>> {
+        let settings = Option::<BTreeMap<_, _>>::deserialize(self.json(SETTINGS)?);
+        let mut settings = settings.map_err(|_| invalid(SETTINGS))?.unwrap_or_default();
+        if self.0.contains_key(TIMERS) {
+            settings
+                .entry(TIMER_WHEEL.to_owned())
+                .or_insert_with(|| "true".to_owned());
+        }
+        Ok(settings)
+    }
+
+    /// The next offset to deliver of each delay level.
+    pub(super) fn delay_progress(&self) -> Result<BTreeMap<u32, u64>> {
+        let table = Option::deserialize(&self.json(DELAYS)?["offsetTable"]);
+        Ok(table.map_err(|_| invalid(DELAYS))?.unwrap_or_default())
     }
 
     /// The files that a restore does not change.

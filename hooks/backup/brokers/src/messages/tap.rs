@@ -12,6 +12,7 @@ use midships_client_rocketmq::commit_log::{Record, Splitter};
 use midships_client_rocketmq::follower::Follower;
 
 use super::anchor::Anchor;
+use super::watch::Watch;
 
 const POLL: Duration = Duration::from_millis(50);
 /// Collects small messages into one frame.
@@ -44,6 +45,7 @@ pub(super) struct Link {
 pub(super) struct Tap {
     group: usize,
     pub link: Mutex<Link>,
+    pub watch: Mutex<Watch>,
 }
 
 /// The place in the chain at which a connection appends.
@@ -58,6 +60,7 @@ impl Tap {
         Self {
             group,
             link: Mutex::default(),
+            watch: Mutex::default(),
         }
     }
 
@@ -138,12 +141,15 @@ impl Tap {
             if count > 0 && expected.is_none() {
                 locked(&self.link).failure = None;
             }
+            let mut watch = locked(&self.watch);
             while let Some((bytes, record)) = log.take(limit)? {
-                last = record
-                    .map(|_| batch.len()..batch.len() + bytes.len())
-                    .or(last);
+                if let Some(record) = record {
+                    watch.note(&record);
+                    last = Some(batch.len()..batch.len() + bytes.len());
+                }
                 batch.extend_from_slice(bytes);
             }
+            drop(watch);
             let anchor =
                 last.and_then(|range| Record::parse(&batch[range]).as_ref().map(Anchor::of));
             if !self.append(&mut queue.state(), &mut place, &batch, anchor) {

@@ -1,6 +1,9 @@
 //! Restores generated histories, and compares what crash recovery would queue with what the broker had.
 
+mod incidents;
+
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use midships_backup::Result;
 use midships_backup::continuous::Frame;
@@ -8,9 +11,11 @@ use midships_client_rocketmq::commit_log::Splitter;
 use serde_json::{Value, json};
 
 use super::format::{GroupOrigin, Origin, SAMPLE, Sample};
-use super::group::{GroupPlan, LogCopy};
+use super::group::GroupPlan;
+use super::log_copy::{Ledger, LogCopy};
 use super::plan::{Point, Reader};
-use super::tables::{OFFSETS, TIMERS, TOPICS, Tables};
+use super::survey::Member;
+use super::tables::{OFFSETS, SETTINGS, TIMERS, TOPICS, Tables};
 use super::timers;
 
 const FILE_SIZE: u64 = 1 << 10;
@@ -33,6 +38,18 @@ impl Broker {
     fn store(
         &mut self,
         second: i64,
+        (topic, queue): (&str, u32),
+        body: &str,
+        properties: &[(&str, &str)],
+    ) {
+        self.store_at(second * 1_000, (topic, queue), body, properties);
+        self.topics
+            .insert(topic.to_owned(), json!({"readQueueNums": 2}));
+    }
+
+    fn store_at(
+        &mut self,
+        time: i64,
         (topic, queue): (&str, u32),
         body: &str,
         properties: &[(&str, &str)],
@@ -67,7 +84,7 @@ impl Broker {
                 &offset.to_be_bytes(),
                 &position.to_be_bytes(),
                 &[0; 20],
-                &(second * 1_000).to_be_bytes(),
+                &time.to_be_bytes(),
                 &[0; 20],
                 &size(body.len()),
                 body.as_bytes(),
@@ -78,8 +95,6 @@ impl Broker {
             ]
             .concat(),
         );
-        self.topics
-            .insert(topic.to_owned(), json!({"readQueueNums": 2}));
     }
 
     fn sample(&mut self) -> Sample {
@@ -100,6 +115,11 @@ impl Broker {
 
     /// Appends the frames of a tick, cut at arbitrary bytes.
     fn record(&mut self, group: u32, second: i64, frames: &mut Frames) {
+        let sample = self.sample();
+        self.record_sample(&sample, group, second, frames);
+    }
+
+    fn record_sample(&mut self, sample: &Sample, group: u32, second: i64, frames: &mut Frames) {
         let mut push = |shard, offset, bytes: &[u8]| {
             let time = frames
                 .last()
@@ -107,7 +127,7 @@ impl Broker {
                 .max(second * 1_000_000);
             frames.push((shard, time, offset, bytes.to_vec()));
         };
-        let sample = serde_json::to_vec(&self.sample()).unwrap();
+        let sample = serde_json::to_vec(sample).unwrap();
         push(SAMPLE | group, sample.len() as u64 - 9, &sample[..9]);
         push(SAMPLE | group, 0, &sample[9..]);
         for piece in self.log[self.recorded..].chunks(150) {
@@ -132,6 +152,15 @@ fn origin(start: u64, ends: BTreeMap<String, BTreeMap<u32, u64>>) -> Origin {
 
 /// The plan of each group, and what a broker would queue from its log.
 fn restore(origin: Origin, frames: &Frames, second: i64) -> Result<Vec<(GroupPlan, Queues)>> {
+    let groups = restore_with_ledgers(origin, frames, second)?.into_iter();
+    Ok(groups.map(|(plan, queues, _)| (plan, queues)).collect())
+}
+
+fn restore_with_ledgers(
+    origin: Origin,
+    frames: &Frames,
+    second: i64,
+) -> Result<Vec<(GroupPlan, Queues, Ledger)>> {
     let frames = || {
         frames.iter().map(|(shard, time, offset, bytes)| Frame {
             shard: *shard,
@@ -150,11 +179,11 @@ fn restore(origin: Origin, frames: &Frames, second: i64) -> Result<Vec<(GroupPla
     frames().try_for_each(|frame| reader.add(&frame))?;
     let mut groups = Vec::new();
     for (number, plan) in (0..).zip(reader.finish()?) {
-        let (mut copy, mut bytes) = (LogCopy::new(&plan), Vec::new());
+        let (mut copy, mut bytes) = (LogCopy::new(&plan, second * 1_000), Vec::new());
         frames()
             .filter(|frame| frame.shard == number)
             .try_for_each(|frame| copy.add(&frame, &mut bytes))?;
-        assert!(copy.is_complete());
+        let ledger = copy.finish()?;
         let (mut log, mut queues) = (Splitter::new(plan.log.start), Queues::new());
         log.push(&bytes);
         while let Some((_, record)) = log.take(u64::MAX).unwrap() {
@@ -167,7 +196,7 @@ fn restore(origin: Origin, frames: &Frames, second: i64) -> Result<Vec<(GroupPla
                     .push((record.offset, record.body.to_vec()));
             }
         }
-        groups.push((plan, queues));
+        groups.push((plan, queues, ledger));
     }
     Ok(groups)
 }
@@ -282,6 +311,108 @@ fn a_queue_whose_messages_have_expired_keeps_its_end() {
     assert_eq!(
         offsets(&plan),
         r#"{"offsetTable":{"idle@a":{0:3},"idle@b":{0:3}}}"#
+    );
+}
+
+#[test]
+fn a_base_that_starts_within_a_file_restores_from_the_next_one() {
+    let (mut broker, mut frames) = (Broker::default(), Frames::new());
+    broker.store(1, ("orders", 0), "body", &[]);
+    let mark = broker.log.len() as u64;
+    (0..29).for_each(|_| broker.store(1, ("orders", 0), "body", &[]));
+    broker.record(0, 1, &mut frames);
+    let (plan, queues, ledger) = restore_with_ledgers(origin(mark, BTreeMap::new()), &frames, 1)
+        .unwrap()
+        .remove(0);
+    let queue = ("orders".to_owned(), 0);
+    assert_eq!(plan.log.start, FILE_SIZE);
+    assert_eq!(queues[&queue], broker.queues[&queue][10..]);
+    assert_eq!((ledger.expired, ledger.restored), (9, 20));
+}
+
+#[test]
+fn files_keep_their_age_unless_that_would_expire_a_message_that_is_still_needed() {
+    const HOUR: i64 = 3_600;
+    let (mut broker, mut frames) = (Broker::default(), Frames::new());
+    for hour in [1, 2, 3, 60] {
+        (0..10).for_each(|_| broker.store(hour * HOUR, ("orders", 0), "body", &[]));
+    }
+    broker.tables.0.insert(
+        OFFSETS.to_owned(),
+        r#"{"offsetTable":{"orders@a":{0:15},"orders@b":{0:40}}}"#.to_owned(),
+    );
+    broker.record(0, 70 * HOUR, &mut frames);
+    let (_, _, ledger) = restore_with_ledgers(origin(0, BTreeMap::new()), &frames, 70 * HOUR)
+        .unwrap()
+        .remove(0);
+    let hours = |retention| {
+        Vec::from_iter(
+            ledger
+                .ages(Duration::from_hours(retention))
+                .map(|(_, age)| age.as_secs() / 3_600),
+        )
+    };
+    assert_eq!(hours(200), [69, 68, 67, 10]);
+    assert_eq!(hours(72), [69, 48, 48, 10]);
+    assert_eq!(hours(1), [69, 0, 0, 0]);
+}
+
+#[test]
+fn a_target_needs_the_recorded_delay_levels_and_timer_wheel() {
+    let (mut broker, mut frames) = (Broker::default(), Frames::new());
+    broker.store(1, ("orders", 0), "body", &[]);
+    let recorded = json!({"messageDelayLevel": "24h 1m", "timerWheelEnable": "true"});
+    broker
+        .tables
+        .0
+        .insert(SETTINGS.to_owned(), recorded.to_string());
+    broker.record(0, 1, &mut frames);
+    let (plan, _) = restore(origin(0, BTreeMap::new()), &frames, 1)
+        .unwrap()
+        .remove(0);
+    for (levels, wheel, refused) in [
+        ("24h  1m", "true", None),
+        (
+            "1s 5s",
+            "true",
+            Some("brokers.configuration.messageDelayLevel"),
+        ),
+        (
+            "24h 1m",
+            "false",
+            Some("brokers.configuration.timerWheelEnable"),
+        ),
+    ] {
+        let mut member = Member::default();
+        member.settings = [("messageDelayLevel", levels), ("timerWheelEnable", wheel)]
+            .map(|(key, value)| (key.to_owned(), value.to_owned()))
+            .into();
+        assert_eq!(
+            plan.require_settings(&member)
+                .err()
+                .map(|it| it.object)
+                .as_deref(),
+            refused
+        );
+    }
+}
+
+#[test]
+fn a_topic_that_was_closed_to_sends_is_reported() {
+    let (mut broker, mut frames) = (Broker::default(), Frames::new());
+    broker.store(1, ("orders", 0), "body", &[]);
+    broker.topics.extend([
+        ("moving".to_owned(), json!({"perm": 4})),
+        ("open".to_owned(), json!({"perm": 6})),
+    ]);
+    broker.record(0, 1, &mut frames);
+    let (plan, _) = restore(origin(0, BTreeMap::new()), &frames, 1)
+        .unwrap()
+        .remove(0);
+    assert!(
+        matches!(&plan.warnings[..], [only] if only.contains("topic moving was closed")),
+        "{:?}",
+        plan.warnings
     );
 }
 

@@ -38,6 +38,11 @@ fn key(record: &Record) -> Option<u64> {
     (!id.is_empty()).then(|| hasher.finish())
 }
 
+/// When a record of [`TOPIC`] is due, in Unix milliseconds.
+pub(super) fn due(record: &Record) -> i64 {
+    record.property("TIMER_OUT_MS").parse().unwrap_or(i64::MAX)
+}
+
 impl Timers {
     /// Notes a record of [`TOPIC`]. A distant timer is stored again every few days, and a recall cancels both itself and its message.
     pub fn note(&mut self, record: &Record) {
@@ -50,8 +55,7 @@ impl Timers {
 
     /// Whether a record of [`TOPIC`] has yet to be delivered. The timers of pop consumers are replaced by offsets.
     pub fn is_pending(&self, record: &Record, progress: TimerProgress) -> bool {
-        let due = record.property("TIMER_OUT_MS").parse().unwrap_or(i64::MAX);
-        let is_delivered = record.offset < progress.offset && due < progress.time;
+        let is_delivered = record.offset < progress.offset && due(record) < progress.time;
         let is_obsolete = || {
             key(record)
                 .and_then(|key| self.obsolete_before.get(&key))

@@ -97,8 +97,8 @@ pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<Loss<'a>> {
             if earlier.ends_without(group) || later.iter().any(|it| it.has_scaled(group)) {
                 // A scale-in has drained it.
                 whole = whole.saturating_sub(had);
-            } else if later.iter().all(|it| it.log_end(group).is_some()) {
-                parts.push((Part::Group(group), had, newest.log_end(group).unwrap_or(0)));
+            } else if let Some(left) = newest.log_end(group) {
+                parts.push((Part::Group(group), had, left));
             }
         }
         parts.insert(0, (Part::Whole, whole, newest.head.keys));

@@ -141,6 +141,13 @@ fn each_group_keeps_its_own_last_good_window() {
 }
 
 #[test]
+fn a_reinstall_with_fewer_groups_does_not_hide_a_lost_one() {
+    let release = Release::new().groups(&[900, 200]).groups(&[900]);
+    let (refusal, _) = release.groups(&[900, 0]).verdict();
+    assert!(refusal.contains("group 1"), "{refusal}");
+}
+
+#[test]
 fn scaling_and_a_failover_are_no_loss() {
     let start = || Release::new().groups(&[100, 900]);
     start().groups(&[99, 890]).assert_accepted();

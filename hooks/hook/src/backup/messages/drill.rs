@@ -2,25 +2,32 @@
 
 use std::fs::{self, File};
 use std::net::TcpListener;
+use std::ops::Range;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use indicatif::HumanBytes;
 use midships_backup::codec::Identities;
 use midships_backup::store::Store;
-use midships_backup_brokers::messages::{Brokers, GroupPlan, Point, Recording, Site, Tables};
+use midships_backup_brokers::messages::{
+    Brokers, GroupPlan, Ledger, Plan, Point, Recording, Site, Tables,
+};
 use midships_backup_redis::continuous::point::Moment;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use super::fill::{self, Fill, Target};
 use super::site::Plain;
-use crate::families::rocketmq::store::volume::Place;
+use crate::backup::storage;
+use crate::families::rocketmq::store::volume::{self, Place};
 
 /// Starts the broker of the Job's image, with the chart's script.
 const START: &str = r#". /scripts/java.sh; become org.apache.rocketmq.broker.BrokerStartup "$@""#;
 const POLL: Duration = Duration::from_millis(250);
+/// The ephemeral storage that the hook program and the broker's logs take.
+const OVERHEAD: u64 = 128 << 20;
 
 fn local(path: &Path) -> impl Fn(std::io::Error) -> Problem {
     move |error| {
@@ -32,13 +39,53 @@ fn local(path: &Path) -> impl Fn(std::io::Error) -> Problem {
     }
 }
 
-/// Writes `group-N/store` for each group, and returns them with a summary.
+fn home(directory: &Path, number: usize) -> PathBuf {
+    directory.join(format!("group-{number}"))
+}
+
+/// Writes `group-N/store` for some `groups`. Returns a summary and the ledgers of all.
 fn write(
     control: &Control,
-    recording: &Recording,
-    point: Point,
+    (plan, point): (&Plan<'_>, Point),
+    groups: Range<usize>,
     directory: &Path,
-) -> Result<(Vec<(PathBuf, GroupPlan)>, String), Problem> {
+) -> Result<(String, Vec<Ledger>), Problem> {
+    let runtime = fill::runtime()?;
+    let target = |number| Target {
+        places: Vec::from_iter(
+            groups
+                .contains(&number)
+                .then(|| Place::Directory(home(directory, number))),
+        ),
+        tables: Tables::default(),
+        retention: None,
+    };
+    let fill = Fill {
+        control,
+        runtime: &runtime,
+        plan,
+        targets: &(0..plan.groups.len()).map(target).collect::<Vec<_>>(),
+        point,
+    };
+    let (summary, ledgers) = fill.run()?;
+    for number in groups {
+        let (home, size) = (home(directory, number), plan.groups[number].file_size);
+        runtime.block_on(
+            Place::Directory(home.clone()).run(&["offer", &fill.stage(), &size.to_string()], &[]),
+        )?;
+        fs::rename(home.join("replacement"), home.join("store")).map_err(local(&home))?;
+    }
+    Ok((format!("the data of {}: {summary}", point.time()), ledgers))
+}
+
+pub fn download(
+    control: &Control,
+    (store, identities): (Store, Identities),
+    moment: &Moment,
+    directory: &Path,
+) -> Result<String, Problem> {
+    let recording = Recording::read(control, store, identities, fill::latest_time(moment), "")?;
+    let point = fill::resolve(control, &recording, moment)?;
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     if let Some(store) = entries
         .filter(|entry| entry.file_name().to_string_lossy().starts_with("group-"))
@@ -51,52 +98,40 @@ fn write(
             "use that store, or choose another directory with --to",
         ));
     }
-    let (plan, runtime) = (recording.verify(control, point)?, fill::runtime()?);
-    let homes: Vec<_> = (0..plan.groups.len())
-        .map(|number| directory.join(format!("group-{number}")))
-        .collect();
-    let targets: Vec<_> = homes
-        .iter()
-        .map(|home| Target {
-            places: vec![Place::Directory(home.clone())],
-            tables: Tables::default(),
-        })
-        .collect();
-    let fill = Fill {
-        control,
-        runtime: &runtime,
-        plan: &plan,
-        targets: &targets,
-        point,
-    };
-    let summary = fill.run()?;
-    for (home, group) in homes.iter().zip(&plan.groups) {
-        runtime.block_on(
-            Place::Directory(home.clone())
-                .run(&["offer", &fill.stage(), &group.file_size.to_string()], &[]),
-        )?;
-        fs::rename(home.join("replacement"), home.join("store")).map_err(local(home))?;
+    let plan = recording.verify(control, point)?;
+    let (summary, _) = write(control, (&plan, point), 0..plan.groups.len(), directory)?;
+    for (number, group) in plan.groups.iter().enumerate() {
+        for (key, value) in group.required_settings() {
+            control.log(&format!(
+                "group {number}: start its broker with {key}={value}"
+            ));
+        }
     }
-    Ok((
-        homes.into_iter().zip(plan.groups).collect(),
-        format!("the data of {}: {summary}", point.time()),
-    ))
+    Ok(format!("saved {summary}, in {}", directory.display()))
 }
 
-pub fn download(
-    control: &Control,
-    (store, identities): (Store, Identities),
-    moment: &Moment,
-    directory: &Path,
-) -> Result<String, Problem> {
-    let recording = Recording::read(control, store, identities, fill::latest_time(moment), "")?;
-    let (_, summary) = write(
-        control,
-        &recording,
-        fill::resolve(control, &recording, moment)?,
-        directory,
-    )?;
-    Ok(format!("saved {summary}, in {}", directory.display()))
+/// Divides the groups, which need these `sizes`, into as few batches as fit in `room`. Each batch reads the recording again.
+fn batches(sizes: &[u64], room: u64) -> Result<Vec<Range<usize>>, Problem> {
+    let mut batches: Vec<Range<usize>> = Vec::new();
+    for (number, size) in sizes.iter().copied().enumerate() {
+        if size > room {
+            return Err(Problem::new(
+                "the drill's disk",
+                format!(
+                    "it has room for {}, but broker group {number} needs {}",
+                    HumanBytes(room),
+                    HumanBytes(size)
+                ),
+                "run the drill where more disk is free: raise the ephemeral-storage limit in brokers.resources, or use `backup drill --store` \
+                 on another machine",
+            ));
+        }
+        match batches.last_mut() {
+            Some(last) if sizes[last.start..=number].iter().sum::<u64>() <= room => last.end += 1,
+            _ => batches.push(number..number + 1),
+        }
+    }
+    Ok(batches)
 }
 
 /// Restores the end of the newest window in `scratch`. `program` starts a broker with `-c FILE`.
@@ -107,32 +142,36 @@ pub fn run(
     program: Option<&Path>,
 ) -> Result<String, Problem> {
     let recording = Recording::read(control, store, identities, i64::MIN, "")?;
-    let directory = Scratch(scratch.join(format!("midships-drill-{}", std::process::id())));
-    let (groups, summary) = write(
-        control,
-        &recording,
-        recording.end_of(control, None)?,
-        &directory.0,
-    )?;
-    if groups.iter().all(|(_, plan)| plan.log.is_empty()) {
+    let point = recording.end_of(control, None)?;
+    let plan = recording.verify(control, point)?;
+    if plan.groups.iter().all(|group| group.log.is_empty()) {
         return Err(Problem::new(
             "the recording",
             "its newest window has no messages, so a drill would prove nothing",
             "run the drill when `backup list` shows a window that includes messages; `doctor` shows whether the recorder is behind",
         ));
     }
-    for (number, (home, plan)) in groups.iter().enumerate() {
-        control.begin(
-            &format!("starting a broker on the store of group {number}"),
-            0,
-        );
-        compare(
-            control,
-            &mut Broker::start(home, plan, program).map_err(local(home))?,
-            plan,
-        )?;
+    let directory = Scratch(scratch.join(format!("midships-drill-{}", std::process::id())));
+    // The kubelet evicts pods when the node's disk is 90% full, or when a pod exceeds its limit.
+    let disk =
+        fill::runtime()?.block_on(Place::Directory(directory.0.clone()).run(&["volume"], &[]))?;
+    let limit = storage::ephemeral_limit().map_or(u64::MAX, |bytes| bytes.saturating_sub(OVERHEAD));
+    let sizes: Vec<_> = plan.groups.iter().map(fill::room_for).collect();
+    let mut served = String::new();
+    for batch in batches(&sizes, volume::parse(&disk).room.min(limit))? {
+        let (summary, ledgers) = write(control, (&plan, point), batch.clone(), &directory.0)?;
+        for number in batch {
+            control.begin(
+                &format!("starting a broker on the store of group {number}"),
+                0,
+            );
+            let (home, group) = (Scratch(home(&directory.0, number)), &plan.groups[number]);
+            let mut broker = Broker::start(&home.0, group, program).map_err(local(&home.0))?;
+            compare(control, &mut broker, group, &ledgers[number])?;
+        }
+        served = summary;
     }
-    Ok(format!("drill passed: a broker serves {summary}"))
+    Ok(format!("drill passed: a broker serves {served}"))
 }
 
 struct Scratch(PathBuf);
@@ -160,7 +199,8 @@ impl Broker {
         // As a replica it delivers no timers, so its queues stay as they were restored. It serves no client.
         let settings = [
             "brokerId=1\nbrokerRole=SLAVE\nbrokerPermission=0\nbindAddress=127.0.0.1\nbrokerIP1=127.0.0.1".to_owned(),
-            format!("cleanFileForciblyEnable=false\ncommitLogRecoverMaxNum={}", i32::MAX),
+            format!("cleanFileForciblyEnable=false\ncommitLogRecoverMaxNum={}\nfileReservedTime=1000000", i32::MAX),
+            plan.required_settings().map(|(key, value)| format!("{key}={}", value.replace(['\n', '\r'], " "))).collect::<Vec<_>>().join("\n"),
             format!("listenPort={port}\nhaListenPort={}", port + 1),
             format!("mappedFileSizeCommitLog={size}\nmapedFileSizeCommitLog={size}"),
             format!("storePathRootDir={0}\nstorePathCommitLog={0}/commitlog\n", store.display()),
@@ -201,8 +241,13 @@ impl Drop for Broker {
     }
 }
 
-/// Waits for a broker, and checks that its log and every queue end where the recording says.
-fn compare(control: &Control, broker: &mut Broker, plan: &GroupPlan) -> Result<(), Problem> {
+/// Waits for a broker, and checks that it serves exactly the restored messages of every queue.
+fn compare(
+    control: &Control,
+    broker: &mut Broker,
+    plan: &GroupPlan,
+    ledger: &Ledger,
+) -> Result<(), Problem> {
     let failed = |why: String| {
         Problem::new(
             "the drill's broker",
@@ -233,13 +278,18 @@ fn compare(control: &Control, broker: &mut Broker, plan: &GroupPlan) -> Result<(
             log.end, plan.log.end
         )));
     }
-    for ((topic, queue), expected) in &plan.ends {
-        let end = runtime.block_on(brokers.queue_end(&broker.address, topic, *queue))?;
-        if end != *expected {
-            return Err(failed(format!(
-                "queue {queue} of topic {topic} ends at {end} instead of {expected}"
-            )));
-        }
+    let difference = runtime.block_on(brokers.difference(&broker.address, plan, Some(ledger)))?;
+    difference.map_or(Ok(()), |why| Err(failed(why)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn groups_that_do_not_fit_together_take_turns_and_one_that_cannot_fit_is_refused() {
+        assert_eq!(batches(&[4, 5, 2, 9], 9), Ok(vec![0..2, 2..3, 3..4]));
+        assert_eq!(batches(&[4, 5, 2, 9], 20).unwrap().len(), 1);
+        assert!(batches(&[4, 10], 9).unwrap_err().why.contains("group 1"));
     }
-    Ok(())
 }

@@ -1,12 +1,16 @@
 //! Stages a verified recording beside the stores of the brokers, or in local directories.
 
+use std::time::Duration;
+
 use futures::future::try_join_all;
 use indicatif::HumanBytes;
-use midships_backup_brokers::messages::{GroupPlan, Plan, Point, Recording, Tables};
+use midships_backup_brokers::messages::{GroupPlan, Ledger, Plan, Point, Recording, Tables};
 use midships_backup_redis::continuous::point::Moment;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
+use midships_questions_releases::long_stop;
+use serde_json::Value;
 
 use crate::families::rocketmq::store::queues::end_arguments;
 use crate::families::rocketmq::store::volume::{self, Place};
@@ -16,6 +20,8 @@ use crate::kubernetes::connection::{self, Runtime};
 const BLOCK: u64 = 64 << 10;
 /// How much of all commit logs is held in memory.
 const BUFFER: usize = 24 << 20;
+/// The most deleted topics of a group that the log names.
+const MAX_NAMED: usize = 20;
 
 pub fn runtime() -> Result<Runtime, Problem> {
     connection::runtime().map_err(|why| Problem::new("restore", why, "retry"))
@@ -47,11 +53,18 @@ pub fn resolve(
     }
 }
 
-/// The copies of one group's store.
+/// The room that the store of a group needs. The queues and the index take about a tenth of the log.
+pub fn room_for(group: &GroupPlan) -> u64 {
+    (group.log.end - group.log.start) / 10 * 11
+}
+
+/// The copies of one group's store. A group without places is only verified.
 pub struct Target<'a> {
     pub places: Vec<Place<'a>>,
     /// What the group has now.
     pub tables: Tables,
+    /// How long its brokers keep a commit log file, if that is known.
+    pub retention: Option<Duration>,
 }
 
 /// The part of a group's commit log that is not written yet.
@@ -78,8 +91,8 @@ impl Fill<'_> {
         format!("restore/{}", hash(&format!("{:?}{logs:?}", self.point)))
     }
 
-    /// Returns a summary.
-    pub fn run(&self) -> Result<String, Problem> {
+    /// Returns a summary, and what has become of each group's messages.
+    pub fn run(&self) -> Result<(String, Vec<Ledger>), Problem> {
         let (groups, stage) = (&self.plan.groups, self.stage());
         let pending: Result<Vec<_>, _> = (0..groups.len())
             .map(|number| self.runtime.block_on(self.open(number)))
@@ -93,7 +106,7 @@ impl Fill<'_> {
         );
         self.control
             .begin(&format!("copying {} of commit logs", HumanBytes(bytes)), 0);
-        let messages = self.plan.copy_logs(self.control, &mut |number, bytes| {
+        let ledgers = self.plan.copy(self.control, &mut |number, bytes| {
             pending[number].bytes.extend_from_slice(bytes);
             if pending[number].bytes.len() > BUFFER / groups.len() {
                 self.flush(number, &mut pending[number], false)?;
@@ -109,28 +122,81 @@ impl Fill<'_> {
                     .collect();
                 self.run_on(self.targets[number].places.iter(), &words, &[])?;
             }
-            for (path, content) in group.files(&self.targets[number].tables)? {
-                self.write(self.targets[number].places.iter(), &path, 0, &content)?;
+            let target = &self.targets[number];
+            let retention = target.retention.or(group.retention());
+            let retention = retention.unwrap_or_else(|| long_stop::retention(&Value::Null));
+            let ages = ledgers[number]
+                .ages(retention)
+                .map(|(file, age)| format!("{file:020} {}\n", age.as_secs()));
+            let ages = (
+                "midships-ages".to_owned(),
+                ages.collect::<String>().into_bytes(),
+            );
+            let files = [ages]
+                .into_iter()
+                .filter(|(_, content)| !content.is_empty());
+            for (path, content) in files.chain(group.files(&target.tables)?) {
+                self.write(target.places.iter(), &path, 0, &content)?;
+            }
+            if !target.places.is_empty() {
+                self.report(number, &ledgers[number]);
             }
         }
-        Ok(format!(
-            "{messages} messages in {} broker groups, {}",
+        let summary = format!(
+            "{} messages in {} broker groups, {}",
+            ledgers.iter().map(|it| it.restored).sum::<u64>(),
             groups.len(),
             HumanBytes(bytes)
-        ))
+        );
+        Ok((summary, ledgers))
+    }
+
+    fn report(&self, number: usize, ledger: &Ledger) {
+        self.control.log(&format!(
+            "group {number}: {} restored, {} deleted with their topics, {} expired",
+            ledger.restored,
+            ledger.deleted.values().sum::<u64>(),
+            ledger.expired
+        ));
+        let mut topics: Vec<_> = ledger.deleted.iter().collect();
+        topics.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
+        for (topic, count) in topics.into_iter().take(MAX_NAMED) {
+            self.control.log(&format!(
+                "group {number}: left out {count} of the deleted topic {topic}"
+            ));
+        }
+    }
+
+    /// Lets the brokers of a group replace a store whose log ends at `end`, and has only the messages of `helm test`.
+    pub fn allow_replacing(&self, number: usize, end: u64) -> Result<(), Problem> {
+        // The second word is the end by which a broker recognizes a peer that has not loaded its store yet.
+        let note = if end == self.plan.groups[number].log.end {
+            format!("{end}\n")
+        } else {
+            format!("{end} {end}\n")
+        };
+        self.write(
+            self.targets[number].places.iter(),
+            "midships-replaces",
+            0,
+            note.as_bytes(),
+        )
     }
 
     async fn open(&self, number: usize) -> Result<Pending, Problem> {
         let (log, mut staged) = (&self.plan.groups[number].log, Vec::new());
+        let digest = self.plan.groups[number].digest().to_string();
         for place in &self.targets[number].places {
-            let files = place.run(&["open-stage", &self.stage()], &[]).await?;
+            let files = place
+                .persist(&["open-stage", &self.stage(), &digest], &[])
+                .await?;
             let end = files
                 .last()
                 .and_then(|line| line.split(' ').map(|word| word.parse::<u64>().ok()).sum())
                 .unwrap_or(log.start);
-            // The queues and the index take about a tenth.
-            let needed = log.end.saturating_sub(end) + (log.end - log.start) / 10;
-            let room = volume::parse(&place.run(&["volume"], &[]).await?).room;
+            let needed =
+                room_for(&self.plan.groups[number]).saturating_sub(end.saturating_sub(log.start));
+            let room = volume::parse(&place.persist(&["volume"], &[]).await?).room;
             if let Place::Pod(files) = place
                 && room < needed
             {
@@ -212,7 +278,9 @@ impl Fill<'_> {
     ) -> Result<(), Problem> {
         self.control.permit()?;
         self.runtime
-            .block_on(try_join_all(places.map(|place| place.run(words, input))))
+            .block_on(try_join_all(
+                places.map(|place| place.persist(words, input)),
+            ))
             .map(drop)
     }
 }

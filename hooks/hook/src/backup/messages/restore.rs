@@ -4,11 +4,11 @@
 //! A broker never waits for this Job, so an interrupted one leaves a release that can be upgraded.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use midships_backup::metadata::{Document, Metadata};
-use midships_backup_brokers::messages::{Brokers, GroupPlan, Member, Point, Recording};
+use midships_backup_brokers::messages::{Brokers, GroupPlan, Member, Plan, Point, Recording};
 use midships_backup_brokers::rocketmq::Rocketmq;
 use midships_backup_redis::continuous::point::Moment;
 use midships_client_kubernetes::{Answer, Client, Query};
@@ -36,6 +36,8 @@ const TASK: Task = Task {
     log: note,
 };
 const POLL: Duration = Duration::from_secs(1);
+/// How long a ready broker may need to index the last restored messages. With controllers, that waits for the replicas.
+const INDEXING: Duration = Duration::from_mins(1);
 const NEW_RELEASE: &str = "restore into a new release, and start its clients afterwards";
 
 /// The state of the restore in the journal.
@@ -45,9 +47,19 @@ struct Checkpoint {
     /// The flags that repeat the request.
     request: String,
     point: Option<Point>,
+    /// The Job that has chosen `point`.
+    resolved_by: Option<String>,
     staged: Option<Staged>,
     /// The Job that has finished the restore.
     finished_by: Option<String>,
+}
+
+impl Checkpoint {
+    /// The point that a `job` must keep. A new Job looks for the latest time again, unless brokers may have loaded the earlier one.
+    fn point_for(&self, job: Option<&String>) -> Option<Point> {
+        let is_retry = job.is_some() && self.resolved_by.as_ref() == job;
+        self.point.filter(|_| is_retry || self.staged.is_some())
+    }
 }
 
 /// What is complete on every volume.
@@ -106,6 +118,10 @@ pub fn run(arguments: &Restore, settings: &Settings, moment: &Moment) -> Result<
             storage::mounted(&backup.destination)?,
             storage::mounted_identities(&backup.encryption.identity_secret_name)?,
         );
+        let (time, target) = (fill::latest_time(moment), release.installation()?);
+        let mut recording =
+            Recording::read(control, store.child(&from), identities, time, &target)?;
+        runtime.block_on(recording.omit_tests_of(&brokers));
         let job = Job {
             control,
             runtime,
@@ -114,13 +130,7 @@ pub fn run(arguments: &Restore, settings: &Settings, moment: &Moment) -> Result<
                 .map_err(|error| Problem::new("Kubernetes API", error, "retry"))?,
             brokers,
             metadata: backup::metadata(&file, access)?,
-            recording: Recording::read(
-                control,
-                store.child(&from),
-                identities,
-                fill::latest_time(moment),
-                &release.installation()?,
-            )?,
+            recording,
         };
         job.run(&request, moment)
     })
@@ -138,8 +148,8 @@ fn not_empty(member: &Member, earlier: Option<Point>) -> Problem {
         ),
         None => Problem::new(
             &member.address,
-            "this broker has messages, or has had some, as after `helm test` or on a kept volume",
-            "restore into a new release before its clients or `helm test` run; to reuse this name, uninstall the release and delete its broker PVCs",
+            "this broker has messages, or has had some, from a client or on a kept volume",
+            "restore into a new release before its clients run; to reuse this name, uninstall the release and delete its broker PVCs",
         ),
     }
 }
@@ -184,6 +194,7 @@ fn require_fit(plan: &[GroupPlan], groups: &[Vec<Member>]) -> Result<(), Problem
                 format!("install a new release with {megabytes}"),
             ));
         }
+        recorded.require_settings(member)?;
     }
     Ok(())
 }
@@ -212,7 +223,7 @@ impl Job<'_> {
             },
         };
         let point = state
-            .point
+            .point_for(job_name().as_ref())
             .map_or_else(|| fill::resolve(self.control, &self.recording, moment), Ok)?;
         let accounts = self.recording.accounts(self.control, point)?;
         let accounts = accounts.map(|text| {
@@ -222,22 +233,37 @@ impl Job<'_> {
                 items: 0,
             }]
         });
-        state.point = Some(point);
-        let staged = if let Some(staged) = state.staged.clone() {
-            staged
-        } else {
-            let groups = self.empty_groups(earlier)?;
+        if state.staged.is_none() {
+            (state.point, state.resolved_by) = (Some(point), job_name());
+        } else if state.resolved_by != job_name() && matches!(moment, Moment::Latest) {
+            self.control.log(&format!(
+                "WARNING: finishing the interrupted restore to {}; for a later time, {NEW_RELEASE}",
+                point.time()
+            ));
+        }
+        if state.staged.is_none() {
+            self.empty_groups(earlier)?;
             accounts
                 .iter()
                 .try_for_each(|documents| self.metadata.check_accounts(documents))?;
+        }
+        let plan = self.recording.verify(self.control, point)?;
+        let staged = if let Some(staged) = state.staged.clone() {
+            staged
+        } else {
+            require_fit(&plan.groups, &self.empty_groups(earlier)?)?;
             let staged = self
                 .permit(READ_ONLY)
-                .and_then(|()| self.stage(point, &groups, &state));
+                .and_then(|()| self.stage(&plan, point, &state));
             staged.inspect_err(|_| drop(self.permit(OPEN)))?
         };
         state.staged = Some(staged.clone());
         self.control.save(&state)?;
-        if let Some(problem) = self.load(&staged)? {
+        let problem = match self.load(&staged)? {
+            None => self.find_difference(&plan)?,
+            problem => problem,
+        };
+        if let Some(problem) = problem {
             self.control.save(&Checkpoint {
                 staged: None,
                 ..state
@@ -264,7 +290,7 @@ impl Job<'_> {
         ))
     }
 
-    /// The members of each group, if all respond and none has a message. `earlier` is the point of a finished restore.
+    /// The members of each group, if all respond and none has a client's message. `earlier` is the point of a finished restore.
     fn empty_groups(&self, earlier: Option<Point>) -> Result<Vec<Vec<Member>>, Problem> {
         let groups: Vec<Vec<_>> = self
             .members()
@@ -272,7 +298,7 @@ impl Job<'_> {
             .map(Result::from_iter)
             .collect::<Result<_, _>>()?;
         for member in groups.iter().flatten() {
-            if member.log.end > 0 {
+            if !self.runtime.block_on(self.brokers.is_unused(member))? {
                 return Err(not_empty(member, earlier));
             }
             if let Some(setting) = member.unsupported_setting() {
@@ -322,31 +348,30 @@ impl Job<'_> {
         })
     }
 
-    fn stage(
-        &self,
-        point: Point,
-        groups: &[Vec<Member>],
-        state: &Checkpoint,
-    ) -> Result<Staged, Problem> {
-        let plan = self.recording.verify(self.control, point)?;
-        require_fit(&plan.groups, groups)?;
+    fn stage(&self, plan: &Plan<'_>, point: Point, state: &Checkpoint) -> Result<Staged, Problem> {
         let mut targets = Vec::new();
         for ((number, members), places) in self.members().iter().enumerate().zip(self.places()) {
-            let tables = self
-                .runtime
-                .block_on(self.brokers.tables(Member::master(members, number)?))?;
-            targets.push(Target { places, tables });
+            let master = Member::master(members, number)?;
+            targets.push(Target {
+                places,
+                tables: self.runtime.block_on(self.brokers.tables(master))?,
+                retention: master.retention(),
+            });
         }
         self.control.save(state)?;
         let fill = Fill {
             control: self.control,
             runtime: &self.runtime,
-            plan: &plan,
+            plan,
             targets: &targets,
             point,
         };
-        let summary = fill.run()?;
-        self.empty_groups(None)?;
+        let (summary, _) = fill.run()?;
+        for (number, members) in self.empty_groups(None)?.iter().enumerate() {
+            if let Some(end @ 1..) = members.iter().map(|it| it.log.end).max() {
+                fill.allow_replacing(number, end)?;
+            }
+        }
         Ok(Staged {
             directory: fill.stage(),
             logs: plan
@@ -420,6 +445,32 @@ impl Job<'_> {
         }
     }
 
+    /// Returns a problem if a broker does not serve every restored message.
+    fn find_difference(&self, plan: &Plan<'_>) -> Result<Option<Problem>, Problem> {
+        self.control
+            .begin("comparing the queues of each broker with the recording", 0);
+        for (group, addresses) in plan.groups.iter().zip(&self.brokers.groups) {
+            for address in addresses {
+                let deadline = Instant::now() + INDEXING;
+                loop {
+                    match self
+                        .runtime
+                        .block_on(self.brokers.difference(address, group, None))
+                    {
+                        Ok(None) => break,
+                        _ if Instant::now() < deadline => self.control.pause(POLL)?,
+                        Ok(Some(why)) => {
+                            let remedy = format!("read the broker's log, and {NEW_RELEASE}");
+                            return Ok(Some(Problem::new(address, why, remedy)));
+                        }
+                        Err(problem) => return Err(problem),
+                    }
+                }
+            }
+        }
+        Ok(None)
+    }
+
     fn are_ready(&self) -> bool {
         let query = Query::Pods {
             cluster: self.release.full_name.clone(),
@@ -432,5 +483,31 @@ impl Job<'_> {
             .brokers
             .iter()
             .all(|broker| pods.iter().any(|pod| pod.name == broker.pod && pod.ready))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_new_job_keeps_the_earlier_point_only_once_the_stores_are_staged() {
+        let staged = json!({"directory": "restore/1", "logs": [], "summary": ""});
+        for (resolved_by, staged, is_kept) in [
+            (json!("this"), json!(null), true),
+            (json!("earlier"), json!(null), false),
+            (json!(null), json!(null), false),
+            (json!("earlier"), staged, true),
+        ] {
+            let saved = json!({"point": {"time": 1}, "resolvedBy": resolved_by, "staged": staged});
+            let checkpoint = Checkpoint::deserialize(&saved).unwrap();
+            assert_eq!(
+                checkpoint.point_for(Some(&"this".to_owned())).is_some(),
+                is_kept,
+                "{saved}"
+            );
+        }
     }
 }

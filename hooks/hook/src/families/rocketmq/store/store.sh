@@ -309,10 +309,13 @@ case "$command" in
     fi
     rm -rf "$data/restore"
     ;;
-  open-stage) # STAGE
+  open-stage) # STAGE DIGEST
     drop_other_stages "$1"
+    # Another version may have hidden or numbered other messages.
+    [ "$(cat "$data/$1/midships-digest" 2>/dev/null)" = "${2:-}" ] || rm -rf "${data:?}/$1"
     rm -rf "$data/replacement" "$data/$1/consumequeue"
     mkdir -p "$data/$1/commitlog" "$data/$1/consumequeue" "$data/$1/config"
+    echo "${2:-}" >"$data/$1/midships-digest"
     cd "$data/$1/commitlog"
     for file in *; do
       [ ! -f "$file" ] || echo "$file $(length "$file")"
@@ -332,12 +335,17 @@ case "$command" in
       for file in commitlog/*; do
         [ ! -f "$file" ] || resize "$file" "$2"
       done
+      # Files expire by their modification time.
+      now="$(date +%s)"
+      [ ! -f midships-ages ] || while read -r file age; do
+        touch -c -d "@$((now - age))" "commitlog/$file" 2>/dev/null || true
+      done <midships-ages
       # The first file starts crash recovery, which builds the queues and the index.
       touch abort lock
       echo "$1" >midships-restored
       sync
       mv "$data/$1" "$data/replacement"
-      rm -rf "$data/restore"
+      rm -rf "$data/restore" "$data/replacement/midships-ages" "$data/replacement/midships-digest"
     fi
     for place in replacement store; do
       [ "$(cat "$data/$place/midships-restored" 2>/dev/null)" != "$1" ] || echo "$place"

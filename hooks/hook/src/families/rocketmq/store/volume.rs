@@ -4,14 +4,19 @@ use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use midships_engine::step::Problem;
 use midships_operations_rocketmq::copies::vocabulary::{Log, Volume};
 
 use super::files::{Files, script};
+use crate::output::log;
 
 /// The disk usage above which a broker stops indexing messages.
 const FULL_PERCENT: u64 = 90;
+
+/// The pauses between the attempts of a command, in seconds. A proxy to the kubelets drops its streams when nodes are removed.
+const PAUSES: [u64; 6] = [1, 2, 4, 8, 16, 30];
 
 /// Where a store is filled.
 pub enum Place<'a> {
@@ -44,7 +49,29 @@ fn run_locally(directory: &Path, words: &[&str], input: &[u8]) -> io::Result<BTr
         .collect())
 }
 
+async fn retrying<T>(attempt: impl AsyncFn() -> Result<T, Problem>) -> Result<T, Problem> {
+    for seconds in PAUSES {
+        match attempt().await {
+            Ok(result) => return Ok(result),
+            Err(fault) => log::note(&format!(
+                "trying again in {seconds} s: {}: {}",
+                fault.object, fault.why
+            )),
+        }
+        tokio::time::sleep(Duration::from_secs(seconds)).await;
+    }
+    attempt().await
+}
+
 impl Place<'_> {
+    /// Runs a command that can be repeated, and repeats it if its connection or its pod fails.
+    pub async fn persist(&self, words: &[&str], input: &[u8]) -> Result<BTreeSet<String>, Problem> {
+        match self {
+            Self::Pod(_) => retrying(async || self.run(words, input).await).await,
+            Self::Directory(_) => self.run(words, input).await,
+        }
+    }
+
     /// Runs a command of the script, and returns its lines.
     pub async fn run(&self, words: &[&str], input: &[u8]) -> Result<BTreeSet<String>, Problem> {
         match self {
@@ -98,4 +125,23 @@ pub fn parse(lines: &BTreeSet<String>) -> Volume {
         (log.start, log.retained_start, log.end) = (start, retained_start, end);
     }
     volume
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    #[test]
+    fn a_broken_command_is_repeated() {
+        let attempts = Cell::new(0);
+        let attempt = async || match attempts.replace(attempts.get() + 1) {
+            0 => Err(Problem::new("pod", "the connection closed", "retry")),
+            _ => Ok("written"),
+        };
+        let runtime = crate::kubernetes::connection::runtime().unwrap();
+        assert_eq!(runtime.block_on(retrying(attempt)), Ok("written"));
+        assert_eq!(attempts.get(), 2);
+    }
 }

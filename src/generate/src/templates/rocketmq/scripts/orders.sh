@@ -105,10 +105,19 @@ has_messages() {
   [ -n "$(cat "$1"/commitlog/0* 2>/dev/null | head -c 8 | tr -d '\0' | od -An)" ]
 }
 
-# Replaces a store that has no messages with the one that a restore has staged. It can be repeated after an interruption at any point.
+# Whether the store has a message besides those of `helm test`. The restore has noted where these end.
+has_client_messages() {
+  if [ -f /data/replacement/midships-replaces ] && read -r tests_end _ </data/replacement/midships-replaces; then
+    [ -n "$(cat /data/store/commitlog/0* 2>/dev/null | head -c $((tests_end + 8)) | tail -c 8 | tr -d '\0' | od -An)" ]
+  else
+    has_messages /data/store
+  fi
+}
+
+# Replaces an unused store with the one that a restore has staged. It can be repeated after an interruption at any point.
 load_replacement() {
   [ -d /data/replacement ] || return 0
-  if has_messages /data/store; then
+  if has_client_messages; then
     echo 'dropping the restored store, because this broker has taken messages since'
     rm -rf /data/replacement
     return 0
@@ -127,14 +136,20 @@ load_replacement() {
   mv /data/replacement /data/store
 }
 
-# A restored broker would adopt the empty tables of a peer that has not restarted yet, if that is or becomes the master.
+# A restored broker would adopt the empty tables of a peer that has not restarted yet, if that is or becomes the master. It would also
+# replicate the messages that `helm test` has left there.
 await_restored_peers() {
-  [ -e /data/reindex ] && [ -n "${MIDSHIPS_GROUP_HOSTS:-}" ] && has_messages /data/store || return 0
-  # shellcheck disable=SC2013
-  for peer in $(grep "^$MIDSHIPS_GROUP_HOSTS" /config/brokers/masters | grep -v -F "$MIDSHIPS_HOST"); do
-    while [ "$(log_end "$peer")" = 0 ]; do
-      echo "waiting for the empty broker ${peer%%.*} to load its restored store: if no Job is running, delete its pod"
-      sleep 1
+  [ -e /data/reindex ] || return 0
+  unused_ends="$(cut -s -d ' ' -f 2 /data/store/midships-replaces 2>/dev/null || true)"
+  if [ -n "${MIDSHIPS_GROUP_HOSTS:-}" ] && has_messages /data/store; then unused_ends="$unused_ends 0"; fi
+  for unused_end in $unused_ends; do
+    # shellcheck disable=SC2013
+    for peer in $(grep "^${MIDSHIPS_GROUP_HOSTS:-${MIDSHIPS_HOST%-replica-*}-master}" /config/brokers/masters | grep -v -F "$MIDSHIPS_HOST"); do
+      while [ "$(log_end "$peer")" = "$unused_end" ]; do
+        echo "waiting for the empty broker ${peer%%.*} to load its restored store: if no Job is running, delete its pod"
+        sleep 1
+      done
     done
   done
+  rm -f /data/store/midships-replaces
 }

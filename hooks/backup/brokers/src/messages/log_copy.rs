@@ -1,0 +1,197 @@
+//! The second pass over a group's frames, which writes its commit log and accounts for every message.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::time::Duration;
+
+use midships_backup::Result;
+use midships_backup::continuous::Frame;
+use midships_client_rocketmq::commit_log::{Record, Splitter};
+use midships_client_rocketmq::system::is_system_topic;
+
+use super::group::GroupPlan;
+use super::scan::{damaged, extend};
+use super::timers;
+
+/// How long unread messages remain at least after a restore, unless the retention is shorter.
+const TIME_TO_READ: Duration = Duration::from_hours(24);
+/// A broker stores a distant timer again within two days.
+const TIMER_ROLL: Duration = Duration::from_hours(48);
+
+/// What decides when a commit log file may expire.
+#[derive(Clone, Copy, Debug, Default)]
+struct File {
+    /// The time of its last message, in Unix milliseconds.
+    written: i64,
+    /// For how long after the restore it is needed.
+    needed: Duration,
+}
+
+/// What has become of the recorded messages of one broker group. It does not count those of system topics.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Ledger {
+    /// The number of messages that consumers can read.
+    pub restored: u64,
+    /// The number of messages that were deleted with each topic.
+    pub deleted: BTreeMap<String, u64>,
+    /// The number of messages whose files had expired.
+    pub expired: u64,
+    /// The offsets of the restored messages, by topic and queue.
+    pub(super) queues: BTreeMap<String, BTreeMap<u32, Range<u64>>>,
+    files: BTreeMap<u64, File>,
+    /// The restored time, in Unix milliseconds.
+    time: i64,
+    /// That of the source.
+    retention: Option<Duration>,
+}
+
+impl Ledger {
+    /// The offset of each commit log file, and the age that it had at the restored time. A file that is still needed is made young enough
+    /// to outlast that with this `retention`, and to last as long as it would have on the source.
+    pub fn ages(&self, retention: Duration) -> impl Iterator<Item = (u64, Duration)> {
+        self.files.iter().map(move |(offset, file)| {
+            let age = span(file.written, self.time);
+            let left = match self.retention {
+                // The source would have deleted it, unless a stop had extended its retention.
+                Some(recorded) if age > recorded.saturating_add(TIME_TO_READ) => recorded,
+                recorded => recorded.unwrap_or_default().saturating_sub(age),
+            };
+            if file.needed.is_zero() {
+                (*offset, age)
+            } else {
+                (
+                    *offset,
+                    age.min(retention.saturating_sub(file.needed.max(left))),
+                )
+            }
+        })
+    }
+}
+
+fn span(from: i64, to: i64) -> Duration {
+    Duration::from_millis(to.saturating_sub(from).try_into().unwrap_or(0))
+}
+
+pub(super) struct LogCopy<'a> {
+    group: &'a GroupPlan,
+    log: Splitter,
+    pending_timers: u64,
+    ledger: Ledger,
+}
+
+impl<'a> LogCopy<'a> {
+    /// `time` is the restored one, in Unix milliseconds.
+    pub fn new(group: &'a GroupPlan, time: i64) -> Self {
+        Self {
+            group,
+            log: Splitter::new(group.log.start),
+            pending_timers: 0,
+            ledger: Ledger {
+                expired: group.expired,
+                time,
+                retention: group.retention(),
+                ..Ledger::default()
+            },
+        }
+    }
+
+    /// Appends the restored form of a frame's records to `output`.
+    pub fn add(&mut self, frame: &Frame, output: &mut Vec<u8>) -> Result<()> {
+        let (group, ledger) = (self.group, &mut self.ledger);
+        if frame.time <= group.since || self.log.position() >= group.log.end {
+            return Ok(());
+        }
+        extend(&mut self.log, frame)?;
+        while self.log.position() < group.log.end
+            && let Some((bytes, record)) = self.log.take(group.log.end).map_err(damaged)?
+        {
+            let at = output.len();
+            output.extend_from_slice(bytes);
+            let Some(record) = record else { continue };
+            let (bytes, mut needed) = (&mut output[at..], Duration::ZERO);
+            if !record.is_queued() {
+                // Recovery skips it.
+            } else if record.topic != timers::TOPIC {
+                needed = restore_message(group, ledger, &record, bytes);
+            } else if group.timers.0.is_pending(&record, group.timers.1) {
+                Record::renumber(bytes, self.pending_timers);
+                self.pending_timers += 1;
+                needed = TIME_TO_READ + span(ledger.time, timers::due(&record)).min(TIMER_ROLL);
+            } else {
+                Record::hide(bytes);
+            }
+            let start = record.log_offset - record.log_offset % group.file_size;
+            let file = ledger.files.entry(start).or_default();
+            (file.written, file.needed) = (record.stored, file.needed.max(needed));
+        }
+        Ok(())
+    }
+
+    /// Fails unless each recorded message is restored, deleted or expired, and each queue ends as planned.
+    pub fn finish(self) -> Result<Ledger> {
+        let (group, ledger) = (self.group, self.ledger);
+        if self.log.position() < group.log.end {
+            return Err(damaged("it has changed since it was verified"));
+        }
+        let explained = ledger.restored + ledger.expired + ledger.deleted.values().sum::<u64>();
+        if explained != group.recorded {
+            return Err(damaged(format!(
+                "a broker group has {} messages, but {explained} are restored, deleted or expired",
+                group.recorded
+            )));
+        }
+        for (topic, queues) in &ledger.queues {
+            for (id, offsets) in queues {
+                if let Some(end) = group
+                    .ends
+                    .get(&(topic.clone(), *id))
+                    .filter(|it| **it != offsets.end)
+                {
+                    return Err(damaged(format!(
+                        "the messages of queue {id} of topic {topic} end at {} instead of {end}",
+                        offsets.end
+                    )));
+                }
+            }
+        }
+        Ok(ledger)
+    }
+}
+
+/// Hides or numbers a message in its `bytes`, and returns for how long it is needed.
+fn restore_message(
+    group: &GroupPlan,
+    ledger: &mut Ledger,
+    record: &Record,
+    bytes: &mut [u8],
+) -> Duration {
+    let (topic, is_system) = (&*record.topic, is_system_topic(&record.topic, |_| false));
+    let queue = group.queues.get(topic).and_then(|it| it.get(&record.queue));
+    let offset = queue.and_then(|it| it.numbering.offset_of(record.log_offset, record.offset));
+    let Some((queue, offset)) = queue.zip(offset) else {
+        // Its topic was deleted, and recovery would queue it again.
+        Record::hide(bytes);
+        if !is_system {
+            *ledger.deleted.entry(topic.to_owned()).or_default() += 1;
+        }
+        return Duration::ZERO;
+    };
+    if !is_system {
+        Record::renumber(bytes, offset);
+        ledger.restored += 1;
+        if !ledger.queues.contains_key(topic) {
+            ledger.queues.insert(topic.to_owned(), BTreeMap::new());
+        }
+        if let Some(queues) = ledger.queues.get_mut(topic) {
+            // Counting, instead of taking the offset, reveals a gap.
+            let offsets = queues.entry(record.queue).or_insert(offset..offset);
+            offsets.end = offsets.end.saturating_add(record.count());
+        }
+    }
+    if queue.read_before.is_some_and(|end| offset < end) {
+        Duration::ZERO
+    } else {
+        TIME_TO_READ
+    }
+}

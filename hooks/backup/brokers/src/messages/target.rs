@@ -1,0 +1,88 @@
+//! Checks the brokers that receive a restore: that they have had no client, and afterwards that they serve what was restored.
+
+use std::collections::BTreeSet;
+
+use midships_backup::Result;
+use midships_client_rocketmq::commit_log::Record;
+use midships_client_rocketmq::system::is_temporary;
+
+use super::anchor::Anchor;
+use super::format::Ends;
+use super::group::GroupPlan;
+use super::log_copy::Ledger;
+use super::survey::{Brokers, Member, unavailable};
+
+/// The longest commit log that is searched for a client's message. Each `helm test` adds less than a kilobyte.
+pub(super) const MAX_TEST_BYTES: u64 = 256 << 10;
+
+impl Brokers {
+    /// The anchors of a broker's messages, unless a client has sent one.
+    pub(super) async fn test_messages(&self, member: &Member) -> Result<Option<BTreeSet<String>>> {
+        if member.log.start > 0 || member.log.end > MAX_TEST_BYTES {
+            return Ok(None);
+        }
+        let (mut position, mut anchors) = (0, BTreeSet::new());
+        while position < member.log.end {
+            let bytes = self.client.record_at(&member.address, position).await;
+            let bytes = bytes.map_err(|error| unavailable(&member.address, &error))?;
+            match Record::parse(&bytes) {
+                Some(record) if record.log_offset == position && is_temporary(&record.topic) => {
+                    anchors.insert(Anchor::of(&record).0)
+                }
+                _ => return Ok(None),
+            };
+            position += bytes.len() as u64;
+        }
+        Ok(Some(anchors))
+    }
+
+    /// Whether a broker has had no messages other than those of `helm test`.
+    ///
+    /// # Errors
+    /// When it does not respond.
+    pub async fn is_unused(&self, member: &Member) -> Result<bool> {
+        Ok(self.test_messages(member).await?.is_some())
+    }
+
+    /// Describes a queue of a broker that differs from the plan. With the `ledger` of an idle broker, each queue must have exactly its
+    /// restored messages. Without one it may have more, because a master delivers scheduled messages.
+    ///
+    /// # Errors
+    /// When the broker does not respond.
+    pub async fn difference(
+        &self,
+        address: &str,
+        plan: &GroupPlan,
+        ledger: Option<&Ledger>,
+    ) -> Result<Option<String>> {
+        let mut ends = Ends::new();
+        for (topic, id) in plan.ends.keys() {
+            ends.entry(topic.clone()).or_default().insert(*id, 0);
+        }
+        self.read_ends(address, &mut ends).await?;
+        let found = ends.values().flat_map(|queues| queues.values());
+        for (((topic, id), expected), end) in plan.ends.iter().zip(found) {
+            if end < expected || (ledger.is_some() && end > expected) {
+                return Ok(Some(format!(
+                    "queue {id} of topic {topic} ends at {end} instead of {expected}"
+                )));
+            }
+        }
+        for (topic, queues) in ledger.into_iter().flat_map(|it| &it.queues) {
+            for (id, offsets) in queues
+                .iter()
+                .filter(|(id, _)| plan.ends.contains_key(&(topic.clone(), **id)))
+            {
+                let start = self.client.stored_bound(address, (topic, *id), false).await;
+                let start = start.map_err(|error| unavailable(address, &error))?;
+                if start != offsets.start {
+                    return Ok(Some(format!(
+                        "queue {id} of topic {topic} starts at {start} instead of {}",
+                        offsets.start
+                    )));
+                }
+            }
+        }
+        Ok(None)
+    }
+}

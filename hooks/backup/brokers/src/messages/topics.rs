@@ -1,0 +1,136 @@
+//! Decides which topics and messages a broker group had at the cut. A message is left out only on evidence that its topic was deleted.
+
+use std::collections::BTreeMap;
+
+use midships_backup::Result;
+use midships_client_rocketmq::system::{is_system_topic, is_temporary};
+use serde_json::{Map, Value, json};
+
+use super::format::{Sample, has_messages};
+use super::history::{Deletion, Trace};
+use super::runs::Topic;
+use super::scan::Scan;
+
+/// The bit of a topic's permission that allows sends.
+const WRITE: u64 = 2;
+
+/// The topics of a group at the cut.
+pub(super) struct Topics {
+    pub table: Map<String, Value>,
+    pub deletions: BTreeMap<String, Deletion>,
+    pub warnings: Vec<String>,
+}
+
+impl Topics {
+    pub fn of(scan: &Scan, sample: &Sample) -> Result<Self> {
+        let (history, untraced) = (&scan.history, Trace::default());
+        let seen = history
+            .traces
+            .iter()
+            .filter_map(|(name, trace)| Some((name.clone(), *trace.deletions.last()?)));
+        let mut own = Self {
+            table: sample.tables.topics()?,
+            deletions: seen.collect(),
+            warnings: Vec::new(),
+        };
+        let mut later = history.last_topics.topics()?;
+        for (name, topic) in scan
+            .topics
+            .iter()
+            .filter(|(name, _)| !is_system_topic(name, |_| false))
+        {
+            let (trace, deletion) = (
+                history.traces.get(name).unwrap_or(&untraced),
+                own.deletions.entry(name.clone()).or_default(),
+            );
+            for removal in &trace.removals {
+                // Only a deletion removes a topic from the table of one master. For a new master, a probe must show it.
+                let next = trace
+                    .probes
+                    .iter()
+                    .find(|it| it.sequence >= removal.change.sequence);
+                let is_probed = next.is_some_and(|it| it.epoch == removal.change.epoch);
+                let found = topic.deletion_by(&removal.change, 0, &trace.probes);
+                deletion.include(
+                    found
+                        .filter(|_| !removal.has_new_master || is_probed)
+                        .unwrap_or_default(),
+                );
+            }
+            topic.add_hidden_deletions(name, &history.changes, &trace.probes, deletion);
+            if own.table.contains_key(name) {
+                continue;
+            }
+            if topic.runs().all(|run| run.last.position < sample.before) {
+                own.judge_unlisted(name, (topic, trace), sample);
+            } else {
+                // It was created after the sample.
+                let queues = topic
+                    .queues
+                    .keys()
+                    .max()
+                    .map_or(1, |id| id.saturating_add(1));
+                let plain = || json!({"topicName": name, "readQueueNums": queues, "writeQueueNums": queues, "perm": 6});
+                own.table
+                    .insert(name.clone(), later.remove(name).unwrap_or_else(plain));
+            }
+        }
+        // The target's brokers create these for their own names.
+        own.table.retain(|name, _| {
+            !sample
+                .names
+                .iter()
+                .any(|own| name.contains(own.as_str()) && is_system_topic(name, |it| it == own))
+        });
+        for (name, topic) in own
+            .table
+            .iter()
+            .filter(|(name, _)| !is_system_topic(name, |_| false))
+        {
+            if topic["perm"].as_u64().is_some_and(|it| it & WRITE == 0) {
+                own.warnings.push(format!(
+                    "topic {name} was closed to sends at that time, as during a transfer or a scale-in; open it with `mqadmin updateTopicPerm` if \
+                     it should take messages"
+                ));
+            }
+        }
+        Ok(own)
+    }
+
+    /// Decides on a topic whose messages all precede a table that lacks it.
+    fn judge_unlisted(&mut self, name: &str, (topic, trace): (&Topic, &Trace), sample: &Sample) {
+        let deletion = self.deletions.entry(name.to_owned()).or_default();
+        let positions = topic.runs().map(|run| run.first.position);
+        let Some(first) = positions.filter(|it| *it >= deletion.before).min() else {
+            return;
+        };
+        let removal = trace.removals.last().filter(|it| it.change.after > first);
+        let since = removal.map_or(0, |it| it.change.sequence);
+        // A master that was elected within a minute of the topic's creation has its queues, but not its entry.
+        let is_kept = match trace
+            .probes
+            .last()
+            .filter(|it| it.before > first && it.sequence >= since)
+        {
+            _ if is_temporary(name) => false,
+            Some(probe) => has_messages(&probe.ends),
+            None => removal.is_some_and(|it| it.has_new_master),
+        };
+        match removal {
+            _ if !is_kept => deletion.include(Deletion {
+                before: sample.before,
+                sequence: sample.sequence,
+            }),
+            Some(removal) => {
+                self.table.insert(name.to_owned(), removal.settings.clone());
+                self.warnings.push(format!(
+                    "a new master did not know topic {name}, but nothing shows that it was deleted, so it is restored"
+                ));
+            }
+            // The queues may also be those of a topic whose deletion a replica has missed. As on the source, no client sees them yet.
+            None => self.warnings.push(format!(
+                "the master did not know topic {name}, but had its messages; create the topic to read them, or delete it to drop them"
+            )),
+        }
+    }
+}

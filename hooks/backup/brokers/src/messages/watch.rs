@@ -1,0 +1,235 @@
+//! Notices when the queues of a master no longer have the recorded messages, and reads their ends as evidence for a restore.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::{Arc, Mutex};
+
+use midships_backup::Result;
+use midships_backup::waiting::locked;
+use midships_client_rocketmq::commit_log::Record;
+use midships_client_rocketmq::system::{is_system_topic, is_temporary};
+
+use super::format::{Coverage, Ends, QueueEnds, Sample, has_messages};
+use super::tables::{TOPICS, Tables};
+use super::topic_table::TopicTable;
+
+/// For how many ticks a short queue is read again. A master indexes no message that a hung replica has not confirmed.
+const TICKS: u32 = 100;
+
+#[derive(Default)]
+struct Watched {
+    /// The ends of its queues, according to the recorded messages and the last base.
+    expected: QueueEnds,
+    /// The commit log offset of each queue's last recorded message.
+    positions: HashMap<u32, u64>,
+    /// At how many more ticks it is probed.
+    ticks: u32,
+    /// The last probe in the recording.
+    reported: Option<QueueEnds>,
+    /// Whether the topic table lacked it at that probe.
+    was_unlisted: bool,
+}
+
+impl Watched {
+    fn is_short(&self, ends: &QueueEnds) -> bool {
+        ends.iter()
+            .any(|(id, end)| self.expected.get(id).is_some_and(|it| end < it))
+    }
+}
+
+/// The topics of one broker group that have had messages.
+#[derive(Default)]
+pub(super) struct Watch {
+    topics: HashMap<String, Watched>,
+    /// The last recorded topic table.
+    table: Option<Arc<TopicTable>>,
+    /// Whether it knows the topics of all messages, including those that an earlier process has recorded.
+    has_learned: bool,
+}
+
+/// What has happened since the previous sample.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Interval {
+    Ordinary,
+    /// The tap has not reached the end of that sample.
+    Behind,
+    Restart,
+    Failover,
+}
+
+/// What one tick has read. It counts only once its sample is in the recording.
+pub(super) struct Findings {
+    table: Arc<TopicTable>,
+    ends: Ends,
+}
+
+impl Watch {
+    /// Takes a recorded message.
+    pub fn note(&mut self, record: &Record) {
+        if !record.is_queued() || is_system_topic(&record.topic, |_| false) {
+            return;
+        }
+        if !self.topics.contains_key(&*record.topic) {
+            self.topics
+                .insert(record.topic.to_string(), Watched::default());
+        }
+        if let Some(topic) = self.topics.get_mut(&*record.topic) {
+            let end = record.offset.saturating_add(record.count());
+            topic.positions.insert(record.queue, record.log_offset);
+            if topic.expected.insert(record.queue, end).is_some() && record.offset == 0 {
+                topic.ticks = TICKS;
+            }
+        }
+    }
+
+    /// Takes the queue ends of a base, which cover the messages that an earlier process has recorded.
+    pub fn learn(&mut self, ends: &Ends) {
+        self.has_learned = true;
+        for (name, queues) in ends
+            .iter()
+            .filter(|(name, _)| !is_system_topic(name, |_| false))
+        {
+            for (id, end) in queues.iter().filter(|(_, end)| **end > 0) {
+                let topic = self.topics.entry(name.clone()).or_default();
+                topic.expected.entry(*id).or_insert(*end);
+            }
+            // Later restores start from another base, so an empty queue needs a probe of its own.
+            if let Some(topic) = self.topics.get_mut(name)
+                && queues
+                    .iter()
+                    .any(|(id, end)| *end == 0 && topic.expected.contains_key(id))
+            {
+                topic.ticks = TICKS;
+            }
+        }
+    }
+
+    /// Whether all messages are known to be those of `helm test`.
+    pub fn has_only_tests(&self) -> bool {
+        self.has_learned && self.topics.keys().all(|name| is_temporary(name))
+    }
+
+    /// The queues that show what the `interval` has emptied. For a deletion, the one that was written least recently suffices: if that is
+    /// not empty, every old queue has started again, which its message shows.
+    fn witnesses(&self, interval: Interval) -> Ends {
+        let queues = |(name, topic): (&String, &Watched)| {
+            let quietest = topic
+                .expected
+                .keys()
+                .min_by_key(|id| topic.positions.get(id));
+            let all = topic
+                .expected
+                .keys()
+                .filter(|_| interval == Interval::Restart);
+            (
+                name.clone(),
+                all.chain(quietest).map(|id| (*id, 0)).collect(),
+            )
+        };
+        self.topics.iter().map(queues).collect()
+    }
+
+    /// All queues of the topics that have left the table, that it has never listed, or whose offsets went back.
+    fn suspects(&self, table: &TopicTable, witnesses: &Ends) -> Ends {
+        let is_suspect = |(name, topic): &(&String, &Watched)| {
+            topic.ticks > 0
+                || (!topic.was_unlisted && !table.queues.contains_key(*name))
+                || witnesses
+                    .get(*name)
+                    .is_some_and(|ends| topic.is_short(ends))
+        };
+        let earlier = self.table.as_deref().unwrap_or(table);
+        let names: BTreeSet<_> = self
+            .topics
+            .iter()
+            .filter(is_suspect)
+            .map(|(name, _)| name)
+            .chain(earlier.beyond(table))
+            .collect();
+        let queues = |name: &String| {
+            let count = table.queues.get(name).max(earlier.queues.get(name));
+            let known = self
+                .topics
+                .get(name)
+                .into_iter()
+                .flat_map(|it| it.expected.keys());
+            let ids = (0..count.copied().unwrap_or(0)).chain(known.copied());
+            (name.clone(), ids.map(|id| (id, 0)).collect())
+        };
+        names.into_iter().map(queues).collect()
+    }
+
+    /// Reads the queues that may have changed with the master's `tables`, and adds what is new to their `sample`. `read` sets each
+    /// entry to the end of its queue.
+    pub async fn probe(
+        watch: &Mutex<Self>,
+        interval: Interval,
+        read: impl AsyncFn(&mut Ends) -> Result<()>,
+        tables: &Tables,
+        sample: &mut Sample,
+    ) -> Result<Findings> {
+        let earlier = locked(watch).table.clone();
+        let (table, is_changed) = match &earlier {
+            Some(table) if !sample.tables.0.contains_key(TOPICS) => (table.clone(), false),
+            _ => (Arc::new(TopicTable::of(tables)?), true),
+        };
+        let may_hide_deletion = is_changed
+            && earlier
+                .as_ref()
+                .is_some_and(|it| table.may_hide_deletion(it));
+        let mut witnesses = Ends::new();
+        // A new master has all queues of its predecessor, also deleted ones.
+        if interval == Interval::Restart || (may_hide_deletion && interval != Interval::Failover) {
+            witnesses = locked(watch).witnesses(interval);
+            read(&mut witnesses).await?;
+        }
+        let mut ends = locked(watch).suspects(&table, &witnesses);
+        read(&mut ends).await?;
+        let own = locked(watch);
+        let is_informed = !may_hide_deletion || (own.has_learned && interval != Interval::Behind);
+        sample.coverage = match interval {
+            Interval::Restart => Coverage::Restarted,
+            _ if is_changed && is_informed && earlier.is_some() => Coverage::Probed,
+            _ => Coverage::Unknown,
+        };
+        for (name, ends) in &ends {
+            let watched = own.topics.get(name);
+            let has_left = !table.queues.contains_key(name)
+                && (earlier
+                    .as_ref()
+                    .is_some_and(|it| it.queues.contains_key(name))
+                    || watched.is_some_and(|it| it.was_unlisted));
+            // A new master may merely not know a topic yet, but it then still has its queues.
+            if has_left && !has_messages(ends) {
+                sample.deleted.insert(name.clone(), sample.before);
+            } else if is_changed || watched.and_then(|it| it.reported.as_ref()) != Some(ends) {
+                sample.probes.insert(name.clone(), ends.clone());
+            }
+        }
+        Ok(Findings { table, ends })
+    }
+
+    /// Takes the findings of a recorded sample.
+    pub fn accept(&mut self, Findings { table, ends }: Findings) {
+        for (name, ends) in ends {
+            let is_unlisted = !table.queues.contains_key(&name);
+            if is_unlisted && !has_messages(&ends) {
+                self.topics.remove(&name);
+            } else if let Some(topic) = self.topics.get_mut(&name) {
+                topic.ticks = match topic.ticks {
+                    // A deletion removes the entry before the queues.
+                    _ if is_unlisted && !topic.was_unlisted => 1,
+                    _ if !topic.is_short(&ends) => 0,
+                    0 => TICKS,
+                    left => left - 1,
+                };
+                if topic.ticks == 0 {
+                    let settled = ends.iter().map(|(id, end)| (*id, *end));
+                    topic.expected.extend(settled);
+                    topic.expected.retain(|_, end| *end > 0);
+                }
+                (topic.reported, topic.was_unlisted) = (Some(ends), is_unlisted);
+            }
+        }
+        self.table = Some(table);
+    }
+}
