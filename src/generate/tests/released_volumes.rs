@@ -232,3 +232,19 @@ fn a_restored_file_gets_its_age_after_its_last_change() {
         assert_eq!(printed(old), "./00000000000000000000\n");
     }
 }
+
+#[test]
+fn only_the_first_start_of_4_9_on_a_restored_store_avoids_crash_recovery() {
+    for (version, lock, recovers) in [
+        ("4.9.7", "", false),
+        ("4.9.7", "lock", true),
+        ("5.4.0", "", true),
+    ] {
+        for volume in volumes("replacement") {
+            printed(volume.chart(&format!(
+                "{START}; printf %s '{lock}' >store/lock; avoid_crash_recovery {version}"
+            )));
+            assert_eq!(volume.has("store/abort"), recovers, "{version} {lock}");
+        }
+    }
+}

@@ -15,6 +15,7 @@ use midships_backup_brokers::messages::{
     Brokers, GroupPlan, Ledger, Plan, Point, Recording, Site, Tables,
 };
 use midships_backup_redis::continuous::point::Moment;
+use midships_client_rocketmq::ProductVersion;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
@@ -106,6 +107,13 @@ pub fn download(
                 "group {number}: start its broker with {key}={value}"
             ));
         }
+    }
+    if plan
+        .groups
+        .iter()
+        .any(|group| group.version < ProductVersion::FIRST_OF_FIVE)
+    {
+        control.log("to start RocketMQ 4.9 on a store, first delete its file `abort`; otherwise all delayed messages are due at once");
     }
     Ok(format!("saved {summary}, in {}", directory.display()))
 }

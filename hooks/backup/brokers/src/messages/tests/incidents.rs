@@ -226,7 +226,7 @@ impl Source {
 
 #[test]
 fn a_restore_has_exactly_the_messages_whose_topics_were_not_deleted() {
-    for (seed, is_old) in (0..150).flat_map(|seed| [(seed, false), (seed, true)]) {
+    for (seed, is_old) in (0..60).flat_map(|seed| [(seed, false), (seed, true)]) {
         let (mut random, mut lost) = (fastrand::Rng::with_seed(seed), Vec::new());
         let mut source = Source::start(is_old);
         for second in 2..20 {

@@ -35,6 +35,7 @@ fi
 record_namespace
 broker_version="$(echo "$home"/lib/rocketmq-broker-*.jar | sed -n 's/.*rocketmq-broker-\([0-9]*\.[0-9]*\.[0-9]*\).*/\1/p')"
 require_compatible_store "$broker_version"
+avoid_crash_recovery "$broker_version"
 # The init container writes the address of a load balancer.
 [ -n "$advertised_host" ] || advertised_host="$(cat /var/rocketmq/advertised-host)"
 

@@ -136,6 +136,14 @@ load_replacement() {
   mv /data/replacement /data/store
 }
 
+# The crash recovery of 4.9 runs before the delay levels are read, and makes every delayed message due. That version also indexes a store
+# without queues at a normal start. $1 is the broker's version, and a broker writes to the lock at its first start.
+avoid_crash_recovery() {
+  case "$1" in
+    4.9.*) [ ! -e /data/store/midships-restored ] || [ -s /data/store/lock ] || rm -f /data/store/abort ;;
+  esac
+}
+
 # A restored broker would adopt the empty tables of a peer that has not restarted yet, if that is or becomes the master. It would also
 # replicate the messages that `helm test` has left there.
 await_restored_peers() {
