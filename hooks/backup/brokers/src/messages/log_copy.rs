@@ -51,12 +51,14 @@ impl Ledger {
     /// to outlast that with this `retention`, and to last as long as it would have on the source.
     pub fn ages(&self, retention: Duration) -> impl Iterator<Item = (u64, Duration)> {
         self.files.iter().map(move |(offset, file)| {
-            let age = span(file.written, self.time);
-            let left = match self.retention {
+            let age = match (span(file.written, self.time), self.retention) {
                 // The source would have deleted it, unless a stop had extended its retention.
-                Some(recorded) if age > recorded.saturating_add(TIME_TO_READ) => recorded,
-                recorded => recorded.unwrap_or_default().saturating_sub(age),
+                (age, Some(recorded)) if age > recorded.saturating_add(TIME_TO_READ) => {
+                    Duration::ZERO
+                }
+                (age, _) => age,
             };
+            let left = self.retention.unwrap_or_default().saturating_sub(age);
             if file.needed.is_zero() {
                 (*offset, age)
             } else {

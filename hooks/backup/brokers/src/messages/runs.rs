@@ -100,8 +100,14 @@ impl Topic {
         resets
     }
 
-    /// The deletion that `change` has made, if it has removed the runs that began before `from`. Returns `None` if a queue has outlived it.
-    pub fn deletion_by(&self, change: &Change, from: u64, probes: &[Probe]) -> Option<Deletion> {
+    /// The deletion that `change` has made, if it has removed the runs that began before `from`. Returns `None` if a message continues a
+    /// queue after it, or the `next` probe has found one intact.
+    pub fn deletion_by(
+        &self,
+        change: &Change,
+        from: u64,
+        next: Option<&Probe>,
+    ) -> Option<Deletion> {
         let mut runs: Vec<_> = self.runs().collect();
         runs.sort_by_key(|run| run.first.position);
         let mut before = change.after.max(from);
@@ -114,20 +120,14 @@ impl Topic {
                 before = before.max(run.last.position.saturating_add(1));
             }
         }
-        // A replica keeps deleted queues, so the probe of a later master proves nothing.
-        let next = probes
-            .iter()
-            .find(|it| it.sequence >= change.sequence && it.before >= from);
-        let has_survivor = next
-            .filter(|it| it.epoch == change.epoch)
-            .is_some_and(|probe| {
-                self.queues.iter().any(|(id, runs)| {
-                    let probed = runs.iter().rfind(|run| run.first.position < probe.before);
-                    let old = probed.filter(|run| run.first.position < before);
-                    old.zip(probe.ends.get(id))
-                        .is_some_and(|(run, end)| *end >= run.offsets.end)
-                })
-            });
+        let has_survivor = next.is_some_and(|probe| {
+            self.queues.iter().any(|(id, runs)| {
+                let probed = runs.iter().rfind(|run| run.first.position < probe.before);
+                let old = probed.filter(|run| run.first.position < before);
+                old.zip(probe.ends.get(id))
+                    .is_some_and(|(run, end)| *end >= run.offsets.end)
+            })
+        });
         let sequence = change.sequence;
         (!has_survivor).then_some(Deletion { before, sequence })
     }
@@ -163,6 +163,25 @@ impl Topic {
                 time: i64::MAX,
                 ..Change::default()
             });
+            let from = run.last.position.saturating_add(1);
+            let judge = |change: &Change| {
+                // A replica keeps deleted queues. So a later master's probe proves nothing, if the reset showed before its election.
+                let is_elected = |it: &Change| {
+                    it.sequence > change.sequence && it.epoch != change.epoch && it.after <= noticed
+                };
+                let has_shown_earlier = emptied.map_or_else(
+                    || !changes.iter().any(is_elected),
+                    |it| it.epoch == change.epoch,
+                );
+                let next = probes
+                    .iter()
+                    .find(|it| it.sequence >= change.sequence && it.before >= from);
+                self.deletion_by(
+                    change,
+                    from,
+                    next.filter(|it| it.epoch == change.epoch || !has_shown_earlier),
+                )
+            };
             let found = changes
                 .iter()
                 .filter(|it| {
@@ -170,7 +189,7 @@ impl Topic {
                 })
                 .filter(|it| !it.has_spared(name, run.first.position, restart))
                 .chain(&unversioned)
-                .filter_map(|it| self.deletion_by(it, run.last.position.saturating_add(1), probes))
+                .filter_map(judge)
                 .find(|it| restart.is_none_or(|position| it.before <= position));
             deletion.include(found.unwrap_or_default());
         }

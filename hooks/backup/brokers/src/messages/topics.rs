@@ -49,11 +49,11 @@ impl Topics {
                     .probes
                     .iter()
                     .find(|it| it.sequence >= removal.change.sequence);
-                let is_probed = next.is_some_and(|it| it.epoch == removal.change.epoch);
-                let found = topic.deletion_by(&removal.change, 0, &trace.probes);
+                let next = next.filter(|it| it.epoch == removal.change.epoch);
+                let found = topic.deletion_by(&removal.change, 0, next);
                 deletion.include(
                     found
-                        .filter(|_| !removal.has_new_master || is_probed)
+                        .filter(|_| !removal.has_new_master || next.is_some())
                         .unwrap_or_default(),
                 );
             }

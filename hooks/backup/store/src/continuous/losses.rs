@@ -97,6 +97,13 @@ pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<Loss<'a>> {
             if earlier.ends_without(group) || later.iter().any(|it| it.has_scaled(group)) {
                 // A scale-in has drained it.
                 whole = whole.saturating_sub(had);
+                // That does not apply to messages that the group had lost by then.
+                let removal = later.iter().find(|it| it.has_scaled(group));
+                let removal =
+                    removal.filter(|it| it.ends_without(group) && !earlier.ends_without(group));
+                parts.extend(
+                    removal.and_then(|it| Some((Part::Group(group), had, it.log_end(group)?))),
+                );
             } else if let Some(left) = newest.log_end(group) {
                 parts.push((Part::Group(group), had, left));
             }

@@ -148,6 +148,13 @@ fn a_reinstall_with_fewer_groups_does_not_hide_a_lost_one() {
 }
 
 #[test]
+fn a_scale_in_does_not_hide_that_the_group_was_lost_before() {
+    let release = Release::new().groups(&[900, 200]);
+    let (refusal, _) = release.scaled(&[900, 0], 2, 1).verdict();
+    assert!(refusal.contains("group 1"), "{refusal}");
+}
+
+#[test]
 fn scaling_and_a_failover_are_no_loss() {
     let start = || Release::new().groups(&[100, 900]);
     start().groups(&[99, 890]).assert_accepted();

@@ -85,8 +85,6 @@ pub fn download(
     moment: &Moment,
     directory: &Path,
 ) -> Result<String, Problem> {
-    let recording = Recording::read(control, store, identities, fill::latest_time(moment), "")?;
-    let point = fill::resolve(control, &recording, moment)?;
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     if let Some(store) = entries
         .filter(|entry| entry.file_name().to_string_lossy().starts_with("group-"))
@@ -99,6 +97,8 @@ pub fn download(
             "use that store, or choose another directory with --to",
         ));
     }
+    let recording = Recording::read(control, store, identities, fill::latest_time(moment), "")?;
+    let point = fill::resolve(control, &recording, moment)?;
     let plan = recording.verify(control, point)?;
     let (summary, _) = write(control, (&plan, point), 0..plan.groups.len(), directory)?;
     for (number, group) in plan.groups.iter().enumerate() {
@@ -174,7 +174,14 @@ pub fn run(
                 0,
             );
             let (home, group) = (Scratch(home(&directory.0, number)), &plan.groups[number]);
-            let mut broker = Broker::start(&home.0, group, program).map_err(local(&home.0))?;
+            let mut broker = Broker::start(&home.0, group, program).map_err(|error| {
+                let name = program.unwrap_or(Path::new("sh")).display();
+                Problem::new(
+                    name,
+                    format!("cannot start the drill's broker: {error}"),
+                    "install RocketMQ, or name its `mqbroker` with --server-program",
+                )
+            })?;
             compare(control, &mut broker, group, &ledgers[number])?;
         }
         served = summary;

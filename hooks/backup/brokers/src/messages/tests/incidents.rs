@@ -282,6 +282,34 @@ fn a_recording_without_probes_keeps_the_messages_of_lost_queues() {
 }
 
 #[test]
+fn the_other_queues_show_a_loss_across_any_number_of_elections() {
+    for (elections, is_written_again) in (1..3).flat_map(|count| [(count, false), (count, true)]) {
+        let mut source = Source::start(true);
+        (0..9).for_each(|number| source.send("orders", number % QUEUES));
+        source.tick(Interval::Ordinary);
+        source.delete("audit");
+        source.create("audit");
+        source.tick(Interval::Ordinary);
+        source.broker.queues.retain(|(_, id), _| *id != 0);
+        for _ in 0..elections {
+            source.version.2 += 1;
+            source.change();
+            source.tick(Interval::Failover);
+        }
+        if is_written_again {
+            source.send("orders", 0);
+            source.tick(Interval::Ordinary);
+        }
+        source.take_base();
+        assert_eq!(
+            source.restored(),
+            source.sent,
+            "{elections} {is_written_again}"
+        );
+    }
+}
+
+#[test]
 fn a_lost_topic_is_kept_when_the_first_table_is_no_longer_read() {
     for is_written_again in [false, true] {
         let mut source = Source::start(false);
