@@ -174,16 +174,13 @@ pub fn run(arguments: &Record) -> Result<(), Failure> {
         .as_deref()
         .map(Settings::read)
         .transpose()?;
-    let settings = match &values {
-        Some(values) => {
-            let continuous = &values.file.rendering.values.backup.continuous;
-            recorder::Settings::of(continuous, storage::SPOOL.into(), note)
-        }
-        None => {
-            let mut settings = recorder::Settings::new(storage::spool_directory(), note);
-            settings.set_write_once(arguments.write_once);
-            settings
-        }
+    let settings = if let Some(values) = &values {
+        let continuous = &values.file.rendering.values.backup.continuous;
+        recorder::Settings::of(continuous, storage::SPOOL.into(), note)
+    } else {
+        let mut settings = recorder::Settings::new(storage::spool_directory(), note);
+        settings.set_write_once(arguments.write_once);
+        settings
     };
     let brokers: Option<Box<dyn messages::Site>> = match (&values, arguments.group_size) {
         (Some(values), _) if !values.is_redis() => Some(Box::new(OfRelease::follow(

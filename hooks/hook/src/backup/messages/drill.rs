@@ -204,12 +204,19 @@ struct Broker {
     output: PathBuf,
 }
 
+/// A broker also listens two ports below its own and one above. Outgoing connections could take ports of the ephemeral range meanwhile.
+fn free_port() -> std::io::Result<u16> {
+    let is_free = |port| TcpListener::bind(("0.0.0.0", port)).is_ok();
+    (20_000..32_000_u16)
+        .step_by(4)
+        .skip(std::process::id() as usize % 2_000)
+        .find(|port| [port - 2, *port, port + 1].into_iter().all(is_free))
+        .ok_or_else(|| std::io::ErrorKind::AddrInUse.into())
+}
+
 impl Broker {
     fn start(home: &Path, plan: &GroupPlan, program: Option<&Path>) -> std::io::Result<Self> {
-        let port = TcpListener::bind("127.0.0.1:0")?
-            .local_addr()?
-            .port()
-            .min(u16::MAX - 1);
+        let port = free_port()?;
         let (store, size) = (home.join("store"), plan.file_size);
         // As a replica it delivers no timers, so its queues stay as they were restored. It serves no client.
         let settings = [
@@ -282,7 +289,10 @@ fn compare(
             let output = fs::read_to_string(&broker.output).unwrap_or_default();
             return Err(failed(format!(
                 "it ended with {status}: {}",
-                output.lines().next_back().unwrap_or_default()
+                output
+                    .lines()
+                    .rfind(|line| !line.starts_with(char::is_whitespace))
+                    .unwrap_or_default()
             )));
         }
         control.pause(POLL)?;
