@@ -202,6 +202,10 @@ impl Session<'_> {
         if let Some(sampled) = locked(&group.sampled).as_mut() {
             sampled.was_down |= master.is_err();
         }
+        if master.is_err() || locked(&group.tap.link).failure.is_some() {
+            // The master may return with another log that is longer, as after a restore. The tap cannot continue that.
+            *locked(&group.verified) = None;
+        }
         let master = master?;
         let has_room = self.writer.queue.has_room();
         if !has_room {

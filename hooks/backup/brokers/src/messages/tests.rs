@@ -346,11 +346,9 @@ fn files_keep_their_age_unless_that_would_expire_a_message_that_is_still_needed(
         .unwrap()
         .remove(0);
     let hours = |retention| {
-        Vec::from_iter(
-            ledger
-                .ages(Duration::from_hours(retention))
-                .map(|(_, age)| age.as_secs() / 3_600),
-        )
+        let ages = ledger.ages(Duration::from_hours(retention));
+        ages.map(|(_, age)| age.as_secs() / 3_600)
+            .collect::<Vec<_>>()
     };
     assert_eq!(hours(200), [69, 68, 67, 10]);
     assert_eq!(hours(72), [69, 48, 48, 10]);

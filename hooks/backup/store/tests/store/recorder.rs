@@ -45,7 +45,7 @@ impl Host for Process {
 
 /// Runs a recorder of one shard while `work` runs.
 fn record(store: &Store, is_write_once: bool, work: impl Fn(&Control, &Writer) + Sync) {
-    let mut settings = Settings::new(std::env::temp_dir(), |line| println!("{line}"));
+    let mut settings = Settings::new(std::env::temp_dir(), |_| ());
     settings.tick = Duration::from_millis(50);
     settings.set_write_once(is_write_once);
     let is_stopping = Arc::<AtomicBool>::default();

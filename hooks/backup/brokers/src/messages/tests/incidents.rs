@@ -171,7 +171,7 @@ impl Source {
         assert_eq!(plan.ends.len(), queues.len());
         let bodies = |(queue, messages): (_, Vec<(u64, _)>)| {
             let (offsets, bodies): (Vec<_>, _) = messages.into_iter().unzip();
-            assert_eq!(offsets, Vec::from_iter(0..plan.ends[&queue]));
+            assert_eq!(offsets, (0..plan.ends[&queue]).collect::<Vec<_>>());
             (queue, bodies)
         };
         queues.into_iter().map(bodies).collect()
