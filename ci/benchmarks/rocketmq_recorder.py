@@ -11,8 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from scenarios.java_program import JavaProgram, java_program
-from scenarios.rocketmq_differential import await_route, seconds
-from scenarios.rocketmq_loopback import Loopback, Process, loopback
+from scenarios.rocketmq_loopback import Loopback, Process, await_route, loopback, seconds
 
 from .measure import Failed, built, wait_for
 

@@ -23,10 +23,18 @@ import org.apache.rocketmq.common.message.MessageExt;
 
 /** Sends and consumes every kind of message. A key starts with its kind. Each line of input is answered by one that starts with "=". */
 public class Archivist {
+  static {
+    // On a busy machine, new connections and rebalances after each timeout would only add to the load.
+    System.setProperty("com.rocketmq.remoting.client.closeSocketIfTimeout", "false");
+  }
+
   static final AtomicInteger SEQUENCE = new AtomicInteger();
   /** The time of each acknowledgement, and by group that of each first acceptance. */
   static final Map<String, Long> SENT = new ConcurrentHashMap<>();
   static final Map<String, Map<String, Long>> ACCEPTED = new ConcurrentHashMap<>();
+  /** By group, the time of each last acceptance. */
+  static final Map<String, Map<String, Long>> LAST_ACCEPTED = new ConcurrentHashMap<>();
+  static final List<DefaultMQPushConsumer> CONSUMERS = new ArrayList<>();
   static final TransactionMQProducer PRODUCER = new TransactionMQProducer("archivists");
   static volatile boolean isFlowing;
   /** Whether consumers accept every message. */
@@ -66,7 +74,7 @@ public class Archivist {
     while (isFlowing) {
       String kind = kinds[random.nextInt(kinds.length)];
       try {
-        Thread.sleep(25);
+        Thread.sleep(100);
         send(kind.equals("ordered") ? "ledger" : "orders", kind, random.nextInt(20_000) + 1);
       } catch (Exception error) {
         // The message is not among the acknowledged ones.
@@ -111,16 +119,20 @@ public class Archivist {
     if (!isLenient && (key.startsWith("dead") || key.startsWith("retried") && message.getReconsumeTimes() == 0)) {
       return false;
     }
-    ACCEPTED.get(group).putIfAbsent(key, System.currentTimeMillis());
+    long now = System.currentTimeMillis();
+    LAST_ACCEPTED.get(group).put(key, now);
+    ACCEPTED.get(group).putIfAbsent(key, now);
     return true;
   }
 
   static void consume(String group, String topic) throws Exception {
     ACCEPTED.put(group, new ConcurrentHashMap<>());
+    LAST_ACCEPTED.put(group, new ConcurrentHashMap<>());
     DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(group);
     consumer.setNamesrvAddr(PRODUCER.getNamesrvAddr());
-    consumer.setPollNameServerInterval(1000);
-    consumer.setHeartbeatBrokerInterval(1000);
+    consumer.setMqClientApiTimeout(30_000);
+    consumer.setPollNameServerInterval(2000);
+    consumer.setHeartbeatBrokerInterval(3000);
     consumer.setPersistConsumerOffsetInterval(500);
     consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
     consumer.setClientRebalance(!group.equals("pop"));
@@ -134,6 +146,7 @@ public class Archivist {
           accepts(group, messages.get(0)) ? ConsumeConcurrentlyStatus.CONSUME_SUCCESS : ConsumeConcurrentlyStatus.RECONSUME_LATER);
     }
     consumer.start();
+    CONSUMERS.add(consumer);
   }
 
   static Collection<?> run(String... words) throws Exception {
@@ -155,16 +168,20 @@ public class Archivist {
       case "flood" -> { // SECONDS RATE BYTES BATCH
         return List.of(flood(Integer.parseInt(words[1]), Integer.parseInt(words[2]), Integer.parseInt(words[3]), Integer.parseInt(words[4])));
       }
-      case "relent" -> {
-        isLenient = true;
-        SEQUENCE.set(1_000_000);
-      }
+      case "relent" -> isLenient = true;
       case "consume" -> consume(words[1], words[2]);
+      case "stop" -> {
+        CONSUMERS.forEach(DefaultMQPushConsumer::shutdown);
+        CONSUMERS.clear();
+      }
       case "sent" -> {
         return SENT.entrySet();
       }
       case "accepted" -> {
         return ACCEPTED.get(words[1]).entrySet();
+      }
+      case "last-accepted" -> {
+        return LAST_ACCEPTED.get(words[1]).entrySet();
       }
       case "find" -> { // TOPIC KEY
         return List.of(PRODUCER.queryMessage(words[1], words[2], 1, 0, Long.MAX_VALUE).getMessageList().get(0).getKeys());
@@ -177,10 +194,11 @@ public class Archivist {
   public static void main(String[] arguments) {
     try (BufferedReader input = new BufferedReader(new InputStreamReader(System.in))) {
       PRODUCER.setNamesrvAddr(arguments[0]);
+      PRODUCER.setMqClientApiTimeout(30_000);
       PRODUCER.setSendMsgTimeout(10000);
       PRODUCER.setRetryTimesWhenSendFailed(0);
-      PRODUCER.setPollNameServerInterval(1000);
-      PRODUCER.setHeartbeatBrokerInterval(1000);
+      PRODUCER.setPollNameServerInterval(2000);
+      PRODUCER.setHeartbeatBrokerInterval(3000);
       PRODUCER.setCompressMsgBodyOverHowmuch(150_000);
       PRODUCER.setTransactionListener(new TransactionListener() {
         public LocalTransactionState executeLocalTransaction(Message message, Object ignored) {

@@ -24,7 +24,7 @@ from .redis_cluster_site import age_key
 from .redis_point_in_time import REFUSED, TARGET_LOSS_SECONDS, await_recorded, listed, recorder
 from .release import Release
 from .rocketmq_controllers import ELECTED
-from .rocketmq_differential import REREAD, times
+from .rocketmq_history import REREAD, times
 from .sabotage import pod_processes
 from .second_cluster import second_cluster
 from .trial import Trial, scenario, until
