@@ -18,7 +18,7 @@ use super::tables::{RETENTION, Tables};
 
 /// How many queues are read concurrently.
 const AT_ONCE: usize = 16;
-/// The bytes per second that are spent on finding the start of a log, which transfers its oldest message.
+/// The bytes per second that are spent on finding the start of a replica's log, which transfers its oldest message.
 const START_BUDGET: u64 = 32 << 10;
 
 /// Where a recorder finds the brokers. It asks at each tick, so that it follows scaling and new credentials.
@@ -119,9 +119,11 @@ impl Brokers {
             Reply::Configuration(settings) => settings,
             _ => BTreeMap::new(),
         };
-        let recent = earlier
-            .iter()
-            .find(|it| it.address == address && it.start_expires > Some(Instant::now()));
+        // The master's start decides which messages have expired, so it is always current.
+        let is_master = settings.get(ID_SETTING).is_some_and(|id| id == "0");
+        let recent = earlier.iter().find(|it| {
+            !is_master && it.address == address && it.start_expires > Some(Instant::now())
+        });
         let log = self.log(address, version, recent.map(|it| &it.log)).await?;
         let start_expires = match log.transferred {
             0 => recent.and_then(|it| it.start_expires),
