@@ -301,7 +301,13 @@ pub fn drill(selection: &Selection, program: Option<&Path>) -> Result<(), Failur
             workshop.program,
             workshop.release,
         )?;
-        windows::require_recent(&store)?;
+        match windows::require_recent(&store) {
+            // With --store, the recording may be an archived copy.
+            Err(problem) if place.desired.is_none() => {
+                control.log(&format!("WARNING: {}", problem.why))
+            }
+            checked => checked?,
+        }
         Ok(format!(
             "drill passed: the data of {} restores {keys} keys",
             point.time()
