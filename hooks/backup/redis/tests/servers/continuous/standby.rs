@@ -287,7 +287,8 @@ fn the_recorder_reports_a_fence_only_while_every_master_has_it() {
 fn a_write_once_recording_is_followed_across_chains() {
     let mut pair = Pair::recorded_with(2, 1, Duration::ZERO, |it| it.set_write_once(true));
     pair.resume();
-    for slot in 0..2 {
+    // Moving these slots keeps the order of the shards.
+    for slot in [8191, 8190] {
         pair.write("INCR counter");
         pair.await_equal();
         pair.start_new_chain(slot);
