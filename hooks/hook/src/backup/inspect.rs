@@ -304,7 +304,7 @@ pub fn drill(selection: &Selection, program: Option<&Path>) -> Result<(), Failur
         match windows::require_recent(&store) {
             // With --store, the recording may be an archived copy.
             Err(problem) if place.desired.is_none() => {
-                control.log(&format!("WARNING: {}", problem.why))
+                control.log(&format!("WARNING: {}", problem.why));
             }
             checked => checked?,
         }
