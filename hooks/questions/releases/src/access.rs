@@ -113,6 +113,11 @@ pub(crate) fn text<'a>(values: &'a Value, pointer: &str) -> &'a str {
         .unwrap_or_default()
 }
 
+/// The number in the values at a JSON pointer, or 0.
+pub(crate) fn count(values: &Value, pointer: &str) -> u64 {
+    values.pointer(pointer).and_then(Value::as_u64).unwrap_or(0)
+}
+
 /// The items of a list. Anything else has none.
 pub(crate) fn items(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()

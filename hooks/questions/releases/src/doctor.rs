@@ -14,6 +14,8 @@ mod divergence;
 mod drift;
 #[cfg(test)]
 mod drift_tests;
+mod examiner;
+mod examiners;
 mod finding;
 #[cfg(test)]
 mod fixtures;
@@ -46,28 +48,18 @@ mod unready;
 mod upkeep;
 mod workloads;
 
-use std::time::Duration;
-
 use futures::future::LocalBoxFuture;
 use midships_answers::Problem;
 
 use self::catalog::Kind;
 pub use self::catalog::Severity;
+use self::examiner::Servers;
 pub use self::finding::{Diagnosis, Finding};
 use self::finding::{Remedy, SERVERS};
 use self::observation::Observation;
-use crate::access::Access;
-use crate::api::{Api, DynApi, Place, Refusal, Result};
+use crate::api::{Api, DynApi, Place, Result};
 use crate::family::Report;
 use crate::{families, long_stop};
-
-/// How long the servers may take. A RabbitMQ node responds only after its calls to a dead peer have timed out.
-const SERVER_TIMEOUT: Duration = Duration::from_secs(16);
-/// Comparing RocketMQ brokers takes a request for each queue.
-const COMPARISON_TIMEOUT: Duration = Duration::from_secs(45);
-
-/// The name of the check that compares the servers with the values.
-const SETTINGS: &str = "server settings";
 
 /// How much is examined.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -151,7 +143,7 @@ pub(crate) fn diagnose<'a>(
     Box::pin(async move {
         let mut found = Diagnosis::default();
         let mut seen = Box::pin(Observation::read(api, place, &mut found)).await?;
-        if depth > Depth::Objects && families::of_chart(&seen.desired.chart).is_some() {
+        if depth > Depth::Objects && seen.family().is_some() {
             Box::pin(seen.read_rendered(api, place, &mut found)).await;
         }
         examine_objects(&seen, &mut found);
@@ -162,10 +154,7 @@ pub(crate) fn diagnose<'a>(
             );
             found.add(Kind::ProbeFailed, failure, remedy);
         }
-        if depth > Depth::Objects
-            && !seen.is_stopped
-            && families::of_chart(&seen.desired.chart).is_some()
-        {
+        if depth > Depth::Objects && !seen.is_stopped && seen.family().is_some() {
             let client = api
                 .client(&place.namespace)
                 .filter(|_| depth == Depth::Everything);
@@ -219,146 +208,19 @@ async fn examine_servers(
     depth: Depth,
     found: &mut Diagnosis,
 ) -> Result<()> {
-    // A connection to a dead node would only run into its timeout.
-    let pods = seen
-        .pods
-        .iter()
-        .filter(|pod| seen.dead_node(pod).is_none())
-        .cloned()
-        .collect();
-    let (_, access) = families::reach(api, place, seen.desired.clone(), pods).await?;
-    match seen.desired.chart.as_str() {
-        midships_model::rocketmq::CHART => {
-            Box::pin(examine_rocketmq(api, seen, &access, depth, found)).await
-        }
-        midships_model::rabbitmq::CHART => {
-            Box::pin(examine_rabbitmq(seen, &access, depth, found)).await
-        }
-        _ => {
-            let wanted = found.known(SETTINGS, redis_drift::Wanted::of(seen));
-            let names = wanted
-                .as_ref()
-                .map(redis_drift::Wanted::names)
-                .unwrap_or_default();
-            let reports = bounded(redis::query(seen, &access, &names)).await?;
-            redis::examine(seen, &reports, found);
-            if let Some(wanted) = wanted.filter(|_| rollout::is_settled(seen, found)) {
-                redis_drift::examine(seen, &wanted, &reports, found);
-            }
-            Ok(())
-        }
-    }
-}
-
-async fn examine_rocketmq(
-    api: &dyn DynApi,
-    seen: &Observation,
-    access: &Access,
-    depth: Depth,
-    found: &mut Diagnosis,
-) -> Result<()> {
+    let access = seen.reach(api, place).await?;
+    let Some(examiner) = examiners::of_chart(&seen.desired.chart) else {
+        return Ok(());
+    };
     let is_thorough = depth == Depth::Everything;
-    let consumers = async {
-        if is_thorough {
-            bounded(rocketmq::query_consumers(seen, access)).await
-        } else {
-            Ok(<_>::default())
-        }
-    };
-    let brokers = async {
-        let clusters = bounded(rocketmq::query(access)).await?;
-        let client = api.client(&seen.desired.namespace).filter(|_| is_thorough);
-        let pairs = bounded(divergence::query(seen, access, &clusters, client.as_ref())).await;
-        Ok::<_, Refusal>((rocketmq::name_pods(clusters, access), pairs))
-    };
-    let (brokers, consumers, survey) = futures::join!(
-        brokers,
-        consumers,
-        bounded(rocketmq_survey::query(seen, access))
-    );
-    let (clusters, pairs) = brokers?;
-    rocketmq::examine(seen, &clusters, found);
-    let pairs = found.known("commit logs", pairs).unwrap_or_default();
-    let differing = pairs
-        .iter()
-        .filter(|(.., difference)| matches!(difference, Ok(Some(_))));
-    let explained: Vec<_> = differing.map(|(replica, ..)| replica.clone()).collect();
-    divergence::examine(seen, pairs, found);
-    if let Some(survey) = found
-        .known(SETTINGS, survey)
-        .filter(|_| !found.has(Kind::OperationRunning))
-    {
-        if rollout::is_settled(seen, found) {
-            rocketmq_drift::examine(seen, &survey, found);
-        }
-        rocketmq_elections::examine(seen, &survey, found);
-        rocketmq_routes::examine(seen, &survey, found);
-        let client = api.client(&seen.desired.namespace);
-        let masters = survey.masters().filter(|_| is_thorough);
-        let groups = masters.map(|master| {
-            within(
-                COMPARISON_TIMEOUT,
-                rocketmq_replicas::query(access, client.as_ref(), &survey, master),
-            )
-        });
-        for copies in futures::future::join_all(groups).await {
-            if let Some(copies) = found.known(rocketmq_replicas::SUBJECT, copies) {
-                rocketmq_replicas::examine(seen, copies, &explained, found);
-            }
-        }
-    }
-    let (groups, stuck) = found.known("consumers", consumers).unwrap_or_default();
-    rocketmq::examine_consumers(seen, &groups, &stuck, found);
-    if is_thorough {
-        let overruns = bounded(rocketmq_offsets::query(seen, access)).await;
-        let overruns = found
-            .known("consumer offsets", overruns)
-            .unwrap_or_default();
-        rocketmq_offsets::examine(seen, &overruns, found);
-    }
-    Ok(())
-}
-
-async fn examine_rabbitmq(
-    seen: &Observation,
-    access: &Access,
-    depth: Depth,
-    found: &mut Diagnosis,
-) -> Result<()> {
-    let flow = async {
-        if depth == Depth::Everything {
-            bounded(rabbitmq_flow::query(seen, access)).await
-        } else {
-            Ok(<_>::default())
-        }
-    };
-    let (status, queues, flow, survey) = futures::join!(
-        bounded(rabbitmq::query(access)),
-        bounded(rabbitmq::query_queues(access)),
-        flow,
-        bounded(rabbitmq_drift::query(seen, access))
-    );
-    rabbitmq::examine(seen, &status?, found);
-    let queues = found.known("queues", queues).unwrap_or_default();
-    rabbitmq::examine_queues(seen, &queues, found);
-    let flow = found.known("message flow", flow).unwrap_or_default();
-    rabbitmq_flow::examine(seen, &flow, found);
-    if let Some(survey) = found
-        .known(SETTINGS, survey)
-        .filter(|_| rollout::is_settled(seen, found))
-    {
-        rabbitmq_drift::examine(seen, &survey, found);
-    }
-    Ok(())
-}
-
-async fn bounded<T>(query: impl Future<Output = Result<T>>) -> Result<T> {
-    within(SERVER_TIMEOUT, query).await
-}
-
-async fn within<T>(limit: Duration, query: impl Future<Output = Result<T>>) -> Result<T> {
-    let late = |_| Refusal::unusable(format!("no response within {} s", limit.as_secs()));
-    tokio::time::timeout(limit, Box::pin(query))
-        .await
-        .map_err(late)?
+    (examiner.servers)(
+        Servers {
+            api,
+            seen,
+            access: &access,
+            is_thorough,
+        },
+        found,
+    )
+    .await
 }

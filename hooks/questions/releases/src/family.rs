@@ -28,6 +28,16 @@ pub struct Family {
     pub(crate) entrance: fn(&Value) -> (&'static str, u16),
     /// Another release whose pods queries need too.
     pub(crate) neighbor: fn(&Desired<Value>) -> Option<Place>,
+    /// Given a chart and its values: each component, its number of StatefulSets, and the number of pods in each.
+    pub(crate) workloads: fn(&str, &Value) -> Vec<(&'static str, u64, u64)>,
+    /// The product and its version in the values.
+    pub(crate) version: fn(&Value) -> String,
+    /// Why that version should no longer be used, if there is a reason.
+    pub(crate) end_of_support: fn(&Value) -> Option<String>,
+    /// Whether a running server has all its data in memory, and can write its files again.
+    pub(crate) is_in_memory: bool,
+    /// Whether a release can be the standby of another one.
+    pub(crate) has_standbys: bool,
     /// Reports the servers and their roles.
     pub topology: Query,
     /// Further queries without parameters. Each becomes a console endpoint.

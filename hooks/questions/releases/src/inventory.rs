@@ -156,7 +156,9 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
             Facts {
                 namespace: release.namespace.clone(),
                 full_name: full_name.clone(),
-                version: version(desired),
+                version: families::of_chart(&desired.chart)
+                    .map(|family| (family.version)(&desired.values))
+                    .unwrap_or_default(),
                 has_backups: has_backups(desired),
                 last_backup: backup.map(|time| time.to_string()),
                 has_tls: !secret.is_empty(),
@@ -170,23 +172,6 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
             unknown,
         }
     })
-}
-
-fn version(desired: &Desired<Value>) -> String {
-    let field = |pointer| text(&desired.values, pointer);
-    match desired.chart.as_str() {
-        midships_model::rocketmq::CHART => {
-            let tag = field("/brokers/image/tag");
-            format!("RocketMQ {}", tag.split('@').next().unwrap_or(tag))
-        }
-        midships_model::rabbitmq::CHART => {
-            format!(
-                "RabbitMQ {}",
-                field("/version").trim_start_matches("RabbitMQ ")
-            )
-        }
-        _ => field("/version").to_owned(),
-    }
 }
 
 /// A read-only role cannot read Secrets, which is too ordinary to report for each release.

@@ -173,7 +173,7 @@ fn usage_soon(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis)
 
 fn deleted(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis) {
     for file in &disk.deleted {
-        let remedy = if seen.desired.chart.starts_with("redis") {
+        let remedy = if seen.family().is_some_and(|family| family.is_in_memory) {
             seen.reconcile(
                 "Do not restart it: its data is only in memory. Have it write its AOF again.",
             )

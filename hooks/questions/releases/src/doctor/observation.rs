@@ -24,9 +24,11 @@ use super::finding::Diagnosis;
 use super::mounts::{self, Mount};
 use super::rendered::{self, Object};
 use super::unready::{self, Unready};
-use crate::access::{TLS_SECRET, items, text};
+use crate::access::{Access, TLS_SECRET, items, text};
 use crate::api::{DynApi, Place, Refusal, Result, labelled, resources};
 use crate::details::{component_of, has_condition};
+use crate::families;
+use crate::family::Family;
 
 /// The annotation in which the scheduler names the node for a new volume.
 const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
@@ -368,6 +370,18 @@ impl Observation {
             Some(Stranded::new(&pod.name_any(), &claim.uid()?, node, true))
         })
         .collect()
+    }
+
+    /// Reads what is needed to query the servers. A connection to a dead node would only run into its timeout.
+    pub async fn reach(&self, api: &dyn DynApi, place: &Place) -> Result<Access> {
+        let pods = self.pods.iter().filter(|pod| self.dead_node(pod).is_none());
+        let reached = families::reach(api, place, self.desired.clone(), pods.cloned().collect());
+        Ok(reached.await?.1)
+    }
+
+    /// The release's family, unless its chart only runs an operation.
+    pub fn family(&self) -> Option<&'static Family> {
+        families::of_chart(&self.desired.chart)
     }
 
     /// The text of the values at a JSON pointer, or an empty one.

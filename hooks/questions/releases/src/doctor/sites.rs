@@ -4,9 +4,13 @@
 
 mod addresses;
 mod graph;
+pub(super) mod links;
 mod pairs;
+pub(super) mod rabbitmq;
 mod read;
 mod recordings;
+pub(super) mod redis;
+pub(super) mod rocketmq;
 mod site;
 mod switchover;
 #[cfg(test)]

@@ -17,6 +17,7 @@ use super::redis_inspection::Inspection;
 use super::start_failure::Cause;
 use super::unready::Unready;
 use super::*;
+use crate::api::Refusal;
 
 fn judged(seen: &Observation, servers: impl FnOnce(&mut Diagnosis)) -> Diagnosis {
     let mut found = Diagnosis::default();

@@ -6,7 +6,6 @@ use kube::ResourceExt;
 use midships_client_kubernetes::degradation;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
 use midships_model::monitoring::common::CommonThresholds;
-use midships_model::{rabbitmq, redis};
 
 use super::catalog::{Kind, Severity};
 use super::cluster_standby;
@@ -44,7 +43,10 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
             seen.read_log(advice, &format!("deployment/{}", seen.object("standby"))),
         );
     }
-    if let Some(evidence) = unmaintained(seen) {
+    if let Some(evidence) = seen
+        .family()
+        .and_then(|family| (family.end_of_support)(&seen.desired.values))
+    {
         found.add(
             Kind::VersionUnmaintained,
             evidence,
@@ -253,41 +255,4 @@ fn authority(seen: &Observation, secret: &Secret, found: &mut Diagnosis) {
         evidence,
         Remedy::inspect(advice, command),
     );
-}
-
-fn unmaintained(seen: &Observation) -> Option<String> {
-    let version = seen
-        .desired
-        .values
-        .get("version")
-        .cloned()
-        .unwrap_or_default();
-    match seen.desired.chart.as_str() {
-        rabbitmq::CHART => {
-            let version: rabbitmq::version::Version = serde_json::from_value(version).ok()?;
-            (version < rabbitmq::version::Version::V4_3).then(|| {
-                format!(
-                    "community support for RabbitMQ {} has ended",
-                    version.name()
-                )
-            })
-        }
-        midships_model::rocketmq::CHART => {
-            let tag = seen.text("/brokers/image/tag");
-            let numbers: Vec<u32> = tag
-                .split(['.', '-'])
-                .map_while(|part| part.parse().ok())
-                .collect();
-            let is_affected = numbers.len() >= 3
-                && (numbers < vec![4, 9, 7] || (vec![5]..vec![5, 1, 2]).contains(&numbers));
-            is_affected
-                .then(|| format!("RocketMQ {tag} lacks the security fixes of 4.9.7 and 5.1.2"))
-        }
-        _ => Some(
-            serde_json::from_value::<redis::version::Version>(version)
-                .ok()?
-                .end_of_life_warning()?
-                .found,
-        ),
-    }
 }

@@ -6,6 +6,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use midships_client_kubernetes::diagnosis;
+use midships_model::zones::Quorum;
 
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
@@ -124,48 +125,9 @@ fn unready(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
 
 /// The number of StatefulSets and of pods in each that the values ask for, by component.
 fn wanted(seen: &Observation) -> Vec<(&'static str, u64, u64)> {
-    let (number, values) = (
-        |pointer| seen.number(pointer).unwrap_or(0),
-        &seen.desired.values,
-    );
-    match seen.desired.chart.as_str() {
-        "redis" => vec![("server", 1, 1)],
-        "redis-sentinel" => vec![
-            ("server", 1, number("/servers/replicas") + 1),
-            ("sentinel", 1, number("/sentinels/count")),
-        ],
-        "redis-cluster" => vec![(
-            "server",
-            number("/shards/count"),
-            number("/shards/replicasPerShard") + 1,
-        )],
-        "rabbitmq" => vec![("server", 1, number("/replicas"))],
-        "rocketmq" => {
-            let brokers = number("/brokers/groups") * (number("/brokers/replicasPerGroup") + 1);
-            vec![
-                (
-                    "name-server",
-                    (values["nameServers"]["source"] == "Own").into(),
-                    number("/nameServers/count"),
-                ),
-                (
-                    "controller",
-                    (values["controllers"]["enabled"] == true).into(),
-                    number("/controllers/count"),
-                ),
-                (
-                    "broker",
-                    if values["brokers"]["enabled"] == false {
-                        0
-                    } else {
-                        brokers
-                    },
-                    1,
-                ),
-            ]
-        }
-        _ => Vec::new(),
-    }
+    seen.family()
+        .map(|family| (family.workloads)(&seen.desired.chart, &seen.desired.values))
+        .unwrap_or_default()
 }
 
 fn replicas(set: &StatefulSet) -> u64 {
@@ -233,6 +195,7 @@ fn sizes(seen: &Observation, found: &mut Diagnosis) {
 
 /// Finds the enabled components that have no ready pod, or no majority.
 fn components(seen: &Observation, found: &mut Diagnosis) {
+    let voters = Quorum::of(&seen.desired.chart).and_then(|quorum| quorum.component);
     for (component, _, pods) in wanted(seen).into_iter().filter(|(_, count, _)| *count > 0) {
         let ready = seen
             .pods_of(component)
@@ -245,9 +208,7 @@ fn components(seen: &Observation, found: &mut Diagnosis) {
                 format!("no {component} pod is ready"),
                 remedy,
             );
-        } else if ready * 2 <= pods
-            && (["sentinel", "controller"].contains(&component) || seen.desired.chart == "rabbitmq")
-        {
+        } else if ready * 2 <= pods && voters == Some(component) {
             found.add(
                 Kind::QuorumLost,
                 format!("{ready} of {pods} {component} pods are ready"),

@@ -5,12 +5,14 @@ use std::time::Duration;
 use midships_client_rabbitmq::{Client, INTERNAL_USER, MANAGEMENT_PORT};
 use midships_model::desired::Desired;
 use midships_model::rabbitmq::CHART;
+use midships_model::rabbitmq::version::Version;
 use midships_questions_rabbitmq::lists::{Kind, List};
 use midships_questions_rabbitmq::queues::Filter;
 use midships_questions_rabbitmq::{Endpoint, Queues, Scope, Status};
+use serde::Deserialize;
 use serde_json::Value;
 
-use crate::access::Access;
+use crate::access::{Access, count, text};
 use crate::api::{Refusal, Result};
 use crate::family::{Family, Listing, Report};
 
@@ -19,13 +21,26 @@ pub const TIMEOUT: Duration = Duration::from_secs(15);
 /// Bounds the console's memory use.
 pub(crate) const MAX_QUEUES: usize = 10_000;
 
-pub(super) const FAMILY: Family = Family {
+pub(crate) const FAMILY: Family = Family {
     name: "RabbitMQ",
     charts: &[CHART],
     operation_charts: &[],
     secrets: |desired| vec![secret(desired)],
     entrance: |_| ("server", MANAGEMENT_PORT),
     neighbor: |_| None,
+    workloads: |_, values| vec![("server", 1, count(values, "/replicas"))],
+    version: |values| {
+        let number = text(values, "/version").trim_start_matches("RabbitMQ ");
+        format!("RabbitMQ {number}")
+    },
+    end_of_support: |values| {
+        let version = Version::deserialize(&values["version"]).ok()?;
+        let name = version.name();
+        (version < Version::V4_3)
+            .then(|| format!("community support for RabbitMQ {name} has ended"))
+    },
+    is_in_memory: false,
+    has_standbys: false,
     topology: |access| Box::pin(topology(access)),
     listings: &[
         Listing {

@@ -6,12 +6,14 @@ use midships_client_redis as redis;
 use midships_model::desired::Desired;
 use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY};
 use midships_model::redis::cluster_standby::{FEEDER_PORT, FEEDER_SERVICE};
+use midships_model::redis::version::Version;
 use midships_model::redis::{CHART, PORT, TLS_PORT};
 use midships_model::{redis_cluster, redis_restore, redis_sentinel};
 use midships_questions_redis as of_redis;
+use serde::Deserialize;
 use serde_json::Value;
 
-use crate::access::{Access, TLS_SECRET, text};
+use crate::access::{Access, TLS_SECRET, count, text};
 use crate::api::{Refusal, Result};
 use crate::family::{Family, Report};
 use crate::places::Places;
@@ -37,10 +39,33 @@ pub(crate) const FAMILY: Family = Family {
     },
     entrance: |values| ("server", port(values)),
     neighbor: |_| None,
+    workloads,
+    version: |values| text(values, "/version").to_owned(),
+    end_of_support: |values| {
+        let version = Version::deserialize(&values["version"]).ok()?;
+        Some(version.end_of_life_warning()?.found)
+    },
+    is_in_memory: true,
+    has_standbys: true,
     topology: |access| Box::pin(topology(access)),
     listings: &[],
     restart_refusal: midships_actions::restart::refusal,
 };
+
+fn workloads(chart: &str, values: &Value) -> Vec<(&'static str, u64, u64)> {
+    let count = |pointer| count(values, pointer);
+    match chart {
+        redis_sentinel::CHART => vec![
+            ("server", 1, count("/servers/replicas") + 1),
+            ("sentinel", 1, count("/sentinels/count")),
+        ],
+        redis_cluster::CHART => {
+            let servers = count("/shards/replicasPerShard") + 1;
+            vec![("server", count("/shards/count"), servers)]
+        }
+        _ => vec![("server", 1, 1)],
+    }
+}
 
 /// Servers of Redis and Valkey that are pods of the release.
 #[derive(Debug)]

@@ -12,7 +12,7 @@ use midships_questions_rocketmq::masters::Brokers;
 use rustls::pki_types::CertificateDer;
 use serde_json::Value;
 
-use crate::access::{Access, TLS_SECRET, text};
+use crate::access::{Access, TLS_SECRET, count, text};
 use crate::api::{Place, Refusal, Result};
 use crate::family::{Family, Report};
 use crate::places::Places;
@@ -30,10 +30,42 @@ pub(crate) const FAMILY: Family = Family {
     },
     entrance: |_| ("name-server", NAME_SERVER_PORT),
     neighbor: name_server_release,
+    workloads,
+    version: |values| {
+        let tag = text(values, "/brokers/image/tag");
+        format!("RocketMQ {}", tag.split('@').next().unwrap_or(tag))
+    },
+    end_of_support,
+    is_in_memory: false,
+    has_standbys: false,
     topology: |access| Box::pin(topology(access)),
     listings: &[],
     restart_refusal: midships_actions::restart::refusal,
 };
+
+fn workloads(_: &str, values: &Value) -> Vec<(&'static str, u64, u64)> {
+    let count = |pointer| count(values, pointer);
+    let name_servers = u64::from(values["nameServers"]["source"] == "Own");
+    let controllers = u64::from(values["controllers"]["enabled"] == true);
+    let groups = u64::from(values["brokers"]["enabled"] != false) * count("/brokers/groups");
+    let brokers = groups * (count("/brokers/replicasPerGroup") + 1);
+    vec![
+        ("name-server", name_servers, count("/nameServers/count")),
+        ("controller", controllers, count("/controllers/count")),
+        ("broker", brokers, 1),
+    ]
+}
+
+fn end_of_support(values: &Value) -> Option<String> {
+    let tag = text(values, "/brokers/image/tag");
+    let numbers: Vec<u32> = tag
+        .split(['.', '-'])
+        .map_while(|part| part.parse().ok())
+        .collect();
+    let is_affected = numbers.len() >= 3
+        && (numbers < vec![4, 9, 7] || (vec![5]..vec![5, 1, 2]).contains(&numbers));
+    is_affected.then(|| format!("RocketMQ {tag} lacks the security fixes of 4.9.7 and 5.1.2"))
+}
 
 /// Servers of `RocketMQ` that are pods of the release.
 #[derive(Debug)]

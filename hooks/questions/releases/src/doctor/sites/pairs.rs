@@ -5,6 +5,7 @@ use super::site::{LinkKind, Role, Site};
 use super::switchover;
 use crate::doctor::catalog::{Kind, Severity};
 use crate::doctor::finding::{Diagnosis, Remedy};
+use crate::families;
 
 /// Adds the findings and the switchover plans. `members` are the group's first nodes.
 pub(super) fn judge(members: &[&Site], group: &mut Group) {
@@ -27,7 +28,7 @@ pub(super) fn judge(members: &[&Site], group: &mut Group) {
     }
     let (standbys, primaries): (Vec<&Site>, Vec<&Site>) = members
         .iter()
-        .filter(|site| site.chart.starts_with("redis"))
+        .filter(|site| families::of_chart(&site.chart).is_some_and(|family| family.has_standbys))
         .partition(|site| site.role == Role::Standby);
     // Advice that goes by the values alone could give up the only site with all the data.
     let writing: Vec<_> = primaries

@@ -4,7 +4,8 @@ use midships_client_redis::Information;
 use serde_json::json;
 
 use super::addresses::{amqp_peer, of_services, peer};
-use super::read::{add_replication, federation_queue};
+use super::rabbitmq::federation_queue;
+use super::redis::add_replication;
 use super::site::Follower;
 use super::*;
 use crate::doctor::Severity;

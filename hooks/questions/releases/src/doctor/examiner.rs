@@ -1,0 +1,51 @@
+//! What a family provides to `doctor`.
+
+use std::time::Duration;
+
+use futures::future::LocalBoxFuture;
+
+use super::finding::Diagnosis;
+use super::observation::Observation;
+use super::sites::links::Links;
+use crate::access::Access;
+use crate::api::{DynApi, Refusal, Result};
+use crate::family::Family;
+
+/// How long the servers may take. A RabbitMQ node responds only after its calls to a dead peer have timed out.
+const SERVER_TIMEOUT: Duration = Duration::from_secs(16);
+
+/// The name of the check that compares the servers with the values.
+pub(super) const SETTINGS: &str = "server settings";
+
+/// The findings of one family that need its servers.
+pub(super) struct Examiner {
+    pub family: &'static Family,
+    /// Queries the servers, and adds the findings about them.
+    pub servers: for<'a> fn(Servers<'a>, &'a mut Diagnosis) -> LocalBoxFuture<'a, Result<()>>,
+    /// Its links to other sites.
+    pub links: Links,
+}
+
+/// The servers of a release.
+#[derive(Clone, Copy)]
+pub(super) struct Servers<'a> {
+    pub api: &'a dyn DynApi,
+    pub seen: &'a Observation,
+    pub access: &'a Access,
+    /// Whether the slow queries run too.
+    pub is_thorough: bool,
+}
+
+pub(super) async fn bounded<T>(query: impl Future<Output = Result<T>>) -> Result<T> {
+    within(SERVER_TIMEOUT, query).await
+}
+
+pub(super) async fn within<T>(
+    limit: Duration,
+    query: impl Future<Output = Result<T>>,
+) -> Result<T> {
+    let late = |_| Refusal::unusable(format!("no response within {} s", limit.as_secs()));
+    tokio::time::timeout(limit, Box::pin(query))
+        .await
+        .map_err(late)?
+}

@@ -1,0 +1,28 @@
+//! The families that `doctor` examines. Each module orders the queries and the findings of one.
+
+mod rabbitmq;
+mod redis;
+mod rocketmq;
+
+use super::examiner::Examiner;
+
+const EXAMINERS: &[Examiner] = &[rocketmq::EXAMINER, redis::EXAMINER, rabbitmq::EXAMINER];
+
+/// The examiner of a chart that installs servers.
+pub(super) fn of_chart(chart: &str) -> Option<&'static Examiner> {
+    EXAMINERS
+        .iter()
+        .find(|it| it.family.charts.contains(&chart))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::families::FAMILIES;
+
+    #[test]
+    fn every_family_has_an_examiner() {
+        for chart in FAMILIES.iter().flat_map(|family| family.charts) {
+            assert!(super::of_chart(chart).is_some(), "{chart}");
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! The federation links and shovels of RabbitMQ.
+
+use k8s_openapi::api::core::v1::Secret;
+use midships_model::desired::Desired;
+use serde_json::Value;
+
+use super::addresses::amqp_peer;
+use super::links::{Linked, Links};
+use super::site::{Follower, LinkKind, Peer, Site};
+use crate::access::text;
+use crate::api::{DynApi, Refusal, Result, resources};
+use crate::families;
+
+pub(in crate::doctor) const LINKS: Links = Links {
+    is_active: |values| {
+        items(values, "/plugins").contains(&"rabbitmq_federation".into())
+            || !items(values, "/topology/shovels").is_empty()
+    },
+    describe,
+    entrances: |_| Vec::new(),
+    query: |linked, site| Box::pin(query(linked, site)),
+};
+
+fn items<'a>(values: &'a Value, pointer: &str) -> &'a [Value] {
+    values
+        .pointer(pointer)
+        .and_then(Value::as_array)
+        .map_or(&[], Vec::as_slice)
+}
+
+/// An upstream's backlog matters most while the downstream is down and cannot report its cluster name.
+fn describe(desired: &Desired<Value>, site: &mut Site) {
+    site.identity = match text(&desired.values, "/tuning/configuration/cluster_name") {
+        "" => format!("{}.{}", site.full_name, site.namespace),
+        name => name.to_owned(),
+    };
+}
+
+/// The servers in the URIs of the declared upstreams and shovels.
+async fn peers(api: &dyn DynApi, namespace: &str, values: &Value) -> Result<Vec<Peer>> {
+    let mut peers = Vec::new();
+    for (kind, pointer, [name, key]) in [
+        (
+            LinkKind::Federation,
+            "/topology/federationUpstreams",
+            ["secretName", "secretKey"],
+        ),
+        (
+            LinkKind::Shovel,
+            "/topology/shovels",
+            ["sourceSecretName", "sourceSecretKey"],
+        ),
+        (
+            LinkKind::Shovel,
+            "/topology/shovels",
+            ["destinationSecretName", "destinationSecretKey"],
+        ),
+    ] {
+        for item in items(values, pointer) {
+            let Some(name) = item[name].as_str().filter(|name| !name.is_empty()) else {
+                continue;
+            };
+            let secret: Secret = resources(api, Some(namespace)).get(name).await?;
+            let uri = secret
+                .data
+                .unwrap_or_default()
+                .remove(item[key].as_str().unwrap_or("uri"));
+            let found = uri.and_then(|uri| amqp_peer(kind, &String::from_utf8_lossy(&uri.0)));
+            if let Some(found) = found.filter(|found| !peers.contains(found)) {
+                peers.push(found);
+            }
+        }
+    }
+    Ok(peers)
+}
+
+async fn query(linked: Linked<'_>, site: &mut Site) -> Result<()> {
+    let (api, observed) = (linked.api, linked.observed);
+    site.peers = peers(api, &linked.place.namespace, &observed.desired.values).await?;
+    let access = observed.reach(api, &linked.place).await?;
+    let (client, scope) = families::rabbitmq::connect(&access)?;
+    let failed = |error: midships_client_rabbitmq::Error| Refusal::unusable(error.to_string());
+    let attempts = scope.endpoints.iter().map(|endpoint| {
+        Box::pin(async { Ok((client.overview(&endpoint.address).await?, &endpoint.address)) })
+    });
+    let ((overview, address), _) = futures::future::select_ok(attempts).await.map_err(failed)?;
+    site.identity = overview.cluster_name;
+    let filter = [
+        ("name", "^federation: "),
+        ("use_regex", "true"),
+        ("page", "1"),
+        ("page_size", "500"),
+        ("columns", "name,messages,consumers"),
+    ];
+    let queues: Value = client
+        .get(address, &["queues"], &filter)
+        .await
+        .map_err(failed)?;
+    site.followers = Some(
+        items(&queues, "/items")
+            .iter()
+            .filter_map(federation_queue)
+            .collect(),
+    );
+    // These endpoints exist only with the management plugins of federation and shovels.
+    for (kind, endpoint, state, uris) in [
+        (
+            LinkKind::Federation,
+            "federation-links",
+            "status",
+            &["uri"][..],
+        ),
+        (
+            LinkKind::Shovel,
+            "shovels",
+            "state",
+            &["src_uri", "dest_uri"],
+        ),
+    ] {
+        let links: Vec<Value> = client
+            .get(address, &[endpoint], &[])
+            .await
+            .unwrap_or_default();
+        for peer in site.peers.iter_mut().filter(|peer| peer.kind == kind) {
+            let leads_there = |link: &&Value| {
+                let mut servers = uris
+                    .iter()
+                    .filter_map(|key| amqp_peer(kind, link[key].as_str()?));
+                servers.any(|server| server.address() == peer.address())
+            };
+            let states = links
+                .iter()
+                .filter(leads_there)
+                .map(|link| link[state] == "running" || link[state] == "flow");
+            peer.is_up = states.reduce(|all, one| all && one);
+        }
+    }
+    Ok(())
+}
+
+/// An upstream buffers messages in the queue `federation: EXCHANGE -> CLUSTER`, which may end in `:VHOST:EXCHANGE`.
+pub(super) fn federation_queue(queue: &Value) -> Option<Follower> {
+    let (_, downstream) = queue["name"].as_str()?.rsplit_once(" -> ")?;
+    Some(Follower {
+        identity: downstream.split(':').next()?.to_owned(),
+        is_connected: queue["consumers"].as_u64()? > 0,
+        waiting_messages: queue["messages"].as_u64(),
+    })
+}

@@ -1,0 +1,72 @@
+//! The link between RocketMQ brokers and the name servers of another site.
+
+use std::collections::BTreeMap;
+
+use midships_client_rocketmq::{Reply, Request};
+use midships_model::desired::Desired;
+use midships_model::rocketmq;
+use midships_questions_rocketmq::Servers;
+use serde_json::Value;
+
+use super::addresses::peer;
+use super::links::{Linked, Links, is_exposed};
+use super::site::{Follower, LinkKind, Site};
+use crate::access::{Access, items, text};
+use crate::api::{Refusal, Result};
+use crate::families;
+
+pub(in crate::doctor) const LINKS: Links = Links {
+    is_active: |values| text(values, "/nameServers/source") == "Addresses" || is_exposed(values),
+    describe,
+    entrances: |_| Vec::new(),
+    query: |linked, site| Box::pin(query(linked, site)),
+};
+
+fn describe(desired: &Desired<Value>, site: &mut Site) {
+    let values = &desired.values;
+    if text(values, "/nameServers/source") == "Addresses" && values["brokers"]["enabled"] != false {
+        let addresses = items(&values["nameServers"]["addresses"]).filter_map(Value::as_str);
+        site.peers
+            .extend(addresses.map(|it| peer(LinkKind::NameServer, it, rocketmq::NAME_SERVER_PORT)));
+        site.identity = match text(values, "/brokers/namePrefix") {
+            "" => format!("{}_{}-broker", site.namespace, site.full_name),
+            prefix => prefix.to_owned(),
+        };
+    }
+}
+
+async fn query(linked: Linked<'_>, site: &mut Site) -> Result<()> {
+    if linked.observed.pods_of("name-server").next().is_some() {
+        let access = linked.observed.reach(linked.api, &linked.place).await?;
+        site.followers = Some(registered_brokers(&access).await?);
+    }
+    Ok(())
+}
+
+/// The broker name prefixes that every one of a release's name servers lists.
+async fn registered_brokers(access: &Access) -> Result<Vec<Follower>> {
+    let (pods, scope) = families::rocketmq::connect(access)?;
+    let mut counts = BTreeMap::<String, usize>::new();
+    for address in &scope.name_servers {
+        let answer = pods.call(address, &Request::ClusterInfo).await;
+        let Reply::ClusterInfo(listed) = answer
+            .map_err(|error| Refusal::unusable(error.to_string()))?
+            .reply
+        else {
+            continue;
+        };
+        let prefixes = listed
+            .brokers
+            .keys()
+            .filter_map(|name| Some(name.rsplit_once('-')?.0));
+        for prefix in prefixes.collect::<std::collections::BTreeSet<_>>() {
+            *counts.entry(prefix.to_owned()).or_default() += 1;
+        }
+    }
+    let followers = counts.into_iter().map(|(identity, count)| Follower {
+        identity,
+        is_connected: count == scope.name_servers.len(),
+        waiting_messages: None,
+    });
+    Ok(followers.collect())
+}
