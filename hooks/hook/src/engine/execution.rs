@@ -40,7 +40,22 @@ pub struct Execution<'a> {
     pub is_first_install: bool,
 }
 
-impl Execution<'_> {
+impl<'a> Execution<'a> {
+    /// A run about whose release nothing is known yet.
+    pub fn new(clock: Clock, phase: Phase, tenure: Option<&'a Tenure>) -> Self {
+        Self {
+            clock,
+            phase,
+            cluster: None,
+            succession: None,
+            tenure,
+            is_scheduled: false,
+            lacks_store: false,
+            ends_on_stall: false,
+            is_first_install: false,
+        }
+    }
+
     /// Reconciles the release, or only repairs it in a scheduled run.
     pub fn carry_out<F, S>(&self, world: RealWorld<F>, work: &Work<S>) -> Result<(), Failure>
     where

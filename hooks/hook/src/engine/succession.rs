@@ -20,7 +20,7 @@ const UPGRADE_PREPARED: &str = "upgradePreparedMilliseconds";
 const YIELDING_EPOCH: &str = "yieldingEpoch";
 
 /// A digest of the values that the last change of values replaced.
-const REPLACED_VALUES: &str = "replacedValues";
+pub const REPLACED_VALUES: &str = "replacedValues";
 
 const MINUTE: u64 = 60_000;
 /// Jobs created this close together belong to one revision: `kubectl apply` creates both at once.
@@ -110,11 +110,6 @@ pub struct Succession {
     pub reads_values: bool,
     /// The start of an upgrade that Helm has recorded as failed, so that no apply follows.
     pub failed_upgrade: Option<Moment>,
-}
-
-/// A digest of the values that the last change of values replaced, from a lease that has been read.
-pub fn replaced_values(store: &Store) -> Option<&str> {
-    store.lease_mark(REPLACED_VALUES)
 }
 
 impl Succession {

@@ -54,6 +54,57 @@ pub struct Chart {
     pub read: Reader,
     /// Its default values.
     pub defaults: fn() -> Value,
+    /// The fields that allow deleting data. A run limits them to what a Helm change has asked for.
+    pub discard_fields: &'static [DiscardField],
+    /// How the data gets to a new release, as the end of a remedy.
+    pub migration: &'static str,
+}
+
+/// A switch, or a confirmation text, that allows deleting data.
+#[derive(Debug)]
+pub struct DiscardField {
+    /// Its path in the values.
+    pub path: &'static str,
+    /// Whether it allows a scale-in to delete data.
+    pub covers_scale_in: bool,
+    /// Whether it allows giving up data after the loss of a volume.
+    pub covers_loss: bool,
+    /// If it covers both, the JSON pointers of up to two sizes. A change that lowers one sets the field only for that scale-in.
+    pub sizes: &'static [&'static str],
+}
+
+impl DiscardField {
+    /// A field that covers only a scale-in.
+    pub const fn for_scale_in(path: &'static str) -> Self {
+        Self {
+            path,
+            covers_scale_in: true,
+            covers_loss: false,
+            sizes: &[],
+        }
+    }
+
+    /// A field that covers only the loss of a volume.
+    pub const fn for_loss(path: &'static str) -> Self {
+        Self {
+            path,
+            covers_scale_in: false,
+            covers_loss: true,
+            sizes: &[],
+        }
+    }
+
+    /// Its JSON pointer in the values.
+    pub fn pointer(&self) -> String {
+        format!("/{}", self.path.replace('.', "/"))
+    }
+
+    /// Its value, unless that is false or empty.
+    pub fn setting<'a>(&self, values: &'a Value) -> Option<&'a Value> {
+        values
+            .pointer(&self.pointer())
+            .filter(|value| **value == true || value.as_str().is_some_and(|text| !text.is_empty()))
+    }
 }
 
 impl Chart {
@@ -64,6 +115,8 @@ impl Chart {
             is_cluster: true,
             read,
             defaults: || serde_json::json!(V::default()),
+            discard_fields: &[],
+            migration: "restore a backup there",
         }
     }
 
@@ -176,6 +229,9 @@ pub trait Release {
 
     /// The StatefulSets that the values ask for. The guards let an apply delete all others.
     fn workloads(&self) -> Vec<Workload>;
+
+    /// The volume size in MiB that a server needs for `used` MiB of data, and why.
+    fn volume_for(&self, used: u64) -> (u64, &'static str);
 
     /// Names a Secret that the Job mounts and that does not exist.
     fn missing_secret(&self, access: &Access) -> Option<String> {

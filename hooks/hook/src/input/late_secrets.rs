@@ -35,14 +35,23 @@ pub fn missing(access: &Access) -> Option<String> {
 
 /// Waits until `missing` names nothing. After a timeout, the code that reads the Secret reports it.
 pub fn wait(missing: impl Fn() -> Option<String>) {
+    wait_with(missing, log::note, std::thread::sleep);
+}
+
+/// The same, with another log and clock.
+pub fn wait_with(
+    missing: impl Fn() -> Option<String>,
+    log: impl Fn(&str),
+    pause: impl Fn(Duration),
+) {
     for second in 0..MOUNT_SECONDS {
         let Some(missing) = missing() else { return };
         if second % 30 == 0 {
-            log::note(&format!(
+            log(&format!(
                 "waiting for {missing}; create it, or correct the name"
             ));
         }
-        std::thread::sleep(Duration::from_secs(1));
+        pause(Duration::from_secs(1));
     }
 }
 

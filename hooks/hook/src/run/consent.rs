@@ -12,6 +12,9 @@ use midships_engine::step::{Moment, Problem};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::families;
+use crate::families::registration::DiscardField;
+
 /// The lease key with the state of the chart's field for losses: [`OFF`], [`USED`] or the hash of the values that turned it on.
 pub const MARK: &str = "consent";
 /// The lease key with the [`Scope`]. It is apart from [`MARK`], which older hooks compare as a whole.
@@ -21,73 +24,11 @@ const VALIDITY: Moment = 24 * 3_600_000;
 const OFF: &str = "off";
 const USED: &str = "used";
 
-/// A switch, or a confirmation text, that allows deleting data.
-#[derive(Debug)]
-pub struct Field {
-    chart: &'static str,
-    /// Its path in the values.
-    pub path: &'static str,
-    /// Whether it allows a scale-in to delete data.
-    pub covers_scale_in: bool,
-    /// Whether it allows giving up data after the loss of a volume.
-    pub covers_loss: bool,
-}
-
-/// The other such fields limit themselves: the standby's agent counts `replication.discardLocalData` as used after one sync, and a
-/// standby cannot have `replication.forcePromotion`.
-pub const FIELDS: [Field; 5] = [
-    Field {
-        chart: "rabbitmq",
-        path: "recovery.confirmation",
-        covers_scale_in: false,
-        covers_loss: true,
-    },
-    Field {
-        chart: "rocketmq",
-        path: "brokers.discardUnreadMessages",
-        covers_scale_in: true,
-        covers_loss: true,
-    },
-    Field {
-        chart: "rocketmq",
-        path: "brokers.discardDeadLetters",
-        covers_scale_in: true,
-        covers_loss: false,
-    },
-    Field {
-        chart: "rabbitmq",
-        path: "scaleIn.discardMessages",
-        covers_scale_in: true,
-        covers_loss: false,
-    },
-    Field {
-        chart: "redis-cluster",
-        path: "shards.discardLostSlots",
-        covers_scale_in: false,
-        covers_loss: true,
-    },
-];
-
-/// A change that lowers one of these values sets the field for that scale-in.
-const SIZES: [&str; 2] = ["/brokers/groups", "/brokers/replicasPerGroup"];
-
-impl Field {
-    /// Its JSON pointer in the values.
-    pub fn pointer(&self) -> String {
-        format!("/{}", self.path.replace('.', "/"))
-    }
-
-    /// Its value, unless that is false or empty.
-    fn setting<'a>(&self, values: &'a Value) -> Option<&'a Value> {
-        values
-            .pointer(&self.pointer())
-            .filter(|value| **value == true || value.as_str().is_some_and(|text| !text.is_empty()))
-    }
-}
-
-/// The fields of a chart.
-pub fn fields(chart: &str) -> impl Iterator<Item = &'static Field> {
-    FIELDS.iter().filter(move |field| field.chart == chart)
+/// The `discard…` fields of a chart.
+pub fn fields(chart: &str) -> impl Iterator<Item = &'static DiscardField> {
+    families::chart(chart)
+        .into_iter()
+        .flat_map(|chart| chart.discard_fields)
 }
 
 /// What started a run.
@@ -117,7 +58,7 @@ pub struct Circumstances<'a> {
 struct Scope {
     given: Moment,
     down: BTreeSet<String>,
-    /// The values of [`SIZES`] that the servers may still have.
+    /// The values of [`DiscardField::sizes`] that the servers may still have.
     sizes: [Option<u64>; 2],
 }
 
@@ -131,7 +72,7 @@ pub struct Consent {
     /// The keys of the lease that this run decides.
     pub marks: Vec<(&'static str, String)>,
     /// The fields that are on and do not allow all that they could.
-    limited: Vec<(&'static Field, Value)>,
+    limited: Vec<(&'static DiscardField, Value)>,
 }
 
 impl Consent {
@@ -176,7 +117,7 @@ impl Consent {
 
     /// Explains why a field that is on has not helped, if `problem` advises setting it.
     pub fn explain(&self, problem: &Problem) -> Option<String> {
-        let advises = |(field, setting): &&(&Field, Value)| {
+        let advises = |(field, setting): &&(&DiscardField, Value)| {
             problem.remedy.contains(field.path)
                 && setting
                     .as_str()
@@ -202,16 +143,14 @@ impl Consent {
     }
 }
 
-fn sizes(values: &Value) -> [Option<u64>; 2] {
-    SIZES.map(|pointer| values.pointer(pointer).and_then(Value::as_u64))
-}
-
 fn next_mark(
-    field: &Field,
+    field: &DiscardField,
     values: &Value,
     origin: Origin<'_>,
     found: &Circumstances<'_>,
 ) -> (String, Scope) {
+    let sizes =
+        |values: &Value| [0, 1].map(|index| values.pointer(field.sizes.get(index)?)?.as_u64());
     let (stored, change) = ((found.mark)(MARK), hash(&values.to_string()));
     let previous: Option<Scope> =
         (found.mark)(SCOPE).and_then(|text| serde_json::from_str(&text).ok());
@@ -401,6 +340,7 @@ mod tests {
                 Vec::new(),
             );
             collect("", &values, &mut found);
+            // These limit themselves: the standby's agent counts the second as used after one sync, and a standby cannot have the first.
             found.retain(|path| {
                 ![
                     "/replication/forcePromotion",

@@ -1,7 +1,9 @@
 //! What exists of a release when a run starts, and the checks that depend on it. The same for every family.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -9,7 +11,6 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use midships_actions::checks::{doomed_pod, doomed_volume};
 use midships_client_kubernetes::fields::has_condition;
 use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
-use midships_client_kubernetes::{Client, Store};
 use midships_engine::journal::hash;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::remedy::{Deployer, Deployment};
@@ -23,14 +24,17 @@ use midships_operations_guards::{Applied, Rollout, Snapshot, assume_relabeled, v
 use serde_json::{Value, json};
 
 use super::consent::Origin;
-use super::guards;
+use super::environment::Environment;
 use crate::engine::reporter::SYNC_ADVICE;
-use crate::engine::succession::{Succession, Trigger, replaced_values};
+use crate::engine::succession::{REPLACED_VALUES, Succession, Trigger};
 use crate::families;
 use crate::input::arguments::Phase;
-use crate::input::desired::{File, is_offline};
+use crate::input::desired::File;
 use crate::input::secrets::Flaw;
 use crate::output::failure::Failure;
+
+const POLL: Duration = Duration::from_millis(250);
+const POLLS: u32 = 240;
 
 /// A release of a cluster chart.
 #[derive(Debug)]
@@ -47,6 +51,8 @@ pub struct Installation {
     applied_revision: Option<u64>,
     /// Whether the revision has the values that the applied one replaced.
     is_return: bool,
+    /// Whether the chart was rendered without a cluster.
+    is_offline: bool,
 }
 
 /// Replaces defaults with stored values, which may lack newer fields.
@@ -63,29 +69,47 @@ fn overlay(defaults: &mut Value, values: &Value) {
     }
 }
 
+/// Describing a chart's fields takes far longer than comparing them, so it is done once.
+fn description(chart: &'static str, model: &Model) -> Option<Arc<Description>> {
+    static KNOWN: Mutex<BTreeMap<&str, Option<Arc<Description>>>> = Mutex::new(BTreeMap::new());
+    let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    let describe = || model.description().ok().map(Arc::new);
+    known.entry(chart).or_insert_with(describe).clone()
+}
+
+/// Reads the objects. After an apply, it waits until the revisions of the StatefulSets are known.
+fn read_settled(env: &impl Environment, rollout: &Rollout) -> Result<Snapshot, Failure> {
+    for _ in 0..POLLS {
+        let live = env.snapshot(&rollout.scope())?;
+        if rollout.applied.is_some() || live.is_observed() {
+            return Ok(live);
+        }
+        env.pause(POLL);
+    }
+    Err(Failure::Crash(
+        "the StatefulSet controller has not observed the latest change".to_owned(),
+    ))
+}
+
 impl Installation {
     /// Reads the release from the Kubernetes API, and makes the remedies of this process fit its deployment tool.
-    pub async fn read(
-        client: &Client,
+    pub fn read(
+        env: &impl Environment,
         mut rollout: Rollout,
         revision: Option<u64>,
         phase: Phase,
         mut succession: Option<Succession>,
     ) -> Result<Self, Failure> {
         let (mut lacks_store, mut applied_revision) = (false, None);
-        rollout.defaults = families::chart(&rollout.desired.chart)
-            .map(|chart| (chart.defaults)())
-            .unwrap_or_default();
         if phase == Phase::Before {
+            rollout.defaults = families::chart(&rollout.desired.chart)
+                .map(|chart| (chart.defaults)())
+                .unwrap_or_default();
             for suffix in ["journal", "operations"] {
-                lacks_store |= client
-                    .get::<ConfigMap>(&rollout.object(suffix))
-                    .await?
-                    .is_none();
+                lacks_store |= env.get::<ConfigMap>(&rollout.object(suffix))?.is_none();
             }
-            let data = client
-                .get::<ConfigMap>(&rollout.object("after"))
-                .await?
+            let data = env
+                .get::<ConfigMap>(&rollout.object("after"))?
                 .and_then(|map| map.data)
                 .unwrap_or_default();
             let applied = rollout.applied.insert(Applied::default());
@@ -103,11 +127,9 @@ impl Installation {
         } = &rollout.desired;
         let mut live = Snapshot::default();
         if rollout.rendering.has_guards {
-            live = assume_relabeled(&rollout, guards::read_settled(client, &rollout).await?);
+            live = assume_relabeled(&rollout, read_settled(env, &rollout)?);
         } else if phase == Phase::Before {
-            live.sets = client
-                .list::<StatefulSet>(&format!("{CLUSTER_LABEL}={full_name}"))
-                .await?;
+            live.sets = env.list::<StatefulSet>(&format!("{CLUSTER_LABEL}={full_name}"))?;
         }
         // Only the live objects show that Flux manages the release.
         let is_flux = live
@@ -119,9 +141,11 @@ impl Installation {
         } else {
             Deployer::current()
         };
-        Deployment::by(deployer)
-            .of(release, namespace, applied_revision.or(revision))
-            .make_current();
+        env.set_deployment(Deployment::by(deployer).of(
+            release,
+            namespace,
+            applied_revision.or(revision),
+        ));
         let digest = |desired: &Desired<Value>| hash(&desired.values.to_string());
         let applied = rollout
             .applied
@@ -131,10 +155,8 @@ impl Installation {
         let mut is_return = false;
         if let Some(job) = &mut succession {
             job.replaces = applied.filter(|applied| *applied != digest(&rollout.desired));
-            let mut store = Store::new(client.clone(), full_name);
             is_return = job.replaces.is_some()
-                && store.read_lease().await.is_ok()
-                && replaced_values(&store) == Some(&digest(&rollout.desired));
+                && env.mark(REPLACED_VALUES) == Some(digest(&rollout.desired));
         }
         Ok(Self {
             rollout,
@@ -143,6 +165,7 @@ impl Installation {
             lacks_store,
             applied_revision,
             is_return,
+            is_offline: env.is_offline(),
         })
     }
 
@@ -249,8 +272,8 @@ impl Installation {
     }
 
     /// After the apply, whether all StatefulSets are less than two minutes old.
-    pub fn was_just_created(&self) -> bool {
-        let since = Timestamp::now() - SignedDuration::from_mins(2);
+    pub fn was_just_created(&self, now: Timestamp) -> bool {
+        let since = now - SignedDuration::from_mins(2);
         let is_new = |set: &StatefulSet| {
             set.metadata
                 .creation_timestamp
@@ -317,7 +340,12 @@ impl Installation {
         let mut new = (chart.defaults)();
         overlay(&mut new, &self.rollout.desired.values);
         let model = midships_model::charts::model(chart.name)?;
-        Some(compare(model, &old, &new, &model.description().ok()?))
+        Some(compare(
+            model,
+            &old,
+            &new,
+            &*description(chart.name, model)?,
+        ))
     }
 
     /// The fields that this upgrade changes.
@@ -379,7 +407,7 @@ impl Installation {
     ///
     /// Helm runs the same hook for upgrades and rollbacks and does not say which, so the advice is conditional.
     pub fn advice(&self) -> Option<String> {
-        if is_offline() && self.trigger() == Some(Trigger::PostUpgrade) {
+        if self.is_offline && self.trigger() == Some(Trigger::PostUpgrade) {
             return Some(SYNC_ADVICE.to_owned());
         }
         if Deployer::current() != Deployer::Helm
@@ -435,6 +463,7 @@ mod tests {
             lacks_store: running.is_none(),
             applied_revision: running.map(|(revision, _)| revision),
             is_return: false,
+            is_offline: false,
         };
         let directory = tempfile::tempdir().unwrap();
         if let Some(password) = password {

@@ -1,23 +1,17 @@
 //! `run`: the work of a hook Job.
+//!
+//! A trigger selects a list of stages. They reach the cluster only through an [`environment::Environment`], which `runtime` implements
+//! for a Job and `simulation` for the tests.
 
-mod actions;
-mod components;
-mod connection_secret;
+mod command;
 mod consent;
-#[cfg(test)]
-mod crossing;
-mod grown_claims;
-mod guards;
+mod environment;
 mod installation;
 mod job;
-mod new_pods;
-mod probe;
-mod rebuild;
+mod runtime;
+#[cfg(test)]
+mod simulation;
 mod stages;
-mod stop;
-mod turn;
-mod volume_change;
-mod volume_order;
-mod zones;
+mod triggers;
 
-pub use self::job::run;
+pub use self::command::run;

@@ -1,14 +1,23 @@
-//! The ordered list of stages for each trigger of a Job. `job.rs` says what each stage does.
+//! The ordered list of stages for each trigger of a Job. `stages` says what each one does.
 
 use midships_operations_guards::Stage as Guard;
 
-use super::connection_secret::Stage as Secret;
 use crate::engine::succession::Trigger;
 use crate::input::arguments::{Action, Phase};
-use crate::output::failure::Failure;
+
+/// How far a run has come when it writes the connection Secret.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum SecretState {
+    /// Nothing has changed yet. Only checks that the name is free.
+    Checking,
+    /// The servers may not accept a new password yet. Creates a missing Secret, so that applications in the same release can start.
+    Pending,
+    /// The mounted password is the one that clients should use.
+    Applied,
+}
 
 /// One part of a run. All stages of a run share one hold on the lease.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Stage {
     AdmitClients,
     AnnounceReturn,
@@ -27,7 +36,7 @@ pub enum Stage {
     CheckVolumes,
     CheckZones,
     CleanUp,
-    ConnectionSecret(Secret),
+    ConnectionSecret(SecretState),
     Discard,
     DiscardStranded,
     Done(&'static str),
@@ -54,6 +63,13 @@ pub enum Stage {
     WarnOfLongStop,
 }
 
+impl Stage {
+    /// Whether it may block the writes of a master, which a failure must then undo.
+    pub fn may_fence(self) -> bool {
+        matches!(self, StopWrites | Switchover | Discard | ReplaceVolumes)
+    }
+}
+
 #[allow(clippy::enum_glob_use, reason = "the lists name nothing else")]
 use Stage::*;
 
@@ -62,12 +78,12 @@ const PRE_INSTALL: &[Stage] = &[
     OwnHookObjects,
     CheckRendering,
     CheckCredentials,
-    ConnectionSecret(Secret::Checking),
+    ConnectionSecret(SecretState::Checking),
     Preflight,
     CheckNew,
     CheckReplacements,
     Guards(Guard::Install),
-    ConnectionSecret(Secret::Applied),
+    ConnectionSecret(SecretState::Applied),
     Done("the hook has no objection to the install"),
 ];
 
@@ -77,7 +93,7 @@ const PRE_UPGRADE: &[Stage] = &[
     Guards(Guard::Protect),
     CheckRendering,
     CheckCredentials,
-    ConnectionSecret(Secret::Checking),
+    ConnectionSecret(SecretState::Checking),
     Preflight,
     CheckZones,
     CheckReplacements,
@@ -88,7 +104,7 @@ const PRE_UPGRADE: &[Stage] = &[
     Guards(Guard::Prepare),
     Reopen,
     Operate,
-    ConnectionSecret(Secret::Pending),
+    ConnectionSecret(SecretState::Pending),
     CleanUp,
     KeepOpen,
     Guards(Guard::Label),
@@ -114,7 +130,7 @@ const POST_UPGRADE: &[Stage] = &[
     CheckRendering,
     AwaitNewPods,
     CheckCredentials,
-    ConnectionSecret(Secret::Pending),
+    ConnectionSecret(SecretState::Pending),
     Preflight,
     CheckReplacements,
     Guards(Guard::Resize),
@@ -125,7 +141,7 @@ const POST_UPGRADE: &[Stage] = &[
     Guards(Guard::Label),
     ReplaceVolumes,
     CheckVolumes,
-    ConnectionSecret(Secret::Applied),
+    ConnectionSecret(SecretState::Applied),
     Warn,
     AdmitClients,
     Guards(Guard::Finish),
@@ -182,7 +198,7 @@ const SCHEDULE: &[Stage] = &[
     Guards(Guard::Label),
     RecordInSync,
     LoadCertificate,
-    ConnectionSecret(Secret::Pending),
+    ConnectionSecret(SecretState::Pending),
 ];
 
 /// `switchover`.
@@ -261,21 +277,4 @@ impl Situation {
         };
         list.to_vec()
     }
-}
-
-/// Performs the stages until one fails. If a stage that fences masters has begun by then, `reopen` undoes that in every group.
-pub fn run(
-    stages: &[Stage],
-    mut perform: impl FnMut(Stage) -> Result<(), Failure>,
-    reopen: impl FnOnce(),
-) -> Result<(), Failure> {
-    let mut may_have_fenced = false;
-    let result = stages.iter().try_for_each(|stage| {
-        may_have_fenced |= matches!(stage, StopWrites | Switchover | Discard | ReplaceVolumes);
-        perform(*stage)
-    });
-    if result.is_err() && may_have_fenced {
-        reopen();
-    }
-    result
 }

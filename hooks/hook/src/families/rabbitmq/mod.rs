@@ -21,19 +21,26 @@ use clap::Subcommand;
 use midships_model::rabbitmq;
 
 use self::release::RabbitmqRelease;
-use super::registration::{Chart, Commands, FamilyCommand, Registration};
+use super::registration::{Chart, Commands, DiscardField, FamilyCommand, Registration};
 use crate::input::arguments::Source;
 use crate::output::exit::Exit;
 
 /// The registry entry.
 pub const FAMILY: Registration = Registration {
-    charts: &[Chart::cluster::<rabbitmq::Values>(|file| {
-        Ok(Box::new(RabbitmqRelease {
-            file: file.typed()?,
-            revision: file.revision,
-            creates_secrets: file.rendering.creates_secrets,
-        }))
-    })],
+    charts: &[Chart {
+        discard_fields: &[
+            DiscardField::for_loss("recovery.confirmation"),
+            DiscardField::for_scale_in("scaleIn.discardMessages"),
+        ],
+        migration: "move the messages there with `migration`",
+        ..Chart::cluster::<rabbitmq::Values>(|file| {
+            Ok(Box::new(RabbitmqRelease {
+                file: file.typed()?,
+                revision: file.revision,
+                creates_secrets: file.rendering.creates_secrets,
+            }))
+        })
+    }],
     // A release has many Secrets, which `credentials` checks.
     secret: |_| None,
     commands: Commands::of::<RabbitmqCommand>(),

@@ -58,6 +58,14 @@ impl Release for RabbitmqRelease {
             .collect()
     }
 
+    fn volume_for(&self, used: u64) -> (u64, &'static str) {
+        let limit = self.file.values.tuning.disk_free_limit.mebibytes();
+        (
+            used + used / 4 + limit.unwrap_or(0),
+            "publishers are blocked at tuning.diskFreeLimit",
+        )
+    }
+
     fn workloads(&self) -> Vec<Workload> {
         let names = Desired::new(&self.file, None, String::new()).names;
         vec![Workload::new(

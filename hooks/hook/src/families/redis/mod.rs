@@ -20,19 +20,30 @@ use clap::Subcommand;
 use midships_model::{redis, redis_cluster, redis_sentinel};
 use midships_operations_redis::Desired;
 
-use super::registration::{Chart, Commands, FamilyCommand, Registration};
+use super::registration::{Chart, Commands, DiscardField, FamilyCommand, Registration};
 use crate::input::arguments::{Access, Source};
 use crate::input::desired::{Error, File};
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 
+const TAKEOVER: &str = "move the data there with `takeover` or a backup";
+
 /// The registry entry.
 pub const FAMILY: Registration = Registration {
     charts: &[
-        Chart::cluster::<redis::Values>(|file| Ok(Box::new(desired(file)?))),
-        Chart::cluster::<redis_cluster::Values>(|file| Ok(Box::new(desired(file)?))),
-        Chart::cluster::<redis_sentinel::Values>(|file| Ok(Box::new(desired(file)?))),
+        Chart {
+            migration: TAKEOVER,
+            ..Chart::cluster::<redis::Values>(|file| Ok(Box::new(desired(file)?)))
+        },
+        Chart {
+            discard_fields: &[DiscardField::for_loss("shards.discardLostSlots")],
+            ..Chart::cluster::<redis_cluster::Values>(|file| Ok(Box::new(desired(file)?)))
+        },
+        Chart {
+            migration: TAKEOVER,
+            ..Chart::cluster::<redis_sentinel::Values>(|file| Ok(Box::new(desired(file)?)))
+        },
     ],
     secret: release::secret,
     commands: Commands::of::<RedisCommand>(),

@@ -50,6 +50,10 @@ impl Release for Desired {
             .collect()
     }
 
+    fn volume_for(&self, used: u64) -> (u64, &'static str) {
+        (2 * used, "a rewrite stores the data twice")
+    }
+
     fn workloads(&self) -> Vec<Workload> {
         let servers = self.shards.iter().map(|shard| {
             Workload::new(

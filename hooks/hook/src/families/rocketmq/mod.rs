@@ -24,27 +24,39 @@ use clap::Subcommand;
 use midships_model::{rocketmq, rocketmq_topic_transfer};
 
 use self::wanted::Wanted;
-use super::registration::{Chart, Commands, FamilyCommand, Registration};
+use super::registration::{Chart, Commands, DiscardField, FamilyCommand, Registration};
 use crate::input::arguments::Source;
 use crate::output::exit::Exit;
 
 /// The registry entry.
 pub const FAMILY: Registration = Registration {
     charts: &[
-        Chart::cluster::<rocketmq::Values>(|file| {
-            Ok(Box::new(Wanted::Rocketmq {
-                file: Box::new(file.typed()?),
-                revision: file.revision,
-                extra_name_servers: file
-                    .rendering
-                    .values
-                    .name_servers
-                    .extra_addresses
-                    .iter()
-                    .map(|address| address.0.clone())
-                    .collect(),
-            }))
-        }),
+        Chart {
+            discard_fields: &[
+                DiscardField {
+                    path: "brokers.discardUnreadMessages",
+                    covers_scale_in: true,
+                    covers_loss: true,
+                    sizes: &["/brokers/groups", "/brokers/replicasPerGroup"],
+                },
+                DiscardField::for_scale_in("brokers.discardDeadLetters"),
+            ],
+            migration: "transfer the topics there",
+            ..Chart::cluster::<rocketmq::Values>(|file| {
+                Ok(Box::new(Wanted::Rocketmq {
+                    file: Box::new(file.typed()?),
+                    revision: file.revision,
+                    extra_name_servers: file
+                        .rendering
+                        .values
+                        .name_servers
+                        .extra_addresses
+                        .iter()
+                        .map(|address| address.0.clone())
+                        .collect(),
+                }))
+            })
+        },
         Chart::operation::<rocketmq_topic_transfer::Values>(|file| {
             Ok(Box::new(Wanted::TopicTransfer(Box::new(file.typed()?))))
         }),

@@ -53,6 +53,10 @@ impl Release for Wanted {
         }
     }
 
+    fn volume_for(&self, used: u64) -> (u64, &'static str) {
+        (used * 4 / 3, "a broker deletes messages early above 75%")
+    }
+
     fn workloads(&self) -> Vec<Workload> {
         let Self::Rocketmq { file, .. } = self else {
             return Vec::new();

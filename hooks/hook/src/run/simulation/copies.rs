@@ -12,8 +12,10 @@ use midships_operations_rocketmq::copies::vocabulary::{self, Answer, Command, Lo
 use midships_operations_rocketmq::{Broker, Desired};
 use serde_json::json;
 
+use super::release::Release;
 use super::servers::{Pod, Server, Servers, declined};
 use super::world::{Vocabulary, server};
+use crate::kubernetes::lookup::COPIES_JOURNAL;
 
 /// Two groups with one replica each.
 pub static BROKERS: LazyLock<Desired> = LazyLock::new(|| {
@@ -64,9 +66,10 @@ impl Vocabulary for Copies {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
-    const SECTION: &'static str = "copies";
+    const SECTION: &'static str = COPIES_JOURNAL;
 
-    fn ask(servers: &mut Servers, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(release: &Release, query: &Query) -> Result<Answer, Unanswered> {
+        let servers = &mut *release.servers();
         Ok(match query {
             Query::Log(broker) => Answer::Log(log(responding(servers, broker)?)),
             Query::IsMaster(broker) => Answer::IsMaster(responding(servers, broker)?.is_master),
@@ -104,7 +107,8 @@ impl Vocabulary for Copies {
         })
     }
 
-    fn perform(servers: &mut Servers, command: &Command) -> Result<(), CommandFault> {
+    fn perform(release: &Release, command: &Command) -> Result<(), CommandFault> {
+        let servers = &mut *release.servers();
         match command {
             Command::Copy(seed, _) => server(servers, &seed.replica).volume.has_stage = true,
             Command::Seal(seed) => server(servers, &seed.replica).volume.has_seed = true,

@@ -1,16 +1,8 @@
 //! Crosses every action with every state of every family, on simulated servers.
 //!
-//! The stage lists, the consent, the order of Jobs, the engine, the member operations and those on RocketMQ's stores are the real
-//! ones. The families' other operations have their own harnesses, so here they are reduced to what they would delete.
 //! `MIDSHIPS_SAMPLE`, or else the commit, seeds the load, a second failure and a killed Job.
 
-mod copies;
-mod job;
-mod release;
-mod servers;
-mod world;
-
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::rc::Rc;
 
 use midships_engine::harness::seed;
 use midships_engine::journal::hash;
@@ -18,9 +10,12 @@ use midships_engine::step::Problem;
 use midships_operations_members::Kind;
 use serde_json::json;
 
-use self::release::{Ask, Ending, FAMILIES, Family, Release, STATES, State};
-use super::consent;
+use super::cases::Cases;
+use super::objects::CLASS;
+use super::release::{Ask, Ending, FAMILIES, Family, Release, STATES, State};
+use super::servers;
 use crate::input::arguments::Action;
+use crate::run::consent;
 
 /// Deterministic choices for one case.
 struct Dice(String);
@@ -54,11 +49,19 @@ fn asks(family: &Family) -> Vec<Ask> {
 }
 
 fn replacement() -> Ask {
-    Ask::Upgrade(Some(("/replaceVolumes".to_owned(), json!(true))))
+    Ask::Upgrade(Some((CLASS.to_owned(), json!("new"))))
 }
 
 /// Does what a refusal advises, and returns what to ask for next, if anything.
-fn take_way_out(release: &Release, ask: &Ask, problem: &Problem) -> Option<Ask> {
+fn take_way_out(release: &Rc<Release>, ask: &Ask, problem: &Problem) -> Option<Ask> {
+    // The refusal of a replacement of all volumes quotes that of one pod.
+    let problem = &problem
+        .why
+        .split_once(" cannot get a new volume: ")
+        .map_or_else(
+            || problem.clone(),
+            |(pod, why)| Problem::new(pod, why, &problem.remedy),
+        );
     let says = |phrases: &[&str]| phrases.iter().any(|phrase| problem.remedy.contains(phrase));
     let rebuild = |pod: String| {
         insist(release, Ask::Rebuild(pod, false));
@@ -99,6 +102,8 @@ fn take_way_out(release: &Release, ask: &Ask, problem: &Problem) -> Option<Ask> 
         "repair or rebuild the master",
         "fix that replica",
         "rebuild that replica",
+        "rebuild those pods",
+        "`reconcile` finishes the rebuild",
         "fix the cause and retry",
         "see why with `kubectl describe pod",
     ]) && !(says(&["--accept-data-loss"])
@@ -128,7 +133,7 @@ fn take_way_out(release: &Release, ask: &Ask, problem: &Problem) -> Option<Ask> 
 }
 
 /// Repeats a request, and takes the way out of each refusal, until it succeeds. Returns the number of refusals.
-fn insist(release: &Release, mut ask: Ask) -> usize {
+fn insist(release: &Rc<Release>, mut ask: Ask) -> usize {
     let mut problems = Vec::new();
     while let Ending::Failed(problem) = release.run(&ask) {
         problems.push(problem.clone());
@@ -148,34 +153,6 @@ fn insist(release: &Release, mut ask: Ask) -> usize {
         }
     }
     problems.len()
-}
-
-/// Runs named cases, and fails at the end with those that have panicked.
-#[derive(Default)]
-struct Cases {
-    count: usize,
-    failed: Vec<String>,
-}
-
-impl Cases {
-    fn run<T: Default>(&mut self, name: &str, case: impl FnOnce() -> T) -> T {
-        self.count += 1;
-        catch_unwind(AssertUnwindSafe(case)).unwrap_or_else(|_| {
-            eprintln!("failed case: {name}");
-            self.failed.push(name.to_owned());
-            T::default()
-        })
-    }
-
-    fn finish(self, least: usize) {
-        assert!(
-            self.failed.is_empty(),
-            "MIDSHIPS_SAMPLE={}: {:#?}",
-            seed(),
-            self.failed
-        );
-        assert!(self.count >= least, "only {} cases", self.count);
-    }
 }
 
 #[test]

@@ -1,7 +1,8 @@
 //! A simulated release: its servers, its applied values, its lease and its journal.
 
-use std::cell::{Cell, RefCell, RefMut};
+use std::cell::{Cell, OnceCell, RefCell, RefMut};
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use midships_engine::simulation::BEGINNING;
 use midships_engine::step::{Moment, Problem};
@@ -9,9 +10,11 @@ use midships_engine::world::{LeaseRecord, Stored};
 use midships_operations_members::Kind;
 use serde_json::{Value, json};
 
+use super::objects::{Objects, Revision};
 use super::servers::{Pod, Servers};
 use crate::input::arguments::Action;
 use crate::run::consent;
+use crate::run::triggers::Stage;
 
 /// What is wrong with a release.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -141,7 +144,21 @@ pub enum Other {
 pub struct Release {
     pub family: &'static Family,
     servers: RefCell<Servers>,
-    pub values: RefCell<Value>,
+    objects: RefCell<Objects>,
+    pub applied: RefCell<Revision>,
+    /// The first revision, which the kubelet still shows to the Jobs of actions.
+    pub mounted: Revision,
+    pub credentials: OnceCell<tempfile::TempDir>,
+    /// When the Secret for the servers starts to exist.
+    pub secret_created: Cell<Moment>,
+    pub is_offline: Cell<bool>,
+    /// The method of the family that refuses.
+    objection: Cell<&'static str>,
+    /// The Jobs' logs, writes, operations and calls to the family.
+    pub trace: RefCell<Vec<String>>,
+    /// The list of the last Job, and a stage that Jobs leave out of it.
+    pub stages: RefCell<Vec<Stage>>,
+    pub omitted: Cell<Option<Stage>>,
     pub clock: Cell<Moment>,
     pub lease: RefCell<LeaseRecord>,
     pub marks: RefCell<BTreeMap<String, String>>,
@@ -165,16 +182,32 @@ impl Release {
         state: State,
         leftover: Option<&str>,
         is_busy: bool,
-    ) -> Option<Self> {
-        let mut values = json!({"brokers": {}, "scaleIn": {}, "shards": {}, "recovery": {}, "stopped": false, "replaceVolumes": false});
+    ) -> Option<Rc<Self>> {
+        let storage = json!({"mode": "StorageClass", "className": "old", "size": "1Gi"});
+        let mut values = json!({"persistence": {"storage": storage}});
         for field in consent::fields(family.chart) {
             let (group, name) = field.path.split_once('.').unwrap();
             values[group][name] = json!(false);
         }
-        let release = Self {
+        let first = Revision {
+            chart: family.chart,
+            values,
+            manifest: json!({"persistence.storage.replaceVolumes": true, "selfHealing.rebuildAfterNodeLoss": true}),
+            rendering: json!({}),
+        };
+        let release = Rc::new(Self {
             family,
             servers: Servers::new(family.kind, family.groups, family.size).into(),
-            values: values.into(),
+            objects: RefCell::default(),
+            applied: first.clone().into(),
+            mounted: first,
+            credentials: OnceCell::new(),
+            secret_created: Cell::default(),
+            is_offline: Cell::default(),
+            objection: Cell::default(),
+            trace: RefCell::default(),
+            stages: RefCell::default(),
+            omitted: Cell::default(),
             clock: BEGINNING.into(),
             lease: LeaseRecord {
                 version: "0".to_owned(),
@@ -193,7 +226,9 @@ impl Release {
             skips_post_upgrade: Cell::default(),
             jobs: Cell::default(),
             ways_out: Cell::default(),
-        };
+        });
+        release.apply(&release.mounted);
+        release.objects().runs_servers = true;
         if let Some(pointer) = leftover {
             assert!(matches!(
                 release.run(&Ask::Upgrade(Some((pointer.to_owned(), json!(true))))),
@@ -205,7 +240,7 @@ impl Release {
         Some(release)
     }
 
-    fn enter(&self, state: State) -> Option<()> {
+    pub fn enter(self: &Rc<Self>, state: State) -> Option<()> {
         if state == State::PlanOpen {
             self.leave_plan_open();
         }
@@ -288,6 +323,63 @@ impl Release {
         self.servers.borrow_mut()
     }
 
+    /// The objects, as they are now.
+    pub fn objects(&self) -> RefMut<'_, Objects> {
+        let mut objects = self.objects.borrow_mut();
+        objects.follow(&self.servers.borrow());
+        objects
+    }
+
+    pub fn apply(&self, revision: &Revision) {
+        self.objects()
+            .apply(revision, self.family.groups, self.family.size);
+        self.applied.replace(revision.clone());
+    }
+
+    pub fn journal(&self, section: &str) -> Stored {
+        self.journal
+            .borrow()
+            .get(section)
+            .cloned()
+            .unwrap_or_default()
+    }
+
+    pub fn mark(&self, key: &str) -> Option<String> {
+        self.marks
+            .borrow()
+            .get(key)
+            .filter(|it| !it.is_empty())
+            .cloned()
+    }
+
+    pub fn set_mark(&self, key: &str, value: &str) {
+        self.marks
+            .borrow_mut()
+            .insert(key.to_owned(), value.to_owned());
+    }
+
+    pub fn record(&self, text: impl Into<String>) {
+        self.trace.borrow_mut().push(text.into());
+    }
+
+    pub fn has_recorded(&self, text: &str) -> bool {
+        self.trace.borrow().iter().any(|line| line.contains(text))
+    }
+
+    /// Makes a method of the family refuse.
+    pub fn object_to(&self, method: &'static str) {
+        self.objection.set(method);
+    }
+
+    /// Records a call to a method of the family.
+    pub fn call(&self, method: &str) -> Result<(), Problem> {
+        self.record(method);
+        if self.objection.get() == method {
+            return Err(Problem::new(method, "it objects", "change the values"));
+        }
+        Ok(())
+    }
+
     /// Lets time pass. The servers act once per second.
     pub fn pass(&self, milliseconds: u64) {
         let (before, mut servers) = (self.clock.get(), self.servers());
@@ -324,7 +416,7 @@ impl Release {
     }
 
     /// Lets the other run finish, unless it never started.
-    pub fn finish_other(&self) -> Option<Ending> {
+    pub fn finish_other(self: &Rc<Self>) -> Option<Ending> {
         match self.other.replace(Other::None) {
             Other::None | Other::Due(..) => None,
             Other::Waiting(ask) => Some(self.run(&ask)),

@@ -46,7 +46,8 @@ pub struct Server {
     restarted: Option<Moment>,
     stopped: Moment,
     pods: u32,
-    volumes: u32,
+    /// How many volumes it has lost.
+    pub volumes: u32,
 }
 
 #[derive(Debug)]
@@ -80,7 +81,11 @@ impl Server {
     }
 
     pub fn claim(&self) -> String {
-        self.volumes.to_string()
+        format!("data-{}.{}", self.name, self.volumes)
+    }
+
+    pub fn pod_uid(&self) -> String {
+        format!("{}.{}", self.name, self.pods)
     }
 
     fn accepts_writes(&self, now: Moment) -> bool {
@@ -316,7 +321,7 @@ impl Servers {
                 .iter()
                 .find(|server| server.name == member.pod)
                 .unwrap();
-            member.uid = (server.pod != Pod::Evicted).then(|| server.pods.to_string());
+            member.uid = (server.pod != Pod::Evicted).then(|| server.pod_uid());
             member.claim = Some(Claim {
                 name: server.name.clone(),
                 uid: server.claim(),
@@ -436,7 +441,7 @@ impl Servers {
                     Pod::Unreachable,
                     "{pod} is evicted from a node that is not fenced"
                 );
-                if server.pods.to_string() != *uid || !self.may_evict(&server) {
+                if server.pod_uid() != *uid || !self.may_evict(&server) {
                     return refuse("the budget allows no eviction");
                 }
                 self.get(pod).pod = Pod::Evicted;
@@ -517,19 +522,9 @@ impl Servers {
     }
 
     pub fn stranded(&self) -> Vec<Stranded> {
-        let lost = self
-            .all
-            .iter()
-            .filter(|server| matches!(server.pod, Pod::Stranded | Pod::Unreachable));
-        lost.map(|server| {
-            Stranded::new(
-                &server.name,
-                &server.claim(),
-                "node",
-                server.pod == Pod::Stranded,
-            )
-        })
-        .collect()
+        let lost = self.all.iter().filter(|it| it.pod == Pod::Stranded);
+        lost.map(|it| Stranded::new(&it.name, &it.claim(), "node", true))
+            .collect()
     }
 
     pub fn fence_nodes(&mut self) {

@@ -1,13 +1,18 @@
 //! The engine's world for one stage of a simulated Job.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::Arc;
 
-use midships_engine::report::Report;
-use midships_engine::step::{Moment, Unanswered};
+use midships_actions::ACTION_JOURNAL;
+use midships_engine::report::{Outcome, Report};
+use midships_engine::runner;
+use midships_engine::step::{Moment, Operation, Step, Unanswered};
 use midships_engine::world::{
     CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, Stored, World,
 };
+use midships_operations_guards::{self as guards, Snapshot};
 use midships_operations_members as members;
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::restore_masters::vocabulary::{Answer, Command, Query, Unready};
@@ -16,35 +21,44 @@ use super::release::{Accident, Release};
 use super::servers::{Pod, Server, Servers, declined};
 use crate::engine::succession::{Marks, Succession, Trigger};
 use crate::engine::tenure::Hold;
+use crate::kubernetes::lookup::{GUARD_JOURNAL, RESTORE_JOURNAL};
+use crate::output::failure::Failure;
+
+/// The section of the families' own operations.
+pub const MAIN: &str = "";
 
 /// One pod of a Job.
-pub struct Process<'a> {
-    pub release: &'a Release,
+pub struct Process {
+    pub release: Rc<Release>,
+    pub job: String,
     pub identity: String,
-    pub succession: Succession,
-    pub hold: Cell<Hold>,
+    pub succession: RefCell<Succession>,
+    pub hold: Cell<Option<Hold>>,
     pub is_killed: Cell<bool>,
+    pub pauses: Cell<u32>,
     /// Whether it returns instead of waiting, because the run that it would wait for is further up the stack.
     pub is_impatient: Cell<bool>,
 }
 
-impl Process<'_> {
+impl Process {
     pub fn marks(&self) -> Marks {
         let marks = self.release.marks.borrow();
         Marks::read(|key| marks.get(key).map(String::as_str))
     }
 
-    pub fn has_successor(&self) -> bool {
-        self.release.has_pre_upgrade_job.get() && self.succession.trigger != Trigger::PreUpgrade
+    pub fn is_outranked(&self) -> bool {
+        self.release.has_pre_upgrade_job.get()
+            && self.succession.borrow().trigger != Trigger::PreUpgrade
     }
 
     pub fn write_lease(&self, lease: &LeaseRecord, has_succeeded: bool) -> LeaseRecord {
         let (release, version) = (
-            self.release,
+            &self.release,
             format!("{}", lease.version.parse::<u64>().unwrap() + 1),
         );
         let marks = self
             .succession
+            .borrow()
             .marks(lease.epoch, has_succeeded, release.clock.get());
         release.marks.borrow_mut().extend(
             marks
@@ -57,6 +71,13 @@ impl Process<'_> {
             ..lease.clone()
         });
         release.lease.borrow().clone()
+    }
+
+    /// Lets time pass. After many pauses they get longer, so that timeouts stay cheap to reach.
+    pub fn wait(&self, milliseconds: u64, longest: u64) {
+        let is_long = self.pauses.replace(self.pauses.get() + 1) > 200;
+        self.release
+            .pass(milliseconds.max(if is_long { longest } else { 0 }));
     }
 
     /// Counts a request, after which an accident may be due.
@@ -86,8 +107,8 @@ pub trait Vocabulary {
     type Command;
     const SECTION: &'static str;
 
-    fn ask(servers: &mut Servers, query: &Self::Query) -> Result<Self::Answer, Unanswered>;
-    fn perform(servers: &mut Servers, command: &Self::Command) -> Result<(), CommandFault>;
+    fn ask(release: &Release, query: &Self::Query) -> Result<Self::Answer, Unanswered>;
+    fn perform(release: &Release, command: &Self::Command) -> Result<(), CommandFault>;
 }
 
 pub struct Members;
@@ -96,14 +117,32 @@ impl Vocabulary for Members {
     type Query = String;
     type Answer = members::Group;
     type Command = members::Command;
-    const SECTION: &'static str = "actions";
+    const SECTION: &'static str = ACTION_JOURNAL;
 
-    fn ask(servers: &mut Servers, group: &String) -> Result<members::Group, Unanswered> {
-        Ok(servers.observe(group))
+    fn ask(release: &Release, group: &String) -> Result<members::Group, Unanswered> {
+        Ok(release.servers().observe(group))
     }
 
-    fn perform(servers: &mut Servers, command: &members::Command) -> Result<(), CommandFault> {
-        servers.perform(command)
+    fn perform(release: &Release, command: &members::Command) -> Result<(), CommandFault> {
+        release.servers().perform(command)
+    }
+}
+
+pub struct Guards;
+
+impl Vocabulary for Guards {
+    type Query = guards::Scope;
+    type Answer = Arc<Snapshot>;
+    type Command = guards::steps::Command;
+    const SECTION: &'static str = GUARD_JOURNAL;
+
+    fn ask(release: &Release, _: &guards::Scope) -> Result<Arc<Snapshot>, Unanswered> {
+        Ok(Arc::new(release.objects().live.clone()))
+    }
+
+    fn perform(release: &Release, command: &Self::Command) -> Result<(), CommandFault> {
+        release.objects().perform(command);
+        Ok(())
     }
 }
 
@@ -128,9 +167,10 @@ impl Vocabulary for Stores {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
-    const SECTION: &'static str = "restore";
+    const SECTION: &'static str = RESTORE_JOURNAL;
 
-    fn ask(servers: &mut Servers, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(release: &Release, query: &Query) -> Result<Answer, Unanswered> {
+        let servers = &mut *release.servers();
         let (Query::LogEnd(broker)
         | Query::IsEmpty(broker)
         | Query::Parts(broker)
@@ -159,7 +199,8 @@ impl Vocabulary for Stores {
         })
     }
 
-    fn perform(servers: &mut Servers, command: &Command) -> Result<(), CommandFault> {
+    fn perform(release: &Release, command: &Command) -> Result<(), CommandFault> {
+        let servers = &mut *release.servers();
         match command {
             Command::Copy { .. } => {}
             Command::Activate { master, source, .. } => {
@@ -174,8 +215,16 @@ impl Vocabulary for Stores {
     }
 }
 
+pub fn result(ended: Result<Outcome, Interrupted>) -> Result<(), Failure> {
+    match ended {
+        Ok(Outcome::Done { .. }) => Ok(()),
+        Ok(outcome) => Err(Failure::Ended(outcome, Vec::new())),
+        Err(Interrupted { why }) => Err(Failure::Crash(why)),
+    }
+}
+
 pub struct Stage<'a, V> {
-    pub process: &'a Process<'a>,
+    pub process: &'a Process,
     pub section: &'static str,
     /// Whether it cleans up after a failure, and so yields to no Job.
     pub is_unranked: bool,
@@ -183,13 +232,23 @@ pub struct Stage<'a, V> {
 }
 
 impl<'a, V: Vocabulary> Stage<'a, V> {
-    pub fn new(process: &'a Process<'a>) -> Self {
+    pub fn new(process: &'a Process) -> Self {
         Self {
             process,
             section: V::SECTION,
             is_unranked: false,
             vocabulary: std::marker::PhantomData,
         }
+    }
+
+    pub fn run<S>(mut self, operation: &dyn Operation<Step = S>) -> Result<(), Failure>
+    where
+        S: Step<Query = V::Query, Answer = V::Answer, Command = V::Command>,
+    {
+        let process = self.process;
+        result(runner::run(&mut self, operation, &process.identity))?;
+        process.release.record(format!("ran {}", operation.name()));
+        Ok(())
     }
 }
 
@@ -209,7 +268,8 @@ impl<V: Vocabulary> World for Stage<'_, V> {
             });
         }
         self.process.request()?;
-        self.process.release.pass(milliseconds);
+        // The lease must be renewed in time.
+        self.process.wait(milliseconds, 3000);
         Ok(())
     }
 
@@ -220,28 +280,20 @@ impl<V: Vocabulary> World for Stage<'_, V> {
         self.process.request()?;
         Ok(queries
             .iter()
-            .map(|query| V::ask(&mut self.process.release.servers(), query))
+            .map(|query| V::ask(&self.process.release, query))
             .collect())
     }
 
     fn perform(&mut self, command: &V::Command, permit: &Permit) -> Result<(), CommandFault> {
         self.process.request().map_err(CommandFault::Interrupted)?;
         assert_eq!(permit.epoch(), self.process.release.lease.borrow().epoch);
-        let mut servers = self.process.release.servers();
-        let performed = V::perform(&mut servers, command);
-        servers.check_writes();
+        let performed = V::perform(&self.process.release, command);
+        self.process.release.servers().check_writes();
         performed
     }
 
     fn read_journal(&mut self) -> Result<Stored, StoreFault> {
-        Ok(self
-            .process
-            .release
-            .journal
-            .borrow()
-            .get(self.section)
-            .cloned()
-            .unwrap_or_default())
+        Ok(self.process.release.journal(self.section))
     }
 
     fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault> {
@@ -263,7 +315,7 @@ impl<V: Vocabulary> World for Stage<'_, V> {
             return Err(StoreFault::Conflict);
         }
         if lease.holder.as_ref() == Some(&self.process.identity) {
-            self.process.hold.set(Hold::Held);
+            self.process.hold.set(Some(Hold::Held));
         }
         Ok(self.process.write_lease(lease, false))
     }
@@ -274,14 +326,22 @@ impl<V: Vocabulary> World for Stage<'_, V> {
 
     fn priority(&mut self, lease: &LeaseRecord) -> Priority {
         let process = self.process;
-        if process.hold.get().is_broken(lease, &process.identity) || self.has_successor() {
+        if process
+            .hold
+            .get()
+            .is_some_and(|hold| hold.is_broken(lease, &process.identity))
+            || self.has_successor()
+        {
             return Priority::Yield;
         }
-        process.succession.rank(&process.marks(), lease, self.now())
+        process
+            .succession
+            .borrow()
+            .rank(&process.marks(), lease, self.now())
     }
 
     fn has_successor(&mut self) -> bool {
-        !self.is_unranked && self.process.has_successor()
+        !self.is_unranked && self.process.is_outranked()
     }
 
     fn report(&mut self, _: &Report) {}

@@ -3,17 +3,15 @@
 use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::Deployment;
-use midships_client_kubernetes::Client;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::remedy::Remedy::{Reapply, Upgrade};
 use midships_engine::report::Outcome;
 use midships_engine::step::Problem;
-use tokio::time::Instant;
 
 use crate::engine::stall::needs_a_fix;
-use crate::engine::succession::Succession;
 use crate::output::failure::Failure;
-use crate::output::log;
+use crate::run::environment::Environment;
+use crate::run::installation::Installation;
 
 const POLL: Duration = Duration::from_secs(1);
 /// How long a rollout may make no progress, as in the default `progressDeadlineSeconds`.
@@ -47,39 +45,39 @@ fn pending(deployment: Deployment) -> Option<(String, String)> {
 }
 
 /// Returns when every Deployment has rolled out, and fails with the diagnosis when one cannot.
-pub async fn wait(
-    client: &Client,
-    cluster: &str,
-    succession: Option<&Succession>,
-) -> Result<(), Failure> {
-    let (mut state, mut changed, mut stalled) = (None, Instant::now(), None);
+pub fn wait(env: &impl Environment, it: &Installation) -> Result<(), Failure> {
+    // Argo CD checks the health of Deployments itself, and may create them in a later wave.
+    if !it.rollout.rendering.has_deployments || env.is_offline() {
+        return Ok(());
+    }
+    let cluster = &it.rollout.desired.full_name;
+    let (mut state, mut changed, mut stalled) = (None, env.now(), None);
     loop {
-        let Some(current) = client
-            .list_with(&format!("{CLUSTER_LABEL}={cluster}"), pending)
-            .await?
+        let Some(current) = env
+            .list_with(&format!("{CLUSTER_LABEL}={cluster}"), pending)?
             .into_iter()
             .next()
         else {
             return Ok(());
         };
-        if let Some(succession) = succession
-            && succession.has_successor(client).await
+        if let Some(succession) = &it.succession
+            && env.has_successor(succession)?
         {
             return Err(Failure::Ended(Outcome::Superseded, Vec::new()));
         }
         let (name, progress) = &current;
         if state.as_ref() != Some(&current) {
-            log::note(&format!("waiting for Deployment {name}: {progress}"));
-            (changed, stalled) = (Instant::now(), None);
+            env.log(&format!("waiting for Deployment {name}: {progress}"));
+            (changed, stalled) = (env.now(), None);
         }
-        let mut findings = client.diagnose(cluster).await;
+        let mut findings = env.diagnose();
         findings.retain(|finding| finding.object.starts_with(&format!("Pod {name}-")));
         if findings.iter().any(needs_a_fix) {
-            stalled.get_or_insert_with(Instant::now);
+            stalled.get_or_insert(env.now());
         }
         let is_stalled = findings.iter().any(needs_a_fix)
-            && stalled.is_some_and(|since| since.elapsed() >= STALL_LIMIT);
-        if is_stalled || changed.elapsed() >= LIMIT {
+            && stalled.is_some_and(|since| env.elapsed(since) >= STALL_LIMIT);
+        if is_stalled || env.elapsed(changed) >= LIMIT {
             let remedy = format!(
                 "the servers are ready. Correct or disable this component in the values and {Upgrade}, or fix the cause and {Reapply}"
             );
@@ -89,7 +87,7 @@ pub async fn wait(
             ));
         }
         state = Some(current);
-        tokio::time::sleep(POLL).await;
+        env.pause(POLL);
     }
 }
 

@@ -7,7 +7,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
-use midships_client_kubernetes::{Apply, Client, Error};
+use midships_client_kubernetes::{Apply, Error};
 use midships_engine::step::Problem;
 use midships_model::input::Connection;
 use midships_operations_guards::Rollout;
@@ -15,9 +15,9 @@ use midships_operations_guards::objects::{Object, reference};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 
-use super::guards::replacing_owners;
 use crate::output::failure::Failure;
-use crate::output::log;
+use crate::run::environment::{Environment, Kubernetes, replacing_owners};
+use crate::run::triggers::SecretState;
 
 /// Everything except the unreserved characters of a URI.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
@@ -25,17 +25,6 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'.')
     .remove(b'_')
     .remove(b'~');
-
-/// How far a run has come.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Stage {
-    /// Nothing has changed yet. Only checks that the name is free.
-    Checking,
-    /// The servers may not accept a new password yet. Creates a missing Secret, so that applications in the same release can start.
-    Pending,
-    /// The mounted password is the one that clients should use.
-    Applied,
-}
 
 /// The keys of the Secret. `None` while the credentials do not exist.
 fn entries(
@@ -67,13 +56,13 @@ fn entries(
 }
 
 /// The ConfigMap that owns the Secret. Before Helm has created the one with the Secret's name, an uninstall must delete it too.
-async fn owner(
-    client: &Client,
+fn owner(
+    env: &impl Kubernetes,
     rollout: &Rollout,
     connection: &Connection,
 ) -> Result<Option<OwnerReference>, Error> {
     for name in [&connection.secret, &rollout.object("journal")] {
-        if let Some(map) = client.get::<ConfigMap>(name).await? {
+        if let Some(map) = env.get::<ConfigMap>(name)? {
             return Ok(Some(reference(&map)));
         }
     }
@@ -82,26 +71,24 @@ async fn owner(
     };
     // The chart has a post-delete hook with this name, for which Helm deletes it.
     let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
-    let maps = client.resources::<ConfigMap>();
-    Ok(Some(reference(&maps.apply(map, Apply::Normal).await?)))
+
+    Ok(Some(reference(
+        &env.apply::<ConfigMap>(map, Apply::Normal)?,
+    )))
 }
 
 /// Creates or updates the Secret as far as the stage allows.
-pub async fn reconcile(
-    client: &Client,
+pub fn reconcile(
+    env: &impl Environment,
     rollout: &Rollout,
     credentials: Option<&Path>,
-    stage: Stage,
+    stage: SecretState,
 ) -> Result<(), Failure> {
     let Some(connection) = &rollout.rendering.connection else {
         return Ok(());
     };
-    let (secrets, name, cluster) = (
-        client.resources::<Secret>(),
-        &connection.secret,
-        &rollout.desired.full_name,
-    );
-    let existing = client.get::<Secret>(name).await?;
+    let (name, cluster) = (&connection.secret, &rollout.desired.full_name);
+    let existing = env.get::<Secret>(name)?;
     if existing
         .as_ref()
         .is_some_and(|secret| secret.label(CLUSTER_LABEL) != cluster)
@@ -114,7 +101,7 @@ pub async fn reconcile(
         )
         .into());
     }
-    if stage == Stage::Checking {
+    if stage == SecretState::Checking {
         let mut files = connection.files.values().map(Path::new);
         if !rollout.rendering.creates_secrets
             && files.any(|file| file.is_absolute() && !file.exists())
@@ -129,7 +116,7 @@ pub async fn reconcile(
         return Ok(());
     }
     let Some(entries) = entries(connection, credentials) else {
-        log::note(&format!(
+        env.log(&format!(
             "Secret {name} is not written yet, because the credentials Secret does not exist"
         ));
         return Ok(());
@@ -138,30 +125,27 @@ pub async fn reconcile(
         .into_iter()
         .map(|(key, text)| (key, BASE64_STANDARD.encode(text)))
         .collect();
-    let owners = Vec::from_iter(owner(client, rollout, connection).await?);
+    let owners = Vec::from_iter(owner(env, rollout, connection)?);
     let mut secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "labels": connection.labels, "ownerReferences": owners}});
     secret["metadata"]["labels"][CLUSTER_LABEL] = json!(cluster);
     let Some(existing) = existing else {
         secret["data"] = data;
-        return Ok(secrets.apply(secret, Apply::Normal).await.map(drop)?);
+        return Ok(env.apply::<Secret>(secret, Apply::Normal).map(drop)?);
     };
-    if stage == Stage::Applied {
+    if stage == SecretState::Applied {
         // Unlike an apply, this also overwrites manual edits.
         secret["data"] = data;
         secret["data"]["$patch"] = json!("replace");
     }
     secret["metadata"]["ownerReferences"] = replacing_owners(&owners);
-    secrets.patch_existing(name, secret).await?;
+    env.patch::<Secret>(name, secret)?;
     let former = existing.metadata.owner_references.unwrap_or_default();
     if let Some(early) = connection
         .early_owner
         .as_ref()
         .filter(|early| former != owners && former.iter().any(|owner| owner.name == **early))
     {
-        client
-            .resources::<ConfigMap>()
-            .patch_existing(early, json!({"metadata": {"ownerReferences": owners}}))
-            .await?;
+        env.patch::<ConfigMap>(early, json!({"metadata": {"ownerReferences": owners}}))?;
     }
     Ok(())
 }

@@ -6,17 +6,14 @@ use std::time::Duration;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use midships_client_kubernetes::growth::{GrownClaim, growth};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
-use midships_client_kubernetes::{Claim, Client, nodes};
+use midships_client_kubernetes::{Claim, Error, nodes};
 use midships_engine::world::CommandFault;
 use midships_operations_guards::Snapshot;
 use midships_operations_guards::objects::Object;
 use midships_operations_guards::volumes::Shape;
 use midships_operations_members::Group;
 
-use super::actions::Actions;
-use crate::kubernetes::connection::with_client;
-use crate::output::failure::Failure;
-use crate::output::log;
+use crate::run::environment::Environment;
 
 /// The key of the lease that keeps the sizes for the retry of a killed Job.
 const MARK: &str = "grownClaims";
@@ -26,36 +23,31 @@ const POLLS: u32 = 150;
 /// MiB by pod.
 type Sizes = BTreeMap<String, u64>;
 
-fn remembered(actions: &Actions<'_>, pods: &[String]) -> Sizes {
-    let mark = actions
-        .execution
-        .tenure
-        .and_then(|tenure| tenure.mark(MARK));
+fn remembered(env: &impl Environment, pods: &[String]) -> Sizes {
+    let mark = env.mark(MARK);
     let mut sizes: Sizes = serde_json::from_str(&mark.unwrap_or_default()).unwrap_or_default();
     sizes.retain(|pod, _| pods.contains(pod));
     sizes
 }
 
 /// Records the sizes that the new PVCs of these pods need.
-pub fn remember(actions: &Actions<'_>, live: &Snapshot, pods: &[String]) {
-    let mut sizes = sizes(live, &actions.servers.groups(), pods);
-    for (pod, earlier) in remembered(actions, pods) {
+pub fn remember(env: &impl Environment, live: &Snapshot, groups: &[Group], pods: &[String]) {
+    let mut sizes = sizes(live, groups, pods);
+    for (pod, earlier) in remembered(env, pods) {
         let size = sizes.entry(pod).or_default();
         *size = earlier.max(*size);
     }
-    if let Some(tenure) = actions.execution.tenure.filter(|_| !sizes.is_empty()) {
-        tenure.set_mark(MARK, &serde_json::json!(sizes).to_string());
+    if !sizes.is_empty() {
+        env.set_mark(MARK, &serde_json::json!(sizes).to_string());
     }
 }
 
 /// Expands the new PVCs to the recorded sizes.
-pub fn restore(actions: &Actions<'_>, pods: &[String]) -> Result<(), Failure> {
-    let (desired, sizes) = (actions.desired, remembered(actions, pods));
-    if let Some(tenure) = actions.execution.tenure.filter(|_| !sizes.is_empty()) {
-        with_client(&desired.namespace, async |client| {
-            expand(client, &desired.full_name, &sizes).await
-        })?;
-        tenure.set_mark(MARK, "");
+pub fn restore(env: &impl Environment, cluster: &str, pods: &[String]) -> Result<(), Error> {
+    let sizes = remembered(env, pods);
+    if !sizes.is_empty() {
+        expand(env, cluster, &sizes)?;
+        env.set_mark(MARK, "");
     }
     Ok(())
 }
@@ -80,7 +72,7 @@ fn sizes(live: &Snapshot, groups: &[Group], pods: &[String]) -> Sizes {
 }
 
 /// A failure is only logged, because a member with a small volume is better than none.
-async fn expand(client: &Client, cluster: &str, sizes: &Sizes) -> Result<(), Failure> {
+fn expand(env: &impl Environment, cluster: &str, sizes: &Sizes) -> Result<(), Error> {
     let wanted: Vec<_> = sizes
         .iter()
         .map(|(pod, size)| GrownClaim::of(pod, *size))
@@ -91,25 +83,25 @@ async fn expand(client: &Client, cluster: &str, sizes: &Sizes) -> Result<(), Fai
         let summarize = |claim: PersistentVolumeClaim| {
             Some(Claim::from(claim)).filter(|claim| claim.capacity.is_some())
         };
-        if let Ok(growth) = growth(&wanted, &client.list_with(&selector, summarize).await?) {
+        if let Ok(growth) = growth(&wanted, &env.list_with(&selector, summarize)?) {
             if growth.told.is_empty() && growth.under_way.is_empty() {
                 return Ok(());
             }
             obstacle = growth.under_way.join("; ");
             for claim in growth.told {
-                log::note(&format!(
+                env.log(&format!(
                     "expanding PVC {} to {} MiB, the size of its group's volumes",
                     claim.name, claim.mebibytes
                 ));
-                if let Err(CommandFault::Declined(fault)) = client.perform(&claim.command()).await {
+                if let Err(CommandFault::Declined(fault)) = env.expand(&claim) {
                     obstacle = fault.why;
                     break 'waiting;
                 }
             }
         }
-        tokio::time::sleep(POLL).await;
+        env.pause(POLL);
     }
-    log::note(&format!(
+    env.log(&format!(
         "WARNING: a new PVC may be smaller than the one that it replaces: {obstacle}. Raise storage.size to the size of the others"
     ));
     Ok(())

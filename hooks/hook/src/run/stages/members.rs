@@ -4,24 +4,20 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use midships_actions::ACTION_JOURNAL;
-use midships_actions::checks::open_plan;
-use midships_client_kubernetes::{Client, Store};
 use midships_engine::journal::Journal;
-use midships_engine::runner;
-use midships_engine::step::{Planning, Problem};
-use midships_engine::world::{StoreFault, World};
-use midships_model::desired::Desired;
+use midships_engine::step::Planning;
 use midships_operations_members::{Group, Kind, MemberOperation, MemberStep, Request, Role};
-use serde_json::Value;
 
+use super::checks::unfinished;
 use crate::engine::execution::Execution;
-use crate::engine::log_saver::LogSaver;
 use crate::engine::members::{InSync, Members, Servers, unbroken_since, was_seen};
-use crate::engine::world::RealWorld;
-use crate::families::registration::Release;
-use crate::input::arguments::{Access, job_name};
-use crate::kubernetes::connection::with_client;
+use crate::engine::tenure::Hold;
+use crate::kubernetes::connection::block_on;
 use crate::output::failure::Failure;
+
+use crate::output::log::told;
+use crate::run::environment::{Environment, Examination};
+use crate::run::job::Run;
 
 /// The lease key with the [`InSync`] record.
 const IN_SYNC: &str = "inSync";
@@ -29,43 +25,93 @@ const IN_SYNC: &str = "inSync";
 const QUICK_COMPARISON: u64 = 4 << 30;
 
 /// The members of one release, as a Job operates on them.
-pub struct Actions<'a> {
-    pub desired: &'a Desired<Value>,
+pub struct MemberControl<'a, E> {
+    run: &'a Run<'a, E>,
     pub servers: Rc<dyn Servers>,
-    pub release: &'a dyn Release,
-    pub access: &'a Access,
-    pub execution: Execution<'a>,
+    execution: Execution<'a>,
 }
 
-impl Actions<'_> {
-    fn world(&self, request: &Request, is_preview: bool) -> Result<RealWorld<Members>, Failure> {
-        let members = Members {
+/// Reopens fenced masters. A failure is only logged: the next stage reports the same cause more precisely, and may be what removes it.
+pub fn reopen(run: &Run<'_, impl Environment>, execution: Execution<'_>) {
+    let reopened = MemberControl::of(run).and_then(|members| {
+        MemberControl {
+            execution,
+            ..members
+        }
+        .reopen()
+    });
+    if let Some(problem) = reopened.as_ref().err().and_then(Failure::problem) {
+        run.env.log(&format!(
+            "WARNING: a master may still be read-only: {}",
+            told(problem)
+        ));
+    }
+}
+
+/// A newer Job that is waiting does not prevent this, since it may fail before it gets that far.
+pub fn reopen_after_failure(run: &Run<'_, impl Environment>) {
+    if run.env.hold() == Some(Hold::Held) {
+        reopen(
+            run,
+            Execution {
+                succession: None,
+                ends_on_stall: false,
+                ..run.execution()
+            },
+        );
+    }
+}
+
+/// Without the record, a later rebuild only asks for consent, so a failure does not fail the run.
+pub fn record_in_sync(run: &Run<'_, impl Environment>) {
+    let is_thorough = run.requested.action.is_some();
+    if MemberControl::of(run)
+        .and_then(|members| members.record_in_sync(is_thorough))
+        .is_err()
+    {
+        run.env
+            .log("WARNING: cannot record which replicas are in sync; `reconcile` tries again");
+    }
+}
+
+impl<'a, E: Environment> MemberControl<'a, E> {
+    /// Reads the credentials for the servers.
+    pub fn of(run: &'a Run<'a, E>) -> Result<Self, Failure> {
+        Ok(Self {
+            run,
+            servers: run
+                .release
+                .members(run.access, run.file.rendering.is_stopped())?,
+            execution: run.execution(),
+        })
+    }
+
+    fn adapter(&self, request: &Request, is_preview: bool) -> Members {
+        let claims = request.claims();
+        Members {
             is_preview,
-            cluster: self.desired.full_name.clone(),
+            cluster: self.run.file.desired.full_name.clone(),
             servers: self.servers.clone(),
-            evicted: request
-                .claims()
-                .into_iter()
-                .map(|(pod, _)| pod.clone())
-                .collect(),
-            in_sync: if request.claims().is_empty() {
+            evicted: claims.iter().map(|(pod, _)| (*pod).clone()).collect(),
+            in_sync: if claims.is_empty() {
                 InSync::new()
             } else {
                 self.in_sync()
             },
-        };
-        let store = |client| Store::new(client, &self.desired.full_name).section(ACTION_JOURNAL);
-        RealWorld::connect(
-            self.execution.clock,
-            &self.desired.namespace,
-            store,
-            members,
-        )
+        }
     }
 
+    /// One Job replaces several volumes, and must not resume the plan for one as that for another.
     fn operation(&self, request: &Request) -> MemberOperation {
-        let job = fingerprint(&job_name().unwrap_or_default(), request);
-        MemberOperation::new(request.clone(), self.servers.groups(), &job)
+        let fingerprint = match request {
+            Request::Discard(_, claim) => format!("{}/{claim}", self.run.env.job_name()),
+            _ => self.run.env.job_name(),
+        };
+        MemberOperation::new(request.clone(), self.servers.groups(), &fingerprint)
+    }
+
+    fn examine(&self, all: &[Examination<'_>]) -> Result<(), Failure> {
+        Ok(self.run.env.examine(&*self.servers, all)?)
     }
 
     /// The pods of the masters whose place a request may give to a replica.
@@ -100,67 +146,51 @@ impl Actions<'_> {
 
     /// Carries out a request, after the repairs and comparisons that it depends on.
     pub fn run(&self, request: &Request) -> Result<(), Failure> {
-        let (namespace, claims) = (&self.desired.namespace, request.claims());
+        let (
+            Run {
+                env,
+                release,
+                access,
+                ..
+            },
+            claims,
+        ) = (self.run, request.claims());
         let open_plan = if claims.is_empty() {
             None
         } else {
-            with_client(namespace, async |client| {
-                unfinished(client, &self.desired.full_name, None).await
-            })?
+            unfinished(*env, None)?
         };
         let leaving = self.leaving(request)?;
         if !leaving.is_empty() && open_plan.is_none() {
-            self.release
-                .align_replicas(self.access, request, &leaving, &self.execution)?;
+            release.align_replicas(access, request, &leaving, &self.execution)?;
         }
-        with_client(namespace, async |client| {
-            for (pod, _) in &claims {
-                self.servers.compare(client, pod).await;
-                self.servers.inspect(client, pod).await;
-            }
-            for pod in claims
-                .iter()
-                .map(|(pod, _)| *pod)
-                .chain(&leaving)
-                .collect::<BTreeSet<_>>()
-            {
-                self.servers
-                    .compare_state(client, pod, leaving.contains(pod))
-                    .await;
-            }
-            Ok(())
-        })?;
-        let (operation, mut world) = (
-            self.operation(request).during(open_plan),
-            self.world(request, false)?,
-        );
-        world.log_saver = Some(LogSaver::new(
-            &self.desired.full_name,
-            self.access.credentials.as_deref(),
-        ));
-        self.execution.supervise(world, |world, identity| {
-            runner::run(world, &operation, identity)
-        })
+        let discarded = || claims.iter().map(|(pod, _)| *pod);
+        let data = discarded().flat_map(|pod| [Examination::Log(pod), Examination::SoleData(pod)]);
+        let affected: BTreeSet<_> = discarded().chain(&leaving).collect();
+        let states = affected.into_iter().map(|pod| Examination::State {
+            pod,
+            is_leaving: leaving.contains(pod),
+        });
+        self.examine(&data.chain(states).collect::<Vec<_>>())?;
+        let operation = self.operation(request).during(open_plan);
+        env.run_members(self.adapter(request, false), &operation, &self.execution)
     }
 
     /// What a request would do now. It takes no lease and writes nothing.
     pub fn preview(&self, request: &Request) -> Result<Planning<MemberStep>, Failure> {
         for (pod, _) in request.claims() {
-            with_client(&self.desired.namespace, async |client| {
-                self.servers.inspect(client, pod).await;
-                Ok(())
-            })?;
+            self.examine(&[Examination::SoleData(pod)])?;
         }
-        let mut world = self.world(request, true)?;
-        world.glance();
-        runner::plan_once(&mut world, &self.operation(request))
-            .map_err(|interrupted| Failure::Crash(interrupted.why))
+        let operation = self.operation(request);
+        self.run
+            .env
+            .plan_members(self.adapter(request, true), &operation)
     }
 
     /// Reopens the masters that a request has left fenced, and abandons the plan of an interrupted replacement of volumes, which a
     /// later upgrade makes again. A release whose journal has no request needs no query.
-    pub fn reopen(&self) -> Result<(), Failure> {
-        let stored = self.world(&Request::Reopen, false)?.read_journal().ok();
+    fn reopen(&self) -> Result<(), Failure> {
+        let stored = self.run.env.journal(ACTION_JOURNAL).ok();
         let Some(stored) = stored.filter(|stored| !stored.data.is_empty()) else {
             return Ok(());
         };
@@ -177,11 +207,11 @@ impl Actions<'_> {
 
     /// Compares the data of a pod's group, for a preview that depends on it.
     pub fn compare(&self, pod: &str) -> Result<(), Failure> {
-        with_client(&self.desired.namespace, async |client| {
-            self.servers.compare(client, pod).await;
-            self.servers.compare_state(client, pod, false).await;
-            Ok(())
-        })
+        let is_leaving = false;
+        self.examine(&[
+            Examination::Log(pod),
+            Examination::State { pod, is_leaving },
+        ])
     }
 
     /// The state of the groups of these pods, as far as they respond.
@@ -189,11 +219,9 @@ impl Actions<'_> {
         let mut groups = self.servers.groups();
         groups.retain(|group| pods.iter().any(|pod| group.member(pod).is_some()));
         let names: Vec<_> = groups.into_iter().map(|group| group.name).collect();
-        let observed = self
-            .world(&Request::Reopen, false)?
-            .ask(&names)
-            .map_err(|interrupted| Failure::Crash(interrupted.why))?;
-        Ok(observed.into_iter().flatten().collect())
+        self.run
+            .env
+            .observe_members(self.adapter(&Request::Reopen, false), &names)
     }
 
     /// Whether a pod's server replicates from a master, or tries to.
@@ -205,9 +233,7 @@ impl Actions<'_> {
 
     /// The groups with only what Kubernetes knows about their members.
     fn objects(&self, mut groups: Vec<Group>) -> Result<Vec<Group>, Failure> {
-        with_client(&self.desired.namespace, async |client| {
-            Ok(Members::read_objects(client, &self.desired.full_name, &mut groups).await?)
-        })?;
+        self.run.env.describe_members(&mut groups)?;
         Ok(groups)
     }
 
@@ -225,10 +251,7 @@ impl Actions<'_> {
 
     /// A record that cannot be read is no evidence.
     fn in_sync(&self) -> InSync {
-        let stored = self
-            .execution
-            .tenure
-            .and_then(|tenure| tenure.mark(IN_SYNC));
+        let stored = self.run.env.mark(IN_SYNC);
         stored
             .and_then(|text| serde_json::from_str(&text).ok())
             .unwrap_or_default()
@@ -249,32 +272,30 @@ impl Actions<'_> {
         else {
             return Ok(());
         };
-        with_client(&self.desired.namespace, async |client| {
-            self.servers.inspect(client, pod).await;
-            let mut group = group.clone();
-            let is_whole = group.members.iter().all(|it| it.is_ready)
-                && self.servers.observe(&mut group).await.is_ok();
-            let master = group
-                .members
-                .iter()
-                .find(|it| is_whole && it.role == Role::Master);
-            if let Some(master) = master.filter(|it| {
-                !was_seen(old, it) && (is_thorough || it.log_bytes <= QUICK_COMPARISON)
-            }) {
-                self.servers.compare(client, &master.pod).await;
-            }
-            Ok(())
-        })
+        self.examine(&[Examination::SoleData(pod)])?;
+        let mut group = group.clone();
+        let is_whole = group.members.iter().all(|it| it.is_ready)
+            && block_on(self.servers.observe(&mut group))?.is_ok();
+        let master = group
+            .members
+            .iter()
+            .find(|it| is_whole && it.role == Role::Master);
+        if let Some(master) = master
+            .filter(|it| !was_seen(old, it) && (is_thorough || it.log_bytes <= QUICK_COMPARISON))
+        {
+            self.examine(&[Examination::Log(&master.pod)])?;
+        }
+        Ok(())
     }
 
     /// Records the groups that are in sync. If a replica is lost later, this proves that it had nothing which a restart has taken from
     /// its master. Only groups with a server that has started since the last record are queried.
-    pub fn record_in_sync(&self, is_thorough: bool) -> Result<(), Failure> {
+    fn record_in_sync(&self, is_thorough: bool) -> Result<(), Failure> {
         let mut groups = self.servers.groups();
         groups.retain(|group| group.members.len() > 1 && group.kind != Kind::Voters);
-        let Some(tenure) = self.execution.tenure.filter(|_| !groups.is_empty()) else {
+        if groups.is_empty() || self.run.env.hold().is_none() {
             return Ok(());
-        };
+        }
         let (groups, old) = (self.objects(groups)?, self.in_sync());
         for group in groups.iter().filter(|group| group.kind == Kind::Fixed) {
             self.compare_after_restart(group, &old, is_thorough)?;
@@ -296,31 +317,10 @@ impl Actions<'_> {
             new.extend(unbroken_since(&member).map(|start| (member.pod, start)));
         }
         if new != old {
-            tenure.leave_mark(IN_SYNC, &serde_json::json!(new).to_string());
+            self.run
+                .env
+                .leave_mark(IN_SYNC, &serde_json::json!(new).to_string());
         }
         Ok(())
-    }
-}
-
-/// Identifies a Job's request. One Job replaces several volumes, and must not resume the plan for one as that for another.
-pub fn fingerprint(job: &str, request: &Request) -> String {
-    match request {
-        Request::Discard(_, claim) => format!("{job}/{claim}"),
-        _ => job.to_owned(),
-    }
-}
-
-/// The refusal of an action under an unfinished plan, unless the name of its operation starts with `own`.
-pub async fn unfinished(
-    client: &Client,
-    full_name: &str,
-    own: Option<&str>,
-) -> Result<Option<Problem>, Failure> {
-    match Store::new(client.clone(), full_name).read_journal().await {
-        Ok(stored) => Ok(open_plan(&stored, own)),
-        Err(StoreFault::Missing { .. }) => Ok(None),
-        Err(fault) => Err(Failure::Crash(format!(
-            "cannot read the journal: {fault:?}"
-        ))),
     }
 }

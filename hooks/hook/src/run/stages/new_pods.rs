@@ -7,11 +7,9 @@ use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
-use midships_client_kubernetes::Client;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
-use tokio::time::sleep;
 
-use crate::output::log;
+use crate::run::environment::Environment;
 
 const POLL: Duration = Duration::from_millis(250);
 /// A pod that takes longer is left to the operations, which report why it does not start.
@@ -28,21 +26,19 @@ fn is_starting(pod: &Pod, now: Timestamp) -> bool {
 }
 
 /// Returns when no server pod is about to get its IP. It saves only time, so an API error ends it too.
-pub async fn wait(client: &Client, cluster: &str) {
+pub fn wait(env: &impl Environment, cluster: &str) {
     let labels = format!("{CLUSTER_LABEL}={cluster},statefulset.kubernetes.io/pod-name");
-    let (deadline, mut has_waited) = (Timestamp::now() + YOUNG, false);
-    while Timestamp::now() < deadline {
-        let starting = client.list_with(&labels, |pod| {
-            is_starting(&pod, Timestamp::now()).then_some(())
-        });
-        let is_done = starting.await.unwrap_or_default().is_empty();
+    let (deadline, mut has_waited) = (env.time() + YOUNG, false);
+    while env.time() < deadline {
+        let starting = env.list_with(&labels, |pod| is_starting(&pod, env.time()).then_some(()));
+        let is_done = starting.unwrap_or_default().is_empty();
         if !is_done && !has_waited {
-            log::note("waiting for the new pods to get their IPs");
+            env.log("waiting for the new pods to get their IPs");
             has_waited = true;
         }
         // After the last IP, this lets the record reach the DNS servers.
         if has_waited {
-            sleep(POLL).await;
+            env.pause(POLL);
         }
         if is_done {
             return;

@@ -5,8 +5,7 @@ use std::time::Duration;
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{Event, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use midships_client_kubernetes::Apply;
-use midships_client_kubernetes::{Client, Error};
+use midships_client_kubernetes::{Apply, Error};
 use midships_engine::step::Problem;
 use midships_operations_guards::checks::replacement::evidence::{self, Evidence};
 use midships_operations_guards::checks::replacement::{
@@ -15,12 +14,16 @@ use midships_operations_guards::checks::replacement::{
 use midships_operations_guards::objects::{Object, reference, spec};
 use midships_operations_guards::{Rollout, Snapshot};
 use serde_json::json;
-use tokio::time::{Instant, sleep};
 
-use crate::input::desired::is_offline;
+use super::operations;
+use crate::engine::succession::Trigger;
+use crate::families::registration::Scope;
+use crate::input::arguments::Phase;
 use crate::input::late_secrets::MOUNT_SECONDS;
 use crate::output::failure::Failure;
-use crate::output::log;
+use crate::run::environment::Environment;
+use crate::run::installation::Installation;
+use crate::run::job::Run;
 
 const POLL: Duration = Duration::from_millis(500);
 /// Autoscalers look for Pending pods about every 10 seconds.
@@ -30,10 +33,34 @@ const PULL_SECONDS: u64 = 25;
 /// A pull that runs this long without an error is only slow.
 const UNDECIDED_SECONDS: u64 = 60;
 
-/// Runs the checks, unless the values turn them off.
-pub async fn check(client: &Client, rollout: &Rollout, live: &Snapshot) -> Result<(), Failure> {
+/// Checks what the restarted servers will need.
+pub fn check_replacements(
+    run: &Run<'_, impl Environment>,
+    it: &Installation,
+) -> Result<(), Failure> {
+    if !it.trigger().is_some_and(Trigger::is_hook) || it.is_rollback() {
+        return Ok(());
+    }
+    let checked = check(run.env, &it.rollout, &it.live);
+    let asks_operations = match run.phase {
+        // Their refusal is more precise: a downgrade is wrong whether or not its image exists.
+        Phase::Before => matches!(checked, Err(Failure::Refused(_))) && !it.is_new(),
+        // The pre-upgrade Job may have run without this Secret.
+        _ => checked.is_ok() && run.file.rendering.creates_secrets && it.live.mounts_new_secret(),
+    };
+    if asks_operations
+        && let Some(problem) =
+            operations::connect(run, Phase::Before, Scope::Usual)?.refusal(Phase::Before)
+    {
+        return Err(problem.into());
+    }
+    checked
+}
+
+/// Runs the probes, unless the values turn them off.
+fn check(env: &impl Environment, rollout: &Rollout, live: &Snapshot) -> Result<(), Failure> {
     // Helm ends a first install at its timeout. Argo CD would wait for the pods indefinitely.
-    let replacements = replacements(rollout, live, is_offline()).map_err(|error| {
+    let replacements = replacements(rollout, live, env.is_offline()).map_err(|error| {
         Problem::new(
             "new pods",
             error,
@@ -44,44 +71,43 @@ pub async fn check(client: &Client, rollout: &Rollout, live: &Snapshot) -> Resul
         return Ok(());
     }
     let is_before = rollout.applied.is_some();
-    let job = client
-        .get::<Job>(&rollout.object(if is_before { "before" } else { "after" }))
-        .await?;
+    let job = env.get::<Job>(&rollout.object(if is_before { "before" } else { "after" }))?;
     let is_early = is_before && rollout.rendering.creates_secrets;
     let probe = Probe {
-        client,
+        env,
         live,
         name: rollout.object("probe"),
         owners: job.iter().map(reference).collect(),
         is_early,
     };
-    probe.remove().await?;
+    probe.remove()?;
     for component in replacements.chunk_by(|left, right| left.component == right.component) {
         let first = &component[0];
-        log::note(&format!(
+        env.log(&format!(
             "checking that new {} pods can be admitted, scheduled and started",
             first.component
         ));
-        conclude(first, "admitted", probe.admit(first).await?)?;
+        conclude(env, first, "admitted", probe.admit(first)?)?;
         for replacement in component
             .iter()
             .filter(|replacement| replacement.needs_scheduling())
         {
-            conclude(replacement, "scheduled", probe.schedule(replacement).await?)?;
+            conclude(env, replacement, "scheduled", probe.schedule(replacement)?)?;
         }
-        conclude(first, "started", probe.start(first, !is_before).await?)?;
+        conclude(env, first, "started", probe.start(first, !is_before)?)?;
     }
     Ok(())
 }
 
 fn conclude(
+    env: &impl Environment,
     Replacement { component, .. }: &Replacement<'_>,
     stage: &str,
     evidence: Evidence,
 ) -> Result<(), Problem> {
     match evidence {
         Evidence::Yes => {}
-        Evidence::Unknown(why) => log::note(&format!(
+        Evidence::Unknown(why) => env.log(&format!(
             "could not confirm that new {component} pods can be {stage}: {why}"
         )),
         Evidence::No(finding) => {
@@ -100,8 +126,8 @@ fn conclude(
 }
 
 /// The one pod that the Role allows.
-struct Probe<'a> {
-    client: &'a Client,
+struct Probe<'a, E> {
+    env: &'a E,
     live: &'a Snapshot,
     name: String,
     /// The Job, so that the pod of a killed run is deleted too.
@@ -110,14 +136,13 @@ struct Probe<'a> {
     is_early: bool,
 }
 
-impl Probe<'_> {
-    async fn remove(&self) -> Result<(), Error> {
-        let pods = self.client.resources::<Pod>();
-        pods.delete_by_uid(&self.name, None).await
+impl<E: Environment> Probe<'_, E> {
+    fn remove(&self) -> Result<(), Error> {
+        self.env.delete::<Pod>(&self.name)
     }
 
     /// Returns the pod as admitted, or the message with which it is rejected.
-    async fn create(&self, pod: &Pod, dry_run: bool) -> Result<Result<Box<Pod>, String>, Error> {
+    fn create(&self, pod: &Pod, dry_run: bool) -> Result<Result<Box<Pod>, String>, Error> {
         let mut pod = json!(pod);
         pod["metadata"]["name"] = json!(self.name);
         pod["metadata"]["ownerReferences"] = json!(self.owners);
@@ -126,76 +151,73 @@ impl Probe<'_> {
         } else {
             Apply::Normal
         };
-        match self.client.resources::<Pod>().apply(pod, mode).await {
+        match self.env.apply::<Pod>(pod, mode) {
             Err(Error::Refused { message, .. }) => Ok(Err(message)),
             result => Ok(Ok(Box::new(result?))),
         }
     }
 
     /// Runs a pod until there is evidence. A failure counts only when it has lasted the `patience` for its reason, in seconds.
-    async fn watch(
+    fn watch(
         &self,
         pod: &Pod,
         assess: impl Fn(&Pod, &[Event]) -> Option<Evidence>,
         patience: impl Fn(&str) -> u64,
     ) -> Result<Evidence, Error> {
-        let created = match self.create(pod, true).await? {
+        let created = match self.create(pod, true)? {
             Ok(admitted) if may_preempt(&admitted, self.live) => Err(
                 "a probe pod would have a higher priority than a server, and could preempt it"
                     .to_owned(),
             ),
-            Ok(_) => self.create(pod, false).await?,
+            Ok(_) => self.create(pod, false)?,
             rejected => rejected,
         };
         if let Err(message) = created {
             return Ok(Evidence::Unknown(message));
         }
-        let (started, mut failing_since) = (Instant::now(), None);
+        let (started, mut failing_since) = (self.env.now(), None);
         let evidence = loop {
-            sleep(POLL).await;
-            let Some(pod) = self.client.get::<Pod>(&self.name).await? else {
+            self.env.pause(POLL);
+            let Some(pod) = self.env.get::<Pod>(&self.name)? else {
                 break Evidence::Unknown("the probe pod was deleted".to_owned());
             };
-            match assess(&pod, &self.client.events(pod.uid()).await?) {
+            match assess(&pod, &self.env.events(pod.uid())?) {
                 Some(Evidence::No(finding)) => {
                     let seconds = patience(&finding.reason);
                     if failing_since.is_none() && seconds > 0 {
-                        log::note(&format!(
+                        self.env.log(&format!(
                             "waiting up to {seconds} s: {}: {}",
                             finding.reason, finding.message
                         ));
                     }
-                    if failing_since
-                        .get_or_insert_with(Instant::now)
-                        .elapsed()
-                        .as_secs()
-                        >= seconds
-                    {
+                    let since = *failing_since.get_or_insert(self.env.now());
+                    if self.env.elapsed(since).as_secs() >= seconds {
                         break Evidence::No(finding);
                     }
                 }
                 Some(evidence) => break evidence,
-                None if started.elapsed().as_secs() < UNDECIDED_SECONDS => {}
+                None if self.env.elapsed(started).as_secs() < UNDECIDED_SECONDS => {}
                 None => break Evidence::Unknown(format!("no result after {UNDECIDED_SECONDS} s")),
             }
         };
-        self.remove().await?;
+        self.remove()?;
         Ok(evidence)
     }
 
     /// Creates the complete pod as a dry run.
-    async fn admit(&self, new: &Replacement<'_>) -> Result<Evidence, Error> {
-        let Err(message) = self.create(&complete(&new.template), true).await? else {
+    fn admit(&self, new: &Replacement<'_>) -> Result<Evidence, Error> {
+        let Err(message) = self.create(&complete(&new.template), true)? else {
             return Ok(Evidence::Yes);
         };
-        if let Some(evidence) = evidence::admission(new, &message, self.is_early, is_offline()) {
+        if let Some(evidence) =
+            evidence::admission(new, &message, self.is_early, self.env.is_offline())
+        {
             return Ok(evidence);
         }
         // A policy that also rejects the live template may only object to pods that a Job creates.
         if let Some(current) = &new.current
             && self
-                .create(&complete(current), true)
-                .await?
+                .create(&complete(current), true)?
                 .err()
                 .is_none_or(|control| control.contains("exceeded quota"))
         {
@@ -205,7 +227,7 @@ impl Probe<'_> {
     }
 
     /// Looks for room on the current node, then on any other, including one that an autoscaler would add.
-    async fn schedule(&self, new: &Replacement<'_>) -> Result<Evidence, Error> {
+    fn schedule(&self, new: &Replacement<'_>) -> Result<Evidence, Error> {
         let assess = |pod: &Pod, events: &[Event]| {
             evidence::scheduling(
                 pod,
@@ -215,19 +237,19 @@ impl Probe<'_> {
         };
         let mut evidence = Evidence::Yes;
         if let Some(pod) = new.in_place() {
-            evidence = self.watch(&pod, assess, |_| 0).await?;
+            evidence = self.watch(&pod, assess, |_| 0)?;
             if !matches!(evidence, Evidence::No(_)) {
                 return Ok(evidence);
             }
         }
         match new.elsewhere(&self.live.claims) {
-            Some(pod) => self.watch(&pod, assess, |_| AUTOSCALER_SECONDS).await,
+            Some(pod) => self.watch(&pod, assess, |_| AUTOSCALER_SECONDS),
             None => Ok(evidence),
         }
     }
 
     /// Pulls the images and, with `mounts`, waits for the Secrets and ConfigMaps.
-    async fn start(&self, new: &Replacement<'_>, mounts: bool) -> Result<Evidence, Error> {
+    fn start(&self, new: &Replacement<'_>, mounts: bool) -> Result<Evidence, Error> {
         let Some(pod) = new.starting(mounts) else {
             return Ok(Evidence::Yes);
         };
@@ -244,6 +266,6 @@ impl Probe<'_> {
                 MOUNT_SECONDS
             }
         };
-        self.watch(&pod, evidence::starting, patience).await
+        self.watch(&pod, evidence::starting, patience)
     }
 }

@@ -1,22 +1,28 @@
 //! The stages that replace volumes: for `rebuild`, and for self-healing after the loss of a node.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use midships_client_kubernetes::Error;
 use midships_client_kubernetes::fields::condition;
 use midships_client_kubernetes::nodes::{self, Stranded};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
-use midships_client_kubernetes::{Client, Error};
 use midships_engine::step::{Planning, Problem};
 use midships_operations_guards::objects::Object;
 use midships_operations_members::{MemberStep, Request};
 
-use super::actions::{Actions, unfinished};
-use crate::kubernetes::connection::with_client;
+use super::checks::unfinished;
+use super::members::MemberControl;
+use super::{grown_claims, operations};
+use crate::engine::execution::Execution;
+use crate::families::registration::Scope;
 use crate::output::failure::Failure;
-use crate::output::log::{self, told};
+use crate::output::log::told;
+use crate::run::environment::Environment;
+use crate::run::installation::Installation;
+use crate::run::job::Run;
 
 /// How long the repairs may take to refill the members.
 const LIMIT: Duration = Duration::from_mins(30);
@@ -40,16 +46,15 @@ fn doubt_absences(stranded: &mut [Stranded], pods: &[Pod], now: Timestamp) {
 }
 
 /// The members whose volumes are on a node that is down, whether or not their pods have left it.
-async fn stranded(client: &Client, cluster: &str) -> Result<Vec<Stranded>, Error> {
+fn stranded(env: &impl Environment, cluster: &str) -> Result<Vec<Stranded>, Error> {
     let selector = format!("{CLUSTER_LABEL}={cluster},statefulset.kubernetes.io/pod-name");
-    let pods: Vec<Pod> = client.list(&selector).await?;
+    let pods: Vec<Pod> = env.list(&selector)?;
     if !pods.iter().any(nodes::is_unschedulable) {
         return Ok(Vec::new());
     }
-    let claims: Vec<PersistentVolumeClaim> =
-        client.list(&format!("{CLUSTER_LABEL}={cluster}")).await?;
-    let mut found = client.stranded(&pods, &claims).await?;
-    doubt_absences(&mut found, &pods, Timestamp::now());
+    let claims: Vec<PersistentVolumeClaim> = env.list(&format!("{CLUSTER_LABEL}={cluster}"))?;
+    let mut found = env.stranded(&pods, &claims)?;
+    doubt_absences(&mut found, &pods, env.time());
     found.extend(
         pods.iter()
             .filter(|pod| nodes::is_cut_off(pod))
@@ -67,7 +72,7 @@ async fn stranded(client: &Client, cluster: &str) -> Result<Vec<Stranded>, Error
 
 /// The PVCs that self-healing may discard, by pod: those on one fenced node whose data other members provably hold. `skip` gets the
 /// reason for each that it may not.
-pub fn dispensable(
+fn dispensable(
     stranded: &[Stranded],
     preview: impl Fn(&Request) -> Result<Planning<MemberStep>, Failure>,
     skip: impl Fn(&str),
@@ -107,66 +112,95 @@ pub fn dispensable(
     Ok(claims)
 }
 
-/// Discards the dispensable volumes of a lost node, and returns their pods.
-pub fn discard_stranded(actions: &Actions<'_>) -> Result<Vec<String>, Failure> {
-    let (desired, skip) = (actions.desired, |why: &str| {
-        log::note(&format!("self-healing skipped: {why}"));
-    });
-    let found = with_client(&desired.namespace, async |client| {
-        Ok(stranded(client, &desired.full_name).await)
-    })?;
-    let found = found
+/// Notes the pods whose volumes are discarded, and the sizes that their new PVCs need.
+fn note_rebuilt<E: Environment>(
+    run: &Run<'_, E>,
+    it: &Installation,
+    members: &MemberControl<'_, E>,
+    pods: Vec<String>,
+) {
+    grown_claims::remember(run.env, &it.live, &members.servers.groups(), &pods);
+    run.rebuilt.replace(pods);
+}
+
+/// Discards the PVCs that the user has named by their UIDs. Data that no other member holds is given up only with `--accept-data-loss`.
+pub fn discard_requested(
+    run: &Run<'_, impl Environment>,
+    it: &Installation,
+) -> Result<(), Failure> {
+    let (members, pods) = (MemberControl::of(run)?, &run.requested.pod);
+    note_rebuilt(run, it, &members, pods.clone());
+    members.run(&Request::DiscardAll {
+        claims: pods
+            .iter()
+            .cloned()
+            .zip(run.requested.claim.clone())
+            .collect(),
+        accepts_loss: run.requested.accept_data_loss,
+    })
+}
+
+/// Discards the dispensable volumes of a lost node, if the values allow that. Nobody confirms it, so it never accepts a loss.
+pub fn discard_stranded(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+    let healing = &run.file.rendering.values.self_healing;
+    if !healing.rebuild_after_node_loss {
+        return Ok(());
+    }
+    let members = MemberControl::of(run)?;
+    let skip = |why: &str| run.env.log(&format!("self-healing skipped: {why}"));
+    let found = stranded(run.env, &it.rollout.desired.full_name)
         .inspect_err(|error| skip(&error.to_string()))
         .unwrap_or_default();
-    let claims = dispensable(&found, |request| actions.preview(request), skip)?;
+    let claims = dispensable(&found, |request| members.preview(request), skip)?;
     let pods: Vec<_> = claims.keys().cloned().collect();
     if !pods.is_empty() {
-        actions.run(&Request::DiscardAll {
+        members.run(&Request::DiscardAll {
             claims,
             accepts_loss: false,
         })?;
+        note_rebuilt(run, it, &members, pods);
     }
-    Ok(pods)
+    Ok(())
 }
 
 /// Waits until the pods have their data again. The family refills them as after any lost volume.
 ///
-/// Its `operate` waits for every member. While others are down, `repair` is repeated instead, which does what it can.
-pub fn refill(
-    actions: &Actions<'_>,
-    pods: &[String],
-    operate: impl Fn() -> Result<(), Failure>,
-    repair: impl Fn() -> Result<(), Failure>,
-) -> Result<(), Failure> {
-    let desired = actions.desired;
-    let others: Vec<_> = actions
+/// Its operations wait for every member. While others are down, its repairs are repeated instead, which do what they can.
+pub fn refill(run: &Run<'_, impl Environment>, pods: &[String]) -> Result<(), Failure> {
+    if pods.is_empty() {
+        return Ok(());
+    }
+    let (env, members) = (run.env, MemberControl::of(run)?);
+    grown_claims::restore(env, &run.file.desired.full_name, pods)?;
+    let others: Vec<_> = members
         .unready()?
         .into_iter()
         .filter(|pod| !pods.contains(pod))
         .collect();
-    let has_open_plan = with_client(&desired.namespace, async |client| {
-        unfinished(client, &desired.full_name, None).await
-    })?
-    .is_some();
-    if !actions.execution.is_scheduled && (others.is_empty() || has_open_plan) {
-        operate()?;
+    let has_open_plan = unfinished(env, None)?.is_some();
+    if !run.is_scheduled() && (others.is_empty() || has_open_plan) {
+        operations::operate(run)?;
         return pods
             .iter()
-            .try_for_each(|pod| actions.run(&Request::Refill(pod.clone())));
+            .try_for_each(|pod| members.run(&Request::Refill(pod.clone())));
     }
-    let started = Instant::now();
+    let started = env.now();
     for pod in pods {
         for round in 0.. {
             let is_refilled = matches!(
-                actions.preview(&Request::Refill(pod.clone()))?,
+                members.preview(&Request::Refill(pod.clone()))?,
                 Planning::Nothing { .. }
             );
             // Some repairs, such as new queue replicas, are possible only once the pod is ready.
-            repair()?;
+            run.require_lease()?;
+            operations::connect(run, run.phase, Scope::Refill)?.run(&Execution {
+                is_scheduled: true,
+                ..run.execution()
+            })?;
             if is_refilled {
                 break;
             }
-            if round >= IDLE_ROUNDS && !others.is_empty() && !actions.is_replica(pod)? {
+            if round >= IDLE_ROUNDS && !others.is_empty() && !members.is_replica(pod)? {
                 // The lease must be free for their rebuild.
                 return Err(Problem::new(
                     format!("pod {pod}"),
@@ -175,7 +209,7 @@ pub fn refill(
                 )
                 .into());
             }
-            if started.elapsed() > LIMIT {
+            if env.elapsed(started) > LIMIT {
                 return Err(Problem::new(
                     format!("pod {pod}"),
                     "it has a new volume, but is not in sync yet",
@@ -183,22 +217,20 @@ pub fn refill(
                 )
                 .into());
             }
-            let blockers = with_client(&desired.namespace, async |client| {
-                Ok(client.diagnose(&desired.full_name).await)
-            })?;
+            let blockers = env.diagnose();
             let own = blockers
                 .iter()
                 .find(|blocker| blocker.object.ends_with(pod.as_str()));
             let reason = own
                 .map(|blocker| format!(": {blocker} ({})", blocker.remedy()))
                 .unwrap_or_default();
-            log::note(&format!(
+            env.log(&format!(
                 "waiting for pod {pod} to get its data ({} s){reason}",
-                started.elapsed().as_secs()
+                env.elapsed(started).as_secs()
             ));
-            std::thread::sleep(POLL);
+            env.pause(POLL);
         }
-        log::note(&format!("Done: pod {pod} has its data again"));
+        env.log(&format!("Done: pod {pod} has its data again"));
     }
     Ok(())
 }

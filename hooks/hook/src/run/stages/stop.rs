@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::Pod;
-use midships_client_kubernetes::Client;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::remedy::Remedy::{Reapply, Upgrade};
 use midships_engine::step::Problem;
@@ -11,11 +10,13 @@ use midships_model::change::{Change, Effect};
 use midships_model::description::Description;
 use midships_model::fields::quantity::thousandths;
 use midships_model::model::Model;
+use midships_questions_releases::long_stop;
 use serde_json::Value;
-use tokio::time::Instant;
 
 use crate::output::failure::Failure;
-use crate::output::log;
+use crate::run::environment::Environment;
+use crate::run::installation::Installation;
+use crate::run::job::Run;
 
 const CONSENT: &str = "allowDataLossOnStop";
 /// How long the number of pods may stay the same. A large server takes minutes to save its data.
@@ -50,7 +51,7 @@ fn is_safe(change: &Change) -> bool {
 }
 
 /// Refuses the changes that need running servers, such as those of size, version and password.
-pub fn check_changes(changes: &[Change], is_stopped_now: bool) -> Result<(), Problem> {
+fn check_changes(changes: &[Change], is_stopped_now: bool) -> Result<(), Problem> {
     let paths: Vec<_> = changes
         .iter()
         .filter(|change| !is_safe(change))
@@ -72,7 +73,7 @@ pub fn check_changes(changes: &[Change], is_stopped_now: bool) -> Result<(), Pro
 }
 
 /// Whether a stop would lose data, and `allowDataLossOnStop` is left over from an earlier change.
-pub fn has_stale_consent(
+fn has_stale_consent(
     model: &Model,
     applied: &Value,
     wanted: &Value,
@@ -89,21 +90,45 @@ pub fn has_stale_consent(
     applied[CONSENT] == true && loses_data()
 }
 
-/// The refusal of such a stop.
-pub fn stale_consent() -> Problem {
-    Problem::new(
+/// Refuses the changes that cannot accompany a stop or reach a stopped release.
+pub fn check(it: &Installation) -> Result<(), Problem> {
+    check_changes(&it.changes()?, it.was_stopped())?;
+    if it.was_stopped() || it.compare(has_stale_consent) != Some(true) {
+        return Ok(());
+    }
+    Err(Problem::new(
         CONSENT,
         "this stop would lose the data, and the field confirms that only in the upgrade that turns it on",
         format!(
             "{Upgrade} with it set to false and the release running; then set it to true together with stopped"
         ),
+    ))
+}
+
+/// The refusal of an action on a stopped release.
+pub fn refusal_of_actions() -> Problem {
+    Problem::new(
+        "stopped",
+        "the release is stopped",
+        "set it to false and deploy it first",
     )
 }
 
+/// Warns of the data that the servers drop when they start after a long stop.
+pub fn warn_of_losses(run: &Run<'_, impl Environment>, it: &Installation) {
+    if let Some(since) = run.env.mark(long_stop::STOPPED_AT) {
+        run.warn(&long_stop::losses(
+            &it.rollout.desired,
+            &since,
+            run.env.time(),
+        ));
+    }
+}
+
 /// Returns when the release has no pods besides those of Jobs.
-pub async fn wait(client: &Client, cluster: &str) -> Result<(), Failure> {
+pub fn wait(env: &impl Environment, cluster: &str) -> Result<(), Failure> {
     let selector = format!("{CLUSTER_LABEL}={cluster},midships/component!=hook");
-    let (mut count, mut changed) = (0, Instant::now());
+    let (mut count, mut changed) = (0, env.now());
     loop {
         let is_alive = |pod: &Pod| {
             !matches!(
@@ -113,21 +138,19 @@ pub async fn wait(client: &Client, cluster: &str) -> Result<(), Failure> {
                 Some("Failed" | "Succeeded")
             )
         };
-        let pods = client
-            .list_with(&selector, |pod: Pod| {
-                is_alive(&pod).then_some(pod.metadata.name?)
-            })
-            .await?;
+        let pods = env.list_with(&selector, |pod: Pod| {
+            is_alive(&pod).then_some(pod.metadata.name?)
+        })?;
         let Some(first) = pods.first() else {
             return Ok(());
         };
         if pods.len() != count {
-            log::note(&format!(
+            env.log(&format!(
                 "waiting for {} pods to stop, such as {first}",
                 pods.len()
             ));
-            (count, changed) = (pods.len(), Instant::now());
-        } else if changed.elapsed() >= LIMIT {
+            (count, changed) = (pods.len(), env.now());
+        } else if env.elapsed(changed) >= LIMIT {
             return Err(Problem::new(
                 format!("pod {first}"),
                 "it has not stopped",
@@ -135,7 +158,7 @@ pub async fn wait(client: &Client, cluster: &str) -> Result<(), Failure> {
             )
             .into());
         }
-        tokio::time::sleep(Duration::from_secs(1)).await;
+        env.pause(Duration::from_secs(1));
     }
 }
 

@@ -5,29 +5,39 @@ use std::time::Duration;
 
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use midships_client_kubernetes::fields::{data_mount, has_condition};
-use midships_client_kubernetes::{Apply, Client, Error};
+use midships_client_kubernetes::{Apply, Error};
 use midships_engine::step::Problem;
-use midships_model::desired::Desired;
-use midships_model::fields::Bytes;
-use midships_model::{rabbitmq, rocketmq};
+use midships_operations_guards::Stage;
 use midships_operations_guards::objects::Object;
-use midships_operations_guards::volumes::Move;
+use midships_operations_guards::volumes::{Move, moves, new_templates};
 use midships_operations_members::Role;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::actions::Actions;
+use super::members::MemberControl;
 use super::volume_order::{await_quorum, discard, next, obstacle};
-use crate::kubernetes::connection::with_client;
+use super::{guards, rebuild};
+use crate::families;
 use crate::output::failure::Failure;
-use crate::output::log;
+use crate::run::environment::{Environment, Kubernetes};
+use crate::run::installation::Installation;
+use crate::run::job::Run;
 
-const MEASURE_TIMEOUT: Duration = Duration::from_mins(5);
 const POLL: Duration = Duration::from_millis(500);
 const POLLS: u32 = 40;
 
+/// The PVCs that the revision replaces. It is refused if it changes a StorageClass without `replaceVolumes`.
+fn due(Installation { rollout, live, .. }: &Installation) -> Result<Vec<Move>, Problem> {
+    new_templates(rollout, live)?;
+    Ok(moves(rollout, live))
+}
+
 /// Runs every check before the apply.
-pub fn check(actions: &Actions<'_>, moves: &[Move], probes_class: bool) -> Result<(), Failure> {
-    let desired = actions.desired;
+pub fn check(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+    let moves = due(it)?;
+    if moves.is_empty() {
+        return Ok(());
+    }
+    let members = MemberControl::of(run)?;
     if let Some(one) = moves.iter().find(|one| one.loses_growth) {
         let (field, size) = (format!("{}.storage.size", one.section), one.old.mebibytes);
         return Err(Problem::new(
@@ -40,79 +50,85 @@ pub fn check(actions: &Actions<'_>, moves: &[Move], probes_class: bool) -> Resul
         )
         .into());
     }
-    check_copies(actions, moves)?;
-    with_client(&desired.namespace, async |client| {
-        for one in moves {
-            check_fit(client, desired, one).await?;
-        }
-        let classes: BTreeSet<_> = moves
-            .iter()
-            .filter(|one| probes_class && one.new.class != one.old.class)
-            .map(|one| (&one.section, one.new.class.as_str(), one.new.mebibytes))
-            .collect();
-        for (section, class, mebibytes) in classes
-            .into_iter()
-            .filter(|(_, it, _)| !["", "-"].contains(it))
-        {
-            check_class(client, desired, section, class, mebibytes).await?;
-        }
-        Ok(())
-    })
+    check_copies(&members, &moves, run.file.chart())?;
+    for one in &moves {
+        check_fit(run, one)?;
+    }
+    let probes_class = run.file.rendering.pods.is_some();
+    let classes: BTreeSet<_> = moves
+        .iter()
+        .filter(|one| probes_class && one.new.class != one.old.class)
+        .map(|one| (&one.section, one.new.class.as_str(), one.new.mebibytes))
+        .collect();
+    for (section, class, mebibytes) in classes
+        .into_iter()
+        .filter(|(_, it, _)| !["", "-"].contains(it))
+    {
+        check_class(
+            run.env,
+            &it.rollout.object("probe"),
+            section,
+            class,
+            mebibytes,
+        )?;
+    }
+    Ok(())
 }
 
-/// Discards one PVC at a time, and calls `refill` with its pod. A retry finds the remaining ones by their marks.
-pub fn replace(
-    actions: &Actions<'_>,
-    moves: &[Move],
-    refill: impl Fn(String) -> Result<(), Failure>,
-) -> Result<(), Failure> {
-    let desired = actions.desired;
+/// Discards and refills one PVC at a time, and never accepts a loss. A retry finds the remaining ones by their marks.
+pub fn replace(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+    let moves = due(it)?;
+    if moves.is_empty() {
+        return Ok(());
+    }
+    let members = MemberControl::of(run)?;
     let mut due: Vec<_> = moves
         .iter()
         .map(|one| (one.pod.clone(), one.uid.clone()))
         .collect();
     loop {
         let pods: Vec<_> = due.iter().map(|(pod, _)| pod.as_str()).collect();
-        let groups = actions.observe(&pods)?;
+        let groups = members.observe(&pods)?;
         let Some(volume) = next(&due, &groups).cloned() else {
             return Ok(());
         };
-        log::note(&format!(
+        run.env.log(&format!(
             "replacing the volume of pod {} ({} left)",
             volume.0,
             due.len()
         ));
-        await_quorum(&volume, &groups, |request| actions.preview(request))?;
+        await_quorum(run.env, &volume, &groups, |request| {
+            members.preview(request)
+        })?;
         for one in moves.iter().filter(|one| one.uid == volume.1) {
-            with_client(&desired.namespace, async |client| {
-                check_fit(client, desired, one).await
-            })?;
+            check_fit(run, one)?;
         }
-        actions.run(&discard(&volume))?;
+        members.run(&discard(&volume))?;
         due.retain(|other| *other != volume);
-        refill(volume.0)?;
+        rebuild::refill(run, &[volume.0])?;
+        guards::run(run, it, Stage::Label)?;
+        run.require_lease()?;
     }
 }
 
 /// Applies the rule of `rebuild` to each member. A replacement that has begun may have left a member down, so it is not checked again
 /// until each member's turn.
-fn check_copies(actions: &Actions<'_>, moves: &[Move]) -> Result<(), Failure> {
+fn check_copies(
+    members: &MemberControl<'_, impl Environment>,
+    moves: &[Move],
+    chart: &str,
+) -> Result<(), Failure> {
     let unchecked = || moves.iter().filter(|one| !one.is_marked);
     let pods: Vec<_> = unchecked().map(|one| one.pod.as_str()).collect();
-    for group in actions.observe(&pods)? {
+    for group in members.observe(&pods)? {
         for master in group.members.iter().filter(|it| it.role == Role::Master) {
-            actions.compare(&master.pod)?;
+            members.compare(&master.pod)?;
         }
     }
     for one in unchecked() {
         let request = discard(&(one.pod.clone(), one.uid.clone()));
-        if let Some(problem) = obstacle(actions.preview(&request)?) {
-            let way = match actions.desired.chart.as_str() {
-                rabbitmq::CHART => "move the messages there with `migration`",
-                rocketmq::CHART => "transfer the topics there",
-                midships_model::redis_cluster::CHART => "restore a backup there",
-                _ => "move the data there with `takeover` or a backup",
-            };
+        if let Some(problem) = obstacle(members.preview(&request)?) {
+            let way = families::chart(chart).map_or("", |chart| chart.migration);
             return Err(Problem::new(
                 format!("{}.storage.replaceVolumes", one.section),
                 format!(
@@ -130,26 +146,12 @@ fn check_copies(actions: &Actions<'_>, moves: &[Move]) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The volume size in MiB that a server needs for so much data, and why.
-fn needed(desired: &Desired<Value>, used: u64) -> (u64, &'static str) {
-    match desired.chart.as_str() {
-        rocketmq::CHART => (used * 4 / 3, "a broker deletes messages early above 75%"),
-        rabbitmq::CHART => {
-            let limit = desired.values["tuning"]["diskFreeLimit"].as_str();
-            let limit = limit.and_then(|limit| Bytes(limit.to_owned()).mebibytes());
-            (
-                used + used / 4 + limit.unwrap_or(0),
-                "publishers are blocked at tuning.diskFreeLimit",
-            )
-        }
-        _ => (2 * used, "a rewrite stores the data twice"),
-    }
-}
-
 /// Refuses a volume for which a pod has too much data. NFS and local volumes can hold more than their nominal size.
-async fn check_fit(client: &Client, desired: &Desired<Value>, one: &Move) -> Result<(), Failure> {
+fn check_fit(run: &Run<'_, impl Environment>, one: &Move) -> Result<(), Failure> {
     let (field, pod) = (format!("{}.storage.size", one.section), &one.pod);
-    let listed = client.listed_pod(pod).await?;
+    // The Role allows listing pods, but not getting one.
+    let selector = format!("statefulset.kubernetes.io/pod-name={pod}");
+    let listed = run.env.list::<Pod>(&selector)?.pop();
     // The check before the apply has measured it, and an interrupted replacement may have stopped the pod since.
     if one.is_marked
         && !listed
@@ -158,7 +160,7 @@ async fn check_fit(client: &Client, desired: &Desired<Value>, one: &Move) -> Res
     {
         return Ok(());
     }
-    let used = measure(client, listed).await.map_err(|why| {
+    let used = measure(run.env, listed).map_err(|why| {
         Problem::new(
             &field,
             format!("the data of pod {pod} cannot be measured: {why}"),
@@ -167,7 +169,7 @@ async fn check_fit(client: &Client, desired: &Desired<Value>, one: &Move) -> Res
     })?;
     // A volume that does not shrink needs no more spare room than the old one had.
     let is_tighter = one.new.mebibytes < one.old.mebibytes || used > one.old.mebibytes;
-    match needed(desired, used) {
+    match run.release.volume_for(used) {
         (size, reason) if is_tighter && size > one.new.mebibytes => Err(Problem::new(
             &field,
             format!(
@@ -182,13 +184,11 @@ async fn check_fit(client: &Client, desired: &Desired<Value>, one: &Move) -> Res
 }
 
 /// The MiB that a pod's files take. `df` would count the whole disk of a shared file system.
-async fn measure(client: &Client, pod: Option<Pod>) -> Result<u64, String> {
+fn measure(env: &impl Kubernetes, pod: Option<Pod>) -> Result<u64, String> {
     let pod = pod.ok_or("it does not exist")?;
     let (container, path) = data_mount(&pod).ok_or("it has no data volume")?;
     let command = ["du", "-sk", path].map(str::to_owned);
-    let output = client
-        .exec(pod.name(), container, &command, MEASURE_TIMEOUT)
-        .await;
+    let output = env.exec(pod.name(), container, &command);
     let output = output.map_err(|error| error.to_string())?;
     // `du` fails, with a total, if it may not read lost+found.
     let total = output.stdout.split_whitespace().next();
@@ -199,16 +199,13 @@ async fn measure(client: &Client, pod: Option<Pod>) -> Result<u64, String> {
 }
 
 /// A Job may not read a StorageClass, so it asks with a PVC. Its selector matches no volume, and keeps provisioners from creating one.
-async fn check_class(
-    client: &Client,
-    desired: &Desired<Value>,
+fn check_class(
+    env: &impl Environment,
+    name: &str,
     section: &str,
     class: &str,
     mebibytes: u64,
 ) -> Result<(), Failure> {
-    let (name, claims) = (format!("{}-probe", desired.full_name), || {
-        client.resources::<PersistentVolumeClaim>()
-    });
     let unconfirmed = |why: String| {
         Failure::from(Problem::new(
             format!("{section}.storage.className"),
@@ -223,8 +220,8 @@ async fn check_class(
             "selector": {"matchLabels": {"midships/probe": "none"}}
         }
     });
-    claims().delete_by_uid(&name, None).await?;
-    let probe = match claims().apply(probe, Apply::Normal).await {
+    env.delete::<PersistentVolumeClaim>(name)?;
+    let probe = match env.apply::<PersistentVolumeClaim>(probe, Apply::Normal) {
         Err(Error::Refused { message, .. }) => {
             return Err(unconfirmed(format!("a PVC of it was denied: {message}")));
         }
@@ -232,13 +229,13 @@ async fn check_class(
     };
     let mut events = Ok(Vec::new());
     for _ in 0..POLLS {
-        events = client.events(probe.uid()).await;
+        events = env.events(probe.uid());
         if events.as_ref().is_ok_and(|events| !events.is_empty()) {
             break;
         }
-        tokio::time::sleep(POLL).await;
+        env.pause(POLL);
     }
-    claims().delete_by_uid(&name, None).await?;
+    env.delete::<PersistentVolumeClaim>(name)?;
     let events = events.map_err(|error| unconfirmed(error.to_string()))?;
     if events.is_empty() {
         return Err(unconfirmed(

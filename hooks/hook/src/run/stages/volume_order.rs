@@ -1,12 +1,13 @@
 //! Decides which member gets a new PVC next, and whether it can now.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use midships_engine::step::{Planning, Problem};
 use midships_operations_members::{Group, Kind, MemberStep, Request, Role};
 
 use crate::output::failure::Failure;
-use crate::output::log::{self, told};
+use crate::output::log::told;
+use crate::run::environment::Environment;
 
 /// How long the others may need until they can spare the next member, as when queue replicas catch up.
 const PATIENCE: Duration = Duration::from_mins(30);
@@ -48,20 +49,21 @@ pub fn next<'a>(due: &'a [Volume], groups: &[Group]) -> Option<&'a Volume> {
 
 /// Waits until a ready member of a quorum can be spared. In other groups, waiting changes nothing that the refill has not awaited.
 pub fn await_quorum(
+    env: &impl Environment,
     volume: &Volume,
     groups: &[Group],
     preview: impl Fn(&Request) -> Result<Planning<MemberStep>, Failure>,
 ) -> Result<(), Failure> {
-    let started = Instant::now();
+    let started = env.now();
     let votes = |group: &Group| group.kind == Kind::Voters && group.member(&volume.0).is_some();
     while groups.iter().any(votes)
         && let Some(problem) = obstacle(preview(&discard(volume))?)
     {
-        if started.elapsed() > PATIENCE {
+        if env.elapsed(started) > PATIENCE {
             return Err(problem.into());
         }
-        log::note(&format!("waiting to replace a volume: {}", told(&problem)));
-        std::thread::sleep(POLL);
+        env.log(&format!("waiting to replace a volume: {}", told(&problem)));
+        env.pause(POLL);
     }
     Ok(())
 }

@@ -3,25 +3,33 @@
 
 use std::collections::BTreeMap;
 
+use k8s_openapi::api::core::v1 as core;
+use midships_client_kubernetes::Pod;
 use midships_client_kubernetes::inventory::zones::PodZones;
-use midships_client_kubernetes::{Answer, Client, Pod, Query};
+use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::step::Problem;
-use midships_model::desired::Desired;
-use midships_model::zones::{Quorum, critical_zone};
-use serde_json::Value;
+use midships_model::zones::{Quorum, Zones, critical_zone};
+use serde::Deserialize;
 
 use crate::output::failure::Failure;
+use crate::run::environment::Kubernetes;
+use crate::run::installation::Installation;
 
 /// The components whose pods hold copies of the same state, unless their shard or group differs.
 const REPLICATED: [&str; 5] = ["server", "sentinel", "broker", "name-server", "controller"];
 
-/// Refuses a release with `zones.enabled` that would not survive the loss of one zone.
-pub async fn check(client: &Client, desired: &Desired<Value>) -> Result<(), Failure> {
-    let cluster = desired.full_name.clone();
-    let zones = client.zones(&cluster).await?;
-    let Answer::Pods(pods) = client.ask(&Query::Pods { cluster }).await? else {
+/// Refuses a release with `zones.enabled` that would not survive the loss of one zone. A rollback is never refused.
+pub fn check(env: &impl Kubernetes, it: &Installation) -> Result<(), Failure> {
+    let desired = &it.rollout.desired;
+    let is_enabled = Zones::deserialize(&desired.values["zones"]).is_ok_and(|zones| zones.enabled);
+    if !is_enabled || it.is_rollback() {
         return Ok(());
-    };
+    }
+    let (zones, selector) = (
+        env.zones()?,
+        format!("{CLUSTER_LABEL}={}", desired.full_name),
+    );
+    let pods = env.list_with(&selector, |pod: core::Pod| Some(Pod::from(pod)))?;
     let voters = Quorum::of(&desired.chart)
         .and_then(|quorum| quorum.component.zip(quorum.size(&desired.values)));
     evaluate(&pods, &zones, voters).map_err(|why| {

@@ -1,0 +1,214 @@
+//! Everything that a stage can read or change outside its process.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+use k8s_openapi::api::core::v1::{Event, PersistentVolumeClaim, Pod};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use midships_client_kubernetes::client::Namespaced;
+use midships_client_kubernetes::diagnosis::Finding;
+use midships_client_kubernetes::exec::Output;
+use midships_client_kubernetes::growth::ClaimGrowth;
+use midships_client_kubernetes::inventory::zones::PodZones;
+use midships_client_kubernetes::nodes::Stranded;
+use midships_client_kubernetes::{Apply, Error, Reason};
+use midships_engine::remedy::Deployment;
+use midships_engine::step::{Moment, Planning};
+use midships_engine::world::{CommandFault, StoreFault, Stored};
+use midships_operations_guards::{Guard, Scope, Snapshot};
+use midships_operations_members::{Group, MemberOperation, MemberStep};
+use serde_json::{Value, json};
+
+use crate::engine::execution::Execution;
+use crate::engine::members::{Members, Servers};
+use crate::engine::succession::Succession;
+use crate::engine::tenure::Hold;
+use crate::families::registration::Release;
+use crate::input::arguments::{Phase, Requested};
+use crate::input::desired::File;
+use crate::output::failure::Failure;
+
+/// The Kubernetes API, in the namespace of one release and with the permissions of its Job.
+pub trait Kubernetes {
+    /// The object with this name, if it exists.
+    fn get<K: Namespaced>(&self, name: &str) -> Result<Option<K>, Error>;
+
+    /// What `convert` returns for each object that matches a label selector.
+    fn list_with<K: Namespaced, T>(
+        &self,
+        labels: &str,
+        convert: impl Fn(K) -> Option<T>,
+    ) -> Result<Vec<T>, Error>;
+
+    /// The objects that match a label selector.
+    fn list<K: Namespaced>(&self, labels: &str) -> Result<Vec<K>, Error> {
+        self.list_with(labels, Some)
+    }
+
+    /// Creates or updates an object with server-side apply.
+    fn apply<K: Namespaced>(&self, object: Value, mode: Apply) -> Result<K, Error>;
+
+    /// Sends a strategic merge patch, if the object exists.
+    fn patch<K: Namespaced>(&self, name: &str, patch: Value) -> Result<(), Error>;
+
+    /// Deletes one of the hook's own objects, if it exists. Only operations delete servers and their volumes.
+    fn delete<K: Namespaced>(&self, name: &str) -> Result<(), Error>;
+
+    /// Requests a larger volume.
+    fn expand(&self, claim: &ClaimGrowth) -> Result<(), CommandFault>;
+
+    /// Runs a program in a container.
+    fn exec(&self, pod: &str, container: &str, command: &[String]) -> Result<Output, Error>;
+
+    /// The Events of the object with this UID.
+    fn events(&self, uid: &str) -> Result<Vec<Event>, Error>;
+
+    /// Creates an Event for each message. A failure is only logged.
+    fn publish(&self, reason: Reason, messages: &[String]);
+
+    /// The objects that the guards observe.
+    fn snapshot(&self, scope: &Scope) -> Result<Snapshot, Error>;
+
+    /// Adds what Kubernetes knows about the members of these groups.
+    fn describe_members(&self, groups: &mut [Group]) -> Result<(), Error>;
+
+    /// Why the release's pods do not start.
+    fn diagnose(&self) -> Vec<Finding>;
+
+    /// The zones of the release's pods.
+    fn zones(&self) -> Result<PodZones, Error>;
+
+    /// The pods whose local volumes are on a node that is down.
+    fn stranded(
+        &self,
+        pods: &[Pod],
+        claims: &[PersistentVolumeClaim],
+    ) -> Result<Vec<Stranded>, Error>;
+
+    /// A section of the release's journal.
+    fn journal(&self, section: &'static str) -> Result<Stored, StoreFault>;
+}
+
+/// The part of a strategic merge patch that replaces all owners.
+pub fn replacing_owners(owners: &[OwnerReference]) -> Value {
+    let items = owners
+        .iter()
+        .map(|owner| json!(owner))
+        .chain([json!({"$patch": "replace"})]);
+    if owners.is_empty() {
+        Value::Null
+    } else {
+        items.collect()
+    }
+}
+
+/// A slow query about a pod's data, whose result the [`Servers`] keep for later observations.
+#[derive(Clone, Copy, Debug)]
+pub enum Examination<'a> {
+    /// [`Servers::compare`].
+    Log(&'a str),
+    /// [`Servers::inspect`].
+    SoleData(&'a str),
+    /// [`Servers::compare_state`].
+    State { pod: &'a str, is_leaving: bool },
+}
+
+/// The surroundings of one Job: Kubernetes, its process, the release's lease, and the servers.
+pub trait Environment: Kubernetes {
+    /// The time, which never goes back.
+    fn now(&self) -> Moment;
+
+    /// The same as a date.
+    fn time(&self) -> Timestamp {
+        Timestamp::from_millisecond(self.now().cast_signed()).unwrap_or(Timestamp::MAX)
+    }
+
+    /// The time since `start`.
+    fn elapsed(&self, start: Moment) -> Duration {
+        Duration::from_millis(self.now().saturating_sub(start))
+    }
+
+    /// Waits.
+    fn pause(&self, duration: Duration);
+
+    /// Writes a line to the Job's log.
+    fn log(&self, text: &str);
+
+    /// The name of the Job, which its retries share.
+    fn job_name(&self) -> String;
+
+    /// A name that no other process has.
+    fn identity(&self) -> String;
+
+    /// Whether the chart was rendered without a cluster, as by Argo CD.
+    fn is_offline(&self) -> bool;
+
+    /// Words all later remedies for the tool that deploys the release.
+    fn set_deployment(&self, deployment: Deployment);
+
+    /// Waits for the lease if the run needs it, and returns this Job's place among the release's Jobs.
+    fn take_turn(&self, phase: Phase, requested: &Requested)
+    -> Result<Option<Succession>, Failure>;
+
+    /// Replaces that place with one that knows more.
+    fn set_succession(&self, succession: Option<Succession>);
+
+    /// Whether a Job that outranks this one is unfinished.
+    fn has_successor(&self, succession: &Succession) -> Result<bool, Error>;
+
+    /// What the run has of the lease. `None` if that does not exist.
+    fn hold(&self) -> Option<Hold>;
+
+    /// An extra key of the lease, unless it is empty.
+    fn mark(&self, key: &str) -> Option<String>;
+
+    /// Sets such a key, if the run holds the lease.
+    fn set_mark(&self, key: &str, value: &str);
+
+    /// The same, also while nobody holds it.
+    fn leave_mark(&self, key: &str, value: &str);
+
+    /// Validates the values, and returns the family's access to their servers.
+    fn release(&self, file: &File) -> Result<Box<dyn Release>, Failure>;
+
+    /// Waits briefly until the network policies let this pod reach these addresses.
+    fn await_network(&self, addresses: &[String]);
+
+    /// How operations run in this process, before anything is known about the release.
+    fn execution(&self, phase: Phase) -> Execution<'_>;
+
+    /// Runs a guard, with the journal and the lease that have the name prefix `store`.
+    fn run_guard(
+        &self,
+        guard: &Guard<'_>,
+        store: &str,
+        execution: &Execution<'_>,
+    ) -> Result<(), Failure>;
+
+    /// Runs a switchover, a rebuild or a write stop.
+    fn run_members(
+        &self,
+        members: Members,
+        operation: &MemberOperation,
+        execution: &Execution<'_>,
+    ) -> Result<(), Failure>;
+
+    /// Plans one, without the lease and without a write.
+    fn plan_members(
+        &self,
+        members: Members,
+        operation: &MemberOperation,
+    ) -> Result<Planning<MemberStep>, Failure>;
+
+    /// The state of the groups with these names, as far as they respond.
+    fn observe_members(&self, members: Members, groups: &[String]) -> Result<Vec<Group>, Failure>;
+
+    /// Performs the examinations, in order.
+    fn examine(&self, servers: &dyn Servers, all: &[Examination<'_>]) -> Result<(), Error>;
+
+    /// Keeps an upgrade that turns on `restore` from locking out the clients of a running release.
+    fn keep_open(&self, file: &File) -> Result<(), Failure>;
+
+    /// Admits clients after an unfinished restore was turned off.
+    fn abandon_restore(&self, file: &File) -> Result<(), Failure>;
+}

@@ -1,0 +1,221 @@
+//! The environment of a real Job.
+
+mod guards;
+mod kubernetes;
+mod turn;
+
+use std::cell::OnceCell;
+use std::time::Duration;
+
+use midships_actions::ACTION_JOURNAL;
+use midships_client_kubernetes::{Error, Store};
+use midships_engine::remedy::Deployment;
+use midships_engine::runner;
+use midships_engine::step::{Moment, Planning};
+use midships_engine::world::World;
+use midships_model::desired::Desired;
+use midships_operations_guards::Guard;
+use midships_operations_members::{Group, MemberOperation, MemberStep};
+use serde_json::Value;
+
+use self::guards::Guards;
+pub use self::kubernetes::JobRuntime;
+use super::environment::{Environment, Examination};
+use crate::engine::execution::Execution;
+use crate::engine::log_saver::LogSaver;
+use crate::engine::members::{Members, Servers};
+use crate::engine::succession::Succession;
+use crate::engine::tenure::{Hold, Tenure};
+use crate::engine::world::RealWorld;
+use crate::families::registration::Release;
+use crate::input::arguments::{Access, Phase, Requested, job_name};
+use crate::input::desired::{File, is_offline};
+use crate::kubernetes::admission;
+use crate::kubernetes::connection::identity;
+use crate::kubernetes::lookup::GUARD_JOURNAL;
+use crate::output::clock::Clock;
+use crate::output::failure::Failure;
+use crate::output::log;
+use crate::{backup, families};
+
+impl JobRuntime {
+    /// Makes no request yet.
+    pub fn new(clock: Clock, desired: &Desired<Value>, access: &Access) -> Self {
+        Self {
+            clock,
+            namespace: desired.namespace.clone(),
+            full_name: desired.full_name.clone(),
+            access: access.clone(),
+            tenure: OnceCell::new(),
+        }
+    }
+
+    /// Ends the run's hold on the lease. Call it also after a failure.
+    pub fn release_lease(&self, has_succeeded: bool) {
+        if let Some(tenure) = self.tenure.get() {
+            tenure.end(has_succeeded);
+        }
+    }
+
+    fn members_world(&self, members: Members) -> Result<RealWorld<Members>, Failure> {
+        let store = |client| Store::new(client, &self.full_name).section(ACTION_JOURNAL);
+        RealWorld::connect(self.clock, &self.namespace, store, members)
+    }
+}
+
+impl Environment for JobRuntime {
+    fn now(&self) -> Moment {
+        self.clock.now()
+    }
+
+    fn pause(&self, duration: Duration) {
+        std::thread::sleep(duration);
+    }
+
+    fn log(&self, text: &str) {
+        log::note(text);
+    }
+
+    fn job_name(&self) -> String {
+        job_name().unwrap_or_default()
+    }
+
+    fn identity(&self) -> String {
+        identity(self.clock)
+    }
+
+    fn is_offline(&self) -> bool {
+        is_offline()
+    }
+
+    fn set_deployment(&self, deployment: Deployment) {
+        deployment.make_current();
+    }
+
+    fn take_turn(
+        &self,
+        phase: Phase,
+        requested: &Requested,
+    ) -> Result<Option<Succession>, Failure> {
+        let (namespace, full_name) = (self.namespace.as_str(), self.full_name.as_str());
+        let Some(tenure) = Tenure::open(self.clock, namespace, full_name)? else {
+            return Ok(self.request(async |client| {
+                Succession::discover(client, full_name, self.now()).await
+            })?);
+        };
+        let tenure = self.tenure.get_or_init(|| tenure);
+        turn::take(
+            tenure,
+            (namespace, full_name),
+            requested,
+            &self.execution(phase),
+        )?;
+        Ok(tenure.succession())
+    }
+
+    fn set_succession(&self, succession: Option<Succession>) {
+        if let Some(tenure) = self.tenure.get() {
+            tenure.set_succession(succession);
+        }
+    }
+
+    fn has_successor(&self, succession: &Succession) -> Result<bool, Error> {
+        self.request(async |client| Ok(succession.has_successor(client).await))
+    }
+
+    fn hold(&self) -> Option<Hold> {
+        self.tenure.get().map(Tenure::hold)
+    }
+
+    fn mark(&self, key: &str) -> Option<String> {
+        self.tenure.get()?.mark(key)
+    }
+
+    fn set_mark(&self, key: &str, value: &str) {
+        if let Some(tenure) = self.tenure.get() {
+            tenure.set_mark(key, value);
+        }
+    }
+
+    fn leave_mark(&self, key: &str, value: &str) {
+        if let Some(tenure) = self.tenure.get() {
+            tenure.leave_mark(key, value);
+        }
+    }
+
+    fn release(&self, file: &File) -> Result<Box<dyn Release>, Failure> {
+        Ok(families::release(file)?)
+    }
+
+    fn await_network(&self, addresses: &[String]) {
+        admission::wait(addresses);
+    }
+
+    fn execution(&self, phase: Phase) -> Execution<'_> {
+        Execution::new(self.clock, phase, self.tenure.get())
+    }
+
+    fn run_guard(
+        &self,
+        guard: &Guard<'_>,
+        store: &str,
+        execution: &Execution<'_>,
+    ) -> Result<(), Failure> {
+        let store = |client| Store::new(client, store).section(GUARD_JOURNAL);
+        let world = RealWorld::connect(self.clock, &self.namespace, store, Guards)?;
+        execution.supervise(world, |world, identity| runner::run(world, guard, identity))
+    }
+
+    fn run_members(
+        &self,
+        members: Members,
+        operation: &MemberOperation,
+        execution: &Execution<'_>,
+    ) -> Result<(), Failure> {
+        let (mut world, credentials) = (self.members_world(members)?, &self.access.credentials);
+        world.log_saver = Some(LogSaver::new(&self.full_name, credentials.as_deref()));
+        execution.supervise(world, |world, identity| {
+            runner::run(world, operation, identity)
+        })
+    }
+
+    fn plan_members(
+        &self,
+        members: Members,
+        operation: &MemberOperation,
+    ) -> Result<Planning<MemberStep>, Failure> {
+        let mut world = self.members_world(members)?;
+        world.glance();
+        runner::plan_once(&mut world, operation).map_err(|stop| Failure::Crash(stop.why))
+    }
+
+    fn observe_members(&self, members: Members, groups: &[String]) -> Result<Vec<Group>, Failure> {
+        let observed = self.members_world(members)?.ask(groups);
+        let observed = observed.map_err(|stop| Failure::Crash(stop.why))?;
+        Ok(observed.into_iter().flatten().collect())
+    }
+
+    fn examine(&self, servers: &dyn Servers, all: &[Examination<'_>]) -> Result<(), Error> {
+        self.request(async |client| {
+            for examination in all {
+                let query = match *examination {
+                    Examination::Log(pod) => servers.compare(client, pod),
+                    Examination::SoleData(pod) => servers.inspect(client, pod),
+                    Examination::State { pod, is_leaving } => {
+                        servers.compare_state(client, pod, is_leaving)
+                    }
+                };
+                query.await;
+            }
+            Ok(())
+        })
+    }
+
+    fn keep_open(&self, file: &File) -> Result<(), Failure> {
+        backup::upgrade::keep_open(file)
+    }
+
+    fn abandon_restore(&self, file: &File) -> Result<(), Failure> {
+        backup::upgrade::abandon_restore(file, &self.access)
+    }
+}

@@ -1,0 +1,33 @@
+//! Runs many cases in one test.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use midships_engine::harness::seed;
+
+/// Runs named cases, and fails at the end with those that have panicked.
+#[derive(Default)]
+pub struct Cases {
+    count: usize,
+    failed: Vec<String>,
+}
+
+impl Cases {
+    pub fn run<T: Default>(&mut self, name: &str, case: impl FnOnce() -> T) -> T {
+        self.count += 1;
+        catch_unwind(AssertUnwindSafe(case)).unwrap_or_else(|_| {
+            eprintln!("failed case: {name}");
+            self.failed.push(name.to_owned());
+            T::default()
+        })
+    }
+
+    pub fn finish(self, least: usize) {
+        assert!(
+            self.failed.is_empty(),
+            "MIDSHIPS_SAMPLE={}: {:#?}",
+            seed(),
+            self.failed
+        );
+        assert!(self.count >= least, "only {} cases", self.count);
+    }
+}

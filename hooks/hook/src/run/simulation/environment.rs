@@ -1,0 +1,162 @@
+//! The process, the lease and the operations of a simulated Job.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use midships_actions::checks::upgrade_in_progress;
+use midships_client_kubernetes::Error;
+use midships_engine::remedy::Deployment;
+use midships_engine::report::Outcome;
+use midships_engine::runner;
+use midships_engine::step::{Moment, Planning};
+use midships_operations_guards::Guard;
+use midships_operations_members::{Group, MemberOperation, MemberStep};
+
+use super::family::SimulatedFamily;
+use super::world::{self, Guards, Process, Stage, result};
+use crate::engine::execution::Execution;
+use crate::engine::members::{Members, Servers};
+use crate::engine::succession::{Succession, Trigger};
+use crate::engine::tenure::Hold;
+use crate::families::registration::Release;
+use crate::input::arguments::{Phase, Requested};
+use crate::input::desired::File;
+use crate::output::clock::Clock;
+use crate::output::failure::Failure;
+use crate::run::environment::{Environment, Examination};
+
+impl Environment for Rc<Process> {
+    fn now(&self) -> Moment {
+        self.release.clock.get()
+    }
+
+    fn pause(&self, duration: Duration) {
+        self.wait(duration.as_millis().try_into().unwrap(), 60_000);
+    }
+
+    fn log(&self, text: &str) {
+        self.release.record(text);
+    }
+
+    fn job_name(&self) -> String {
+        self.job.clone()
+    }
+
+    fn identity(&self) -> String {
+        format!("{}/{}", self.identity, self.now())
+    }
+
+    fn is_offline(&self) -> bool {
+        self.release.is_offline.get()
+    }
+
+    fn set_deployment(&self, _: Deployment) {}
+
+    fn take_turn(&self, _: Phase, _: &Requested) -> Result<Option<Succession>, Failure> {
+        let (release, job) = (&self.release, self.succession.borrow().clone());
+        if job.trigger == Trigger::Schedule {
+            let lease = release.lease.borrow().clone();
+            self.hold.set(Some(Hold::Optional(lease.epoch)));
+            let is_free =
+                lease.holder.is_none() && job.apply_time_left(&self.marks(), self.now()).is_none();
+            if !is_free && release.is_upgrading.get() {
+                return Err(Failure::Ended(Outcome::Superseded, Vec::new()));
+            }
+        } else if job.trigger == Trigger::Manual && self.is_outranked() {
+            return Err(upgrade_in_progress("r").into());
+        } else if release
+            .objects()
+            .find("ConfigMap", "r-operations")
+            .is_some()
+        {
+            self.hold.set(Some(Hold::Queued));
+            let mut world = Stage::<world::Members>::new(self);
+            result(runner::acquire(&mut world, &self.identity))?;
+        }
+        self.is_impatient.set(false);
+        Ok(Some(job))
+    }
+
+    fn set_succession(&self, succession: Option<Succession>) {
+        self.succession.replace(succession.unwrap());
+    }
+
+    fn has_successor(&self, _: &Succession) -> Result<bool, Error> {
+        Ok(self.is_outranked())
+    }
+
+    fn hold(&self) -> Option<Hold> {
+        if self.is_killed.get() {
+            return Some(Hold::Ended);
+        }
+        self.hold.get()
+    }
+
+    fn mark(&self, key: &str) -> Option<String> {
+        self.release.mark(key)
+    }
+
+    fn set_mark(&self, key: &str, value: &str) {
+        if self.hold() == Some(Hold::Held) {
+            self.release.set_mark(key, value);
+        }
+    }
+
+    fn leave_mark(&self, key: &str, value: &str) {
+        if self.hold() != Some(Hold::Ended) {
+            self.release.set_mark(key, value);
+        }
+    }
+
+    fn release(&self, file: &File) -> Result<Box<dyn Release>, Failure> {
+        Ok(Box::new(SimulatedFamily::new(self, file)))
+    }
+
+    fn await_network(&self, _: &[String]) {}
+
+    fn execution(&self, phase: Phase) -> Execution<'_> {
+        Execution::new(Clock::start(), phase, None)
+    }
+
+    fn run_guard(&self, guard: &Guard<'_>, _: &str, _: &Execution<'_>) -> Result<(), Failure> {
+        Stage::<Guards>::new(self).run(guard)
+    }
+
+    fn run_members(
+        &self,
+        _: Members,
+        operation: &MemberOperation,
+        execution: &Execution<'_>,
+    ) -> Result<(), Failure> {
+        let mut world = Stage::<world::Members>::new(self);
+        world.is_unranked = execution.succession.is_none();
+        world.run(operation)
+    }
+
+    fn plan_members(
+        &self,
+        _: Members,
+        operation: &MemberOperation,
+    ) -> Result<Planning<MemberStep>, Failure> {
+        runner::plan_once(&mut Stage::<world::Members>::new(self), operation)
+            .map_err(|stop| Failure::Crash(stop.why))
+    }
+
+    fn observe_members(&self, _: Members, groups: &[String]) -> Result<Vec<Group>, Failure> {
+        let servers = self.release.servers();
+        Ok(groups.iter().map(|name| servers.observe(name)).collect())
+    }
+
+    /// Every simulated observation already compares the data.
+    fn examine(&self, _: &dyn Servers, _: &[Examination<'_>]) -> Result<(), Error> {
+        Ok(())
+    }
+
+    fn keep_open(&self, _: &File) -> Result<(), Failure> {
+        Ok(self.release.call("keep_open")?)
+    }
+
+    fn abandon_restore(&self, _: &File) -> Result<(), Failure> {
+        Ok(self.release.call("abandon_restore")?)
+    }
+}

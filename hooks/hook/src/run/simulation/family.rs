@@ -1,0 +1,220 @@
+//! A family whose checks fail on request, and whose operations delete what the real ones would with the fields that they see.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use futures::future::LocalBoxFuture;
+use midships_engine::step::{Problem, Unanswered};
+use midships_engine::world::CommandFault;
+use midships_operations_guards::Workload;
+use midships_operations_members::{Command, Group, Kind, Order};
+use midships_operations_rocketmq::Phase as Hook;
+use midships_operations_rocketmq::copies::{CopyOperation, Task};
+use midships_operations_rocketmq::restore_masters::RestoreMasters;
+use serde_json::Value;
+
+use super::copies::{BROKERS, Copies};
+use super::world::{MAIN, Process, Stage, Stores, broker_pod};
+use crate::engine::execution::Execution;
+use crate::engine::members::Servers;
+use crate::engine::session::Session;
+use crate::families::registration::{Context, Release, Scope};
+use crate::families::rocketmq::restore::{Restores, tasks};
+use crate::input::arguments::{Access, Phase};
+use crate::input::desired::File;
+use crate::output::exit::Exit;
+use crate::output::failure::Failure;
+use crate::run::consent;
+
+#[derive(Clone)]
+pub struct SimulatedFamily {
+    process: Rc<Process>,
+    values: Value,
+    scope: Scope,
+    given_up: Option<BTreeSet<String>>,
+}
+
+impl SimulatedFamily {
+    pub fn new(process: &Rc<Process>, file: &File) -> Self {
+        Self {
+            process: process.clone(),
+            values: file.values().clone(),
+            scope: Scope::Usual,
+            given_up: None,
+        }
+    }
+
+    fn finish(&self, task: Task) -> Result<(), Failure> {
+        let mut desired = BROKERS.clone();
+        desired.digest.clone_from(&self.process.identity);
+        let operation = CopyOperation::new(task, desired);
+        (0..2).try_for_each(|_| Stage::<Copies>::new(&self.process).run(&operation))
+    }
+
+    fn restore_masters(&self, discards: bool, execution: &Execution<'_>) -> Result<(), Failure> {
+        let (release, mut desired) = (&self.process.release, BROKERS.clone());
+        desired.drain.discard_unread = discards;
+        desired.digest.clone_from(&self.process.identity);
+        let given_up = self.given_up.as_ref().map(|pods| {
+            let name = |pod: &String| broker_pod(release.servers().get(pod));
+            pods.iter().map(name).collect()
+        });
+        let restores = Restores::new(desired, given_up, Vec::new());
+        let run = |restore: &RestoreMasters| Stage::<Stores>::new(&self.process).run(restore);
+        if execution.phase == Phase::After && !execution.is_scheduled {
+            restores.finish(run)?;
+        } else {
+            run(&restores.now(Hook::Before))?;
+        }
+        if execution.phase != Phase::After {
+            return Ok(());
+        }
+        // The operations in between wait for the pods.
+        release.pass(1000);
+        tasks(self.scope)
+            .iter()
+            .try_for_each(|task| self.finish(*task))
+    }
+}
+
+impl Session for SimulatedFamily {
+    fn run(self: Box<Self>, execution: &Execution<'_>) -> Result<(), Failure> {
+        let (release, is_after) = (&self.process.release, execution.phase == Phase::After);
+        release.call("operate")?;
+        if self.scope == Scope::Rebalance {
+            return Ok(());
+        }
+        let fields = || {
+            consent::fields(release.family.chart)
+                .filter(|field| field.setting(&self.values).is_some())
+        };
+        if !execution.is_scheduled {
+            release.journal.borrow_mut().remove(MAIN);
+        }
+        if fields().any(|field| field.covers_scale_in) {
+            release.servers().surplus.clear();
+        }
+        let is_set = fields().any(|field| field.covers_loss);
+        if release.family.restores {
+            return self.restore_masters(is_set, execution);
+        }
+        let discards = is_set && self.given_up.is_some();
+        let mut servers = release.servers();
+        if is_after && release.family.kind != Kind::Fixed {
+            servers.elect();
+        }
+        let is_lost = servers.get("g0-0").is_blank && servers.get("g0-0").is_master && is_after;
+        if is_lost && (release.family.size == 1 || discards) {
+            servers.get("g0-0").is_blank = false;
+            servers
+                .all
+                .iter_mut()
+                .filter(|server| server.group == 0)
+                .for_each(|server| server.log.clear());
+            servers.check_writes();
+        } else if is_lost && !execution.is_scheduled {
+            return Err(Problem::new(
+                "g0",
+                "it has no master with data",
+                "get the other pods ready first",
+            )
+            .into());
+        }
+        Ok(())
+    }
+
+    fn plan(self: Box<Self>, _: &[Phase]) -> Exit {
+        Exit::Usage
+    }
+
+    fn refusal(self: Box<Self>, _: Phase) -> Option<Problem> {
+        None
+    }
+}
+
+impl Release for SimulatedFamily {
+    fn addresses(&self) -> Vec<String> {
+        Vec::new()
+    }
+
+    fn workloads(&self) -> Vec<Workload> {
+        let family = self.process.release.family;
+        let workload = |group| Workload::new("server", format!("g{group}"), family.size);
+        (0..family.groups).map(workload).collect()
+    }
+
+    fn volume_for(&self, used: u64) -> (u64, &'static str) {
+        (used, "it is simulated")
+    }
+
+    fn missing_secret(&self, _: &Access) -> Option<String> {
+        let release = &self.process.release;
+        (release.clock.get() < release.secret_created.get()).then(|| "the Secret".to_owned())
+    }
+
+    fn load_certificate(&self, _: &Access) -> Result<(), Failure> {
+        Ok(self.process.release.call("load_certificate")?)
+    }
+
+    fn preflight(&self, _: &Value, _: &Access) -> Result<(), Failure> {
+        Ok(self.process.release.call("preflight")?)
+    }
+
+    fn check_scale_in(&self, _: &Access) -> Result<(), Failure> {
+        Ok(self.process.release.call("check_scale_in")?)
+    }
+
+    fn check_new(&self, _: &Access) -> Result<(), Problem> {
+        self.process.release.call("check_new")
+    }
+
+    fn clean_up(&self, _: &Access, _: Phase) -> Result<(), Failure> {
+        Ok(self.process.release.call("clean_up")?)
+    }
+
+    fn warnings(&self, _: &Value, _: &Access) -> Result<Vec<String>, Failure> {
+        Ok(vec!["the family has a warning".to_owned()])
+    }
+
+    fn recover_controllers(
+        &self,
+        _: &Access,
+        accepts_loss: bool,
+        _: &Execution<'_>,
+    ) -> Result<(), Failure> {
+        self.finish(Task::RecoverControllers { accepts_loss })
+    }
+
+    fn members(&self, _: &Access, is_stopping: bool) -> Result<Rc<dyn Servers>, Failure> {
+        self.process.release.servers().is_stopping = is_stopping;
+        Ok(Rc::new(self.clone()))
+    }
+
+    fn connect(mut self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
+        if let Some(missing) = self.missing_secret(context.access) {
+            return Err(Problem::new(missing, "it does not exist", "create it").into());
+        }
+        (self.scope, self.given_up) = (context.scope, context.given_up.cloned());
+        Ok(self)
+    }
+}
+
+impl Servers for SimulatedFamily {
+    fn groups(&self) -> Vec<Group> {
+        self.process.release.servers().groups()
+    }
+
+    fn observe<'a>(&'a self, group: &'a mut Group) -> LocalBoxFuture<'a, Result<(), Unanswered>> {
+        *group = self.process.release.servers().observe(&group.name);
+        Box::pin(async { Ok(()) })
+    }
+
+    fn order<'a>(
+        &'a self,
+        pod: &'a str,
+        order: Order,
+    ) -> LocalBoxFuture<'a, Result<(), CommandFault>> {
+        let command = Command::Server(pod.to_owned(), order);
+        Box::pin(async move { self.process.release.servers().perform(&command) })
+    }
+}

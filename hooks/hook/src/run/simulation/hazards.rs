@@ -1,0 +1,474 @@
+//! Shows that every stage of every trigger is needed.
+//!
+//! A hazard is a situation that one stage handles. Each must be handled for all its triggers, so removing a stage from a list fails a
+//! test. Each stage is also left out once, which must fail a hazard, so adding a stage needs one.
+
+use std::rc::Rc;
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use midships_client_kubernetes::degradation::RECONCILED;
+use midships_client_kubernetes::growth::REPLACE_ANNOTATION;
+use midships_engine::journal::hash;
+use midships_engine::step::Moment;
+use midships_operations_members::{Command, Order};
+use midships_questions_releases::long_stop::STOPPED_AT;
+use serde_json::json;
+
+use self::Expected::{Failure, Holds, Refusal, Trace};
+#[allow(clippy::enum_glob_use, reason = "the table names nothing else")]
+use self::Start::*;
+use super::cases::Cases;
+use super::objects::{CLASS, Revision, parse};
+use super::release::{Ask, Ending, FAMILIES, Release, State};
+use super::servers::Pod;
+use crate::engine::succession::{REPLACED_VALUES, Trigger};
+use crate::input::arguments::{Action, Phase};
+use crate::output::log::told;
+use crate::run::consent;
+use crate::run::triggers::{self, Situation, Stage};
+
+/// A way to start a Job, for each list of stages.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Start {
+    Install,
+    PreUpgrade,
+    WithoutSecret,
+    PostUpgrade,
+    Restart,
+    PreStop,
+    WhileStopped,
+    PostStop,
+    ActionWhileStopped,
+    Schedule,
+    Switchover,
+    Rebalance,
+    Rebuild,
+    RecoverControllers,
+    Transfer,
+}
+
+const STARTS: [Start; 15] = [
+    Install,
+    PreUpgrade,
+    WithoutSecret,
+    PostUpgrade,
+    Restart,
+    PreStop,
+    WhileStopped,
+    PostStop,
+    ActionWhileStopped,
+    Schedule,
+    Switchover,
+    Rebalance,
+    Rebuild,
+    RecoverControllers,
+    Transfer,
+];
+
+enum Expected {
+    /// The Job fails with this text, before the family's operations.
+    Refusal(&'static str),
+    /// It fails with this text.
+    Failure(&'static str),
+    /// It logs or does this.
+    Trace(&'static str),
+    /// It leaves the release like this.
+    Holds(fn(&Release) -> bool),
+}
+
+/// The Jobs that meet it, how it comes about, and what they must do. The revision is that of the Job.
+type Hazard = (&'static [Start], fn(&Rc<Release>, &mut Revision), Expected);
+
+#[rustfmt::skip]
+const HAZARDS: &[Hazard] = &[
+    // Values that cannot work.
+    (&[PreUpgrade, WithoutSecret, PreStop, WhileStopped], another_chart, Refusal("would start empty")),
+    (&[Install, PostUpgrade], foreign_service, Refusal("belongs to another system")),
+    (&[Install, PreUpgrade, PostUpgrade, PreStop, Schedule], unusable_password, Refusal("more than one line")),
+    (&[Switchover, Rebalance, Rebuild, RecoverControllers], unusable_password, Refusal("more than one line")),
+    (&[Install, PreUpgrade], missing_user, Refusal("application's user")),
+    (&[Install, PreUpgrade, PostUpgrade], |it, _| it.object_to("preflight"), Refusal("preflight")),
+    (&[Install], |it, _| it.object_to("check_new"), Refusal("check_new")),
+    (&[PreUpgrade], |it, _| it.object_to("check_scale_in"), Refusal("check_scale_in")),
+    (&[PreUpgrade], |_, new| new.values["zones"] = json!({"enabled": true}), Refusal("every copy")),
+    (&[PostUpgrade], |_, new| new.values["zones"] = json!({"enabled": true}), Failure("every copy")),
+    (&[WithoutSecret], scale, Refusal("does not exist yet")),
+    (&[PreStop, WhileStopped], scale, Refusal("needs running servers")),
+    (&[ActionWhileStopped], nothing, Refusal("the release is stopped")),
+    // Servers that would not return, or would return without their data.
+    (&[Install, PreUpgrade, PostUpgrade], denied_pods, Refusal("cannot be admitted")),
+    (&[PreUpgrade], denied_claims, Refusal("a PVC of it was denied")),
+    (&[PreUpgrade, PreStop], deleted_claim, Refusal("its PVC is being deleted")),
+    (&[PostUpgrade], deleted_claim, Failure("its PVC is being deleted")),
+    (&[PreStop, Switchover, Rebalance, Restart], |it, _| it.leave_plan_open(), Refusal("it is unfinished")),
+    (&[PreStop], nothing, Holds(is_fenced)),
+    (&[PreUpgrade, PostUpgrade, Schedule], abandoned_fence, Holds(|it| !is_fenced(it))),
+    (&[PostUpgrade, PostStop], given_consent, Holds(|it| it.mark(consent::MARK).is_some_and(|mark| mark == "used"))),
+    // The guards.
+    (&[PreUpgrade, WithoutSecret, PostUpgrade, PreStop, WhileStopped, Schedule], shards, Trace("ran protect_members")),
+    (&[Install], blank_claim, Holds(|it| it.objects().live.claims.is_empty())),
+    (&[PostUpgrade], more_memory, Trace("ran resize_pods")),
+    (&[PreUpgrade, WithoutSecret], abandoned_move, Trace("ran keep_pods")),
+    (&[PostUpgrade, Schedule], skipped_restart, Trace("ran keep_pods")),
+    (&[PreUpgrade, PostUpgrade, Schedule, Rebuild], claim_labels, Trace("ran label_claims")),
+    (&[PreUpgrade, PostUpgrade], unfinished_restore, Holds(|it| it.objects().live.jobs.is_empty())),
+    // The work that was asked for.
+    (&[PreUpgrade, PostUpgrade, Schedule, Rebalance, Transfer], nothing, Trace("operate")),
+    (&[PostUpgrade, Transfer], late_secret, Trace("operate")),
+    (&[PreUpgrade, PostUpgrade], nothing, Trace("clean_up")),
+    (&[PostUpgrade], applied_move, Holds(|it| it.servers().all.iter().all(|server| server.volumes > 0))),
+    (&[Switchover], nothing, Holds(|it| !it.servers().get("g0-0").is_master)),
+    (&[Rebuild], nothing, Holds(is_rebuilt)),
+    (&[Schedule], |it, _| it.servers().get("g0-1").pod = Pod::Stranded, Holds(is_rebuilt)),
+    (&[Schedule], healing_restarts, Trace("load_certificate")),
+    (&[RecoverControllers], lost_controllers, Holds(|it| it.servers().get("g0-0").is_registered)),
+    (&[PostUpgrade], unready_deployment, Failure("Deployment r-proxy")),
+    (&[PostStop], |it, _| it.objects().runs_servers = true, Failure("it has not stopped")),
+    // Clients.
+    (&[Install, PreUpgrade, Schedule], connection, Trace("apply Secret r-connection")),
+    (&[PostUpgrade], |it, new| { connection(it, new); it.object_to("operate"); }, Trace("apply Secret r-connection")),
+    (&[PostUpgrade], stale_connection, Holds(|it| it.objects().find("Secret", "r-connection").unwrap()["data"]["uri"].is_string())),
+    (&[PreUpgrade], nothing, Trace("keep_open")),
+    (&[PostUpgrade], unfinished_restore, Trace("abandon_restore")),
+    // What Helm would leave behind.
+    (&[Install, PreUpgrade, WithoutSecret, PreStop, WhileStopped], hook_objects, Trace("patch RoleBinding r-before")),
+    (&[PostUpgrade, PostStop], hook_objects, Trace("patch Job r-after")),
+    (&[PreUpgrade, PostUpgrade], |_, new| new.rendering["disabledJobs"] = json!(["r-init-password"]), Trace("delete RoleBinding")),
+    // Records and warnings.
+    (&[PostUpgrade, Schedule, Rebuild], nothing, Holds(|it| it.mark("inSync").is_some())),
+    (&[PostUpgrade, PostStop], |_, new| new.rendering["recordsSuccess"] = json!(true), Trace("patch ConfigMap r-synced")),
+    (&[PostUpgrade, PostStop], nothing, Holds(|it| it.mark(RECONCILED).is_some())),
+    (&[PostUpgrade], nothing, Trace("WARNING: the family has a warning")),
+    (&[PreUpgrade], undone_change, Trace("returns to the values")),
+    (&[WhileStopped], |it, _| it.set_mark(STOPPED_AT, "2020-01-01T00:00:00Z"), Trace("has been stopped for")),
+];
+
+fn nothing(_: &Rc<Release>, _: &mut Revision) {}
+
+fn another_chart(it: &Rc<Release>, new: &mut Revision) {
+    it.is_offline.set(true);
+    new.chart = "redis";
+}
+
+fn foreign_service(it: &Rc<Release>, new: &mut Revision) {
+    let (labels, mut objects) = (json!({"app.kubernetes.io/name": "redis"}), it.objects());
+    objects.remove_servers();
+    objects.store("Service", "other", json!({"spec": {"selector": labels}}));
+    new.rendering["podLabels"] = json!([labels]);
+}
+
+fn unusable_password(it: &Rc<Release>, new: &mut Revision) {
+    let mount = it.credentials.get_or_init(|| tempfile::tempdir().unwrap());
+    for key in ["password", "accessKey"] {
+        std::fs::write(mount.path().join(key), "a\nb").unwrap();
+    }
+    new.values["authentication"] =
+        json!({"source": "Secret", "secretName": "own", "secretKey": "password"});
+    new.values["accessControl"] = json!({"secretName": "own"});
+    it.objects().store_input(new);
+}
+
+fn connection(_: &Rc<Release>, new: &mut Revision) {
+    new.rendering["connection"] = json!({"secret": "r-connection"});
+}
+
+fn stale_connection(it: &Rc<Release>, new: &mut Revision) {
+    connection(it, new);
+    let secret = json!({"metadata": {"labels": {"midships/cluster": "r"}}});
+    it.objects().store("Secret", "r-connection", secret);
+}
+
+fn missing_user(it: &Rc<Release>, new: &mut Revision) {
+    connection(it, new);
+    new.rendering["connection"]["files"] = json!({"password": "/nonexistent/password"});
+}
+
+fn scale(_: &Rc<Release>, new: &mut Revision) {
+    (
+        new.values["servers"]["replicas"],
+        new.values["brokers"]["groups"],
+    ) = (json!(7), json!(7));
+}
+
+/// Edits the metadata of the StatefulSets.
+fn edit_sets(it: &Release, edit: impl Fn(&mut ObjectMeta)) {
+    it.objects()
+        .live
+        .sets
+        .iter_mut()
+        .for_each(|set| edit(&mut set.metadata));
+}
+
+fn outdate(it: &Release) {
+    for set in &mut it.objects().live.sets {
+        set.status = parse(json!({"updateRevision": "two"}));
+    }
+}
+
+fn denied_pods(it: &Rc<Release>, new: &mut Revision) {
+    outdate(it);
+    it.is_offline.set(true);
+    let message = "maximum memory usage per Container is 200Mi, but limit is 256Mi";
+    it.objects().denied.insert("Pod", message);
+    new.rendering["pods"] = json!({"server": {}});
+}
+
+fn denied_claims(it: &Rc<Release>, new: &mut Revision) {
+    it.objects()
+        .denied
+        .insert("PersistentVolumeClaim", "exceeded quota");
+    *new.values.pointer_mut(CLASS).unwrap() = json!("new");
+    new.rendering["pods"] = json!({});
+}
+
+fn deleted_claim(it: &Rc<Release>, _: &mut Revision) {
+    outdate(it);
+    it.servers().get("g0-1").is_claim_deleted = true;
+}
+
+fn is_fenced(it: &Release) -> bool {
+    let members = it.servers().observe("g0").members;
+    members.iter().any(|member| member.fenced_until.is_some())
+}
+
+fn abandoned_fence(it: &Rc<Release>, _: &mut Revision) {
+    it.run(&Ask::Action(Action::Switchover));
+    let master = it.servers().master(0).unwrap().name.clone();
+    let fence = Command::Server(master, Order::Fence(Moment::MAX));
+    it.servers().perform(&fence).unwrap();
+}
+
+fn pre_upgrade(it: &Rc<Release>, new: &Revision) {
+    let ending = it.job(&Ask::Upgrade(None), Trigger::PreUpgrade, new, false);
+    assert!(matches!(ending, Ending::Done), "{ending:?}");
+    it.apply(new);
+    it.is_upgrading.set(false);
+}
+
+fn given_consent(it: &Rc<Release>, new: &mut Revision) {
+    new.values["brokers"]["discardUnreadMessages"] = json!(true);
+    pre_upgrade(it, new);
+}
+
+fn applied_move(it: &Rc<Release>, new: &mut Revision) {
+    *new.values.pointer_mut(CLASS).unwrap() = json!("new");
+    pre_upgrade(it, new);
+}
+
+fn shards(it: &Rc<Release>, _: &mut Revision) {
+    edit_sets(it, |set| set.labels = parse(json!({"midships/shard": "0"})));
+}
+
+fn blank_claim(it: &Rc<Release>, new: &mut Revision) {
+    let claim = json!({"metadata": {"name": "data-g0-0", "uid": "blank"}, "spec": {}});
+    it.objects().live.claims = vec![parse(claim)];
+    new.rendering["hasInstallStore"] = json!(true);
+}
+
+fn more_memory(it: &Rc<Release>, new: &mut Revision) {
+    outdate(it);
+    let pod = |memory| json!({"spec": {"containers": [{"name": "server", "resources": {"limits": {"memory": memory}}}]}});
+    it.objects().live.templates = parse(json!({"one": pod("1Gi"), "two": pod("2Gi")}));
+    new.rendering["resizesPods"] = json!(true);
+}
+
+fn abandoned_move(it: &Rc<Release>, _: &mut Revision) {
+    it.objects().live.claims[0].metadata.annotations =
+        parse(json!({REPLACE_ANNOTATION: "new/1024Mi"}));
+}
+
+fn skipped_restart(it: &Rc<Release>, new: &mut Revision) {
+    outdate(it);
+    it.objects().live.pods[0].metadata.annotations =
+        parse(json!({"midships/skipped-template": "one"}));
+    new.rendering["keepsPods"] = json!(true);
+}
+
+fn claim_labels(_: &Rc<Release>, new: &mut Revision) {
+    new.manifest["persistence.storage.labels"] = json!({"backup": "daily"});
+}
+
+fn unfinished_restore(it: &Rc<Release>, _: &mut Revision) {
+    let job = json!({"metadata": {"name": "r-restore", "uid": "restore"}});
+    it.objects().live.jobs = vec![parse(job)];
+}
+
+fn late_secret(it: &Rc<Release>, new: &mut Revision) {
+    it.secret_created.set(it.clock.get() + 60_000);
+    new.rendering["createsSecrets"] = json!(true);
+}
+
+fn is_rebuilt(it: &Release) -> bool {
+    it.servers().get("g0-1").volumes > 0
+        && (it.has_recorded("ran refill_member") || it.has_recorded("has its data again"))
+}
+
+fn healing_restarts(it: &Rc<Release>, new: &mut Revision) {
+    new.manifest["selfHealing.restarts"] = json!(true);
+    it.set_mark(RECONCILED, &new.file().digest);
+}
+
+fn lost_controllers(it: &Rc<Release>, _: &mut Revision) {
+    it.enter(State::ControllersLost).unwrap();
+}
+
+fn unready_deployment(it: &Rc<Release>, new: &mut Revision) {
+    let deployment = json!({"metadata": {"labels": {"midships/cluster": "r"}}});
+    it.objects().store("Deployment", "r-proxy", deployment);
+    new.rendering["hasDeployments"] = json!(true);
+}
+
+fn hook_objects(it: &Rc<Release>, new: &mut Revision) {
+    it.objects().store("Job", "r-before", json!({}));
+    new.rendering["ownsHookObjects"] = json!(true);
+}
+
+fn undone_change(it: &Rc<Release>, new: &mut Revision) {
+    new.values["label"] = json!("earlier");
+    it.set_mark(REPLACED_VALUES, &hash(&new.values.to_string()));
+}
+
+/// A healthy release that gives a Job this list of stages, and the revision of that Job.
+fn prepare(start: Start) -> (Rc<Release>, Revision) {
+    let name = match start {
+        WithoutSecret | Switchover | Schedule | Rebuild => "Sentinel",
+        _ => "RocketMQ with controllers",
+    };
+    let family = FAMILIES.iter().find(|it| it.name == name).unwrap();
+    let release = Release::new(family, State::Healthy, None, false).unwrap();
+    let mut new = release.applied.borrow().clone();
+    match start {
+        Install => {
+            release.objects().remove_servers();
+            release.objects().stored.clear();
+        }
+        WithoutSecret => {
+            release.secret_created.set(Moment::MAX);
+            new.rendering["createsSecrets"] = json!(true);
+        }
+        WhileStopped | ActionWhileStopped => {
+            new.manifest["stopped"] = json!(true);
+            release.apply(&new);
+        }
+        PostStop => release.objects().remove_servers(),
+        Transfer => new.chart = "rocketmq-topic-transfer",
+        _ => {}
+    }
+    (release, new)
+}
+
+/// Runs the Job, and returns whether it has handled the hazard and which stages it had.
+fn meet(
+    start: Start,
+    (_, arrange, expected): &Hazard,
+    omitted: Option<Stage>,
+) -> (Result<(), String>, Vec<Stage>) {
+    let (release, mut new) = prepare(start);
+    arrange(&release, &mut new);
+    if matches!(start, PreStop | PostStop) {
+        new.manifest["stopped"] = json!(true);
+    }
+    let (ask, trigger) = match start {
+        Install | PreUpgrade | WithoutSecret | PreStop | WhileStopped => {
+            (Ask::Upgrade(None), Trigger::PreUpgrade)
+        }
+        PostUpgrade | PostStop | Transfer => (Ask::Upgrade(None), Trigger::PostUpgrade),
+        Schedule => (Ask::Heal, Trigger::Schedule),
+        Rebuild => (Ask::Rebuild("g0-1".to_owned(), false), Trigger::Manual),
+        Restart => (Ask::Action(Action::Restart), Trigger::Manual),
+        Switchover | ActionWhileStopped => (Ask::Action(Action::Switchover), Trigger::Manual),
+        Rebalance => (Ask::Action(Action::Rebalance), Trigger::Manual),
+        RecoverControllers => (Ask::Action(Action::RecoverControllers), Trigger::Manual),
+    };
+    if trigger != Trigger::PreUpgrade {
+        release.objects().store_input(&new);
+        release.applied.replace(new.clone());
+    }
+    release.trace.take();
+    release.omitted.set(omitted);
+    let ending = release.job(&ask, trigger, &new, false);
+    let fails_with =
+        |text| matches!(&ending, Ending::Failed(problem) if told(problem).contains(text));
+    let is_handled = match *expected {
+        Refusal(text) => fails_with(text) && !release.has_recorded("operate"),
+        Failure(text) => fails_with(text),
+        Trace(text) => release.has_recorded(text),
+        Holds(holds) => matches!(ending, Ending::Done) && holds(&release),
+    };
+    let describe = || format!("{ending:?} after {:?}", release.trace.borrow());
+    (
+        is_handled.then_some(()).ok_or_else(describe),
+        release.stages.take(),
+    )
+}
+
+fn hazards(start: Start) -> impl Iterator<Item = &'static Hazard> {
+    HAZARDS.iter().filter(move |it| it.0.contains(&start))
+}
+
+fn stages(start: Start) -> Vec<Stage> {
+    meet(start, &(&[], nothing, Trace("")), None).1
+}
+
+#[test]
+fn every_trigger_handles_its_hazards() {
+    let mut cases = Cases::default();
+    for (index, hazard) in HAZARDS.iter().enumerate() {
+        for &start in hazard.0 {
+            cases.run(&format!("hazard {index} in {start:?}"), || {
+                meet(start, hazard, None).0.unwrap()
+            });
+        }
+    }
+    cases.finish(100);
+}
+
+#[test]
+fn no_stage_can_be_left_out_of_any_trigger() {
+    // `restart` has the stages of an upgrade, after its own.
+    let shared = stages(PostUpgrade);
+    assert!(stages(Restart).ends_with(&shared));
+    let mut cases = Cases::default();
+    for start in STARTS {
+        // The first only logs, and the second only saves time.
+        let is_exempt = |stage: &Stage| {
+            matches!(stage, Stage::Done(_) | Stage::AwaitNewPods)
+                || (start == Restart && shared.contains(stage))
+        };
+        for stage in stages(start).into_iter().filter(|it| !is_exempt(it)) {
+            cases.run(&format!("{start:?} without {stage:?}"), || {
+                assert!(hazards(start).any(|hazard| meet(start, hazard, Some(stage)).0.is_err()));
+            });
+        }
+    }
+    cases.finish(90);
+}
+
+#[test]
+fn every_list_of_stages_has_a_start() {
+    use clap::ValueEnum;
+    use triggers::State::{New, Running, Stopped, WithoutSecret, WithoutServers};
+
+    let known = STARTS.map(stages);
+    let actions = Action::value_variants().iter().copied().map(Some);
+    for action in actions.chain([None]) {
+        for release in [WithoutServers, New, Stopped, WithoutSecret, Running] {
+            for (phase, trigger) in [
+                (Phase::Before, Trigger::PreUpgrade),
+                (Phase::After, Trigger::Manual),
+                (Phase::After, Trigger::Schedule),
+            ] {
+                for stops in [false, true] {
+                    let situation = Situation {
+                        phase,
+                        trigger: Some(trigger),
+                        action,
+                        release,
+                        stops,
+                    };
+                    assert!(known.contains(&situation.stages()), "{situation:?}");
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,168 @@
+//! The Kubernetes API of a simulated Job.
+
+use std::cell::RefMut;
+use std::rc::Rc;
+
+use k8s_openapi::api::core::v1::{Event, PersistentVolumeClaim, Pod};
+use midships_client_kubernetes::client::Namespaced;
+use midships_client_kubernetes::diagnosis::Finding;
+use midships_client_kubernetes::exec::Output;
+use midships_client_kubernetes::growth::ClaimGrowth;
+use midships_client_kubernetes::inventory::zones::PodZones;
+use midships_client_kubernetes::nodes::Stranded;
+use midships_client_kubernetes::{Apply, Error, Reason};
+use midships_engine::world::{CommandFault, StoreFault, Stored};
+use midships_operations_guards::objects::Object;
+use midships_operations_guards::{Scope, Snapshot};
+use midships_operations_members::Group;
+use serde_json::{Value, json};
+
+use super::objects::{Objects, parse};
+use super::servers::{self, declined};
+use super::world::Process;
+use crate::run::environment::Kubernetes;
+
+fn refusal(object: &str, message: &str) -> Error {
+    Error::Refused {
+        object: object.to_owned(),
+        code: 403,
+        message: message.to_owned(),
+        causes: Vec::new(),
+    }
+}
+
+fn is_selected(object: &Value, selector: &str) -> bool {
+    let label = |key: &str| &object["metadata"]["labels"][key];
+    selector
+        .split_terminator(',')
+        .all(|term| match (term.split_once("!="), term.split_once('=')) {
+            (Some((key, value)), _) => label(key) != value,
+            (_, Some((key, value))) => label(key) == value,
+            _ => !label(term).is_null(),
+        })
+}
+
+impl Process {
+    /// The objects, unless the process has been killed.
+    fn objects(&self) -> Result<RefMut<'_, Objects>, Error> {
+        if self.is_killed.get() {
+            let why = "killed".to_owned();
+            return Err(Error::Unusable { why });
+        }
+        Ok(self.release.objects())
+    }
+
+    fn write<K: Namespaced>(&self, verb: &str, name: &str) -> Result<RefMut<'_, Objects>, Error> {
+        self.release
+            .record(format!("{verb} {} {name}", K::kind(&())));
+        self.objects()
+    }
+}
+
+impl Kubernetes for Rc<Process> {
+    fn get<K: Namespaced>(&self, name: &str) -> Result<Option<K>, Error> {
+        Ok(self
+            .objects()?
+            .find(&K::kind(&()), name)
+            .cloned()
+            .map(parse))
+    }
+
+    fn list_with<K: Namespaced, T>(
+        &self,
+        labels: &str,
+        convert: impl Fn(K) -> Option<T>,
+    ) -> Result<Vec<T>, Error> {
+        let objects = self.objects()?;
+        let all: Vec<Value> = match &*K::kind(&()) {
+            "Pod" => parse(json!(objects.live.pods)),
+            "PersistentVolumeClaim" => parse(json!(objects.live.claims)),
+            kind => {
+                let own = objects.stored.iter().filter(|(key, _)| key.0 == kind);
+                own.map(|(_, object)| object.clone()).collect()
+            }
+        };
+        let selected = all.into_iter().filter(|it| is_selected(it, labels));
+        Ok(selected.map(parse).filter_map(convert).collect())
+    }
+
+    fn apply<K: Namespaced>(&self, object: Value, mode: Apply) -> Result<K, Error> {
+        let (kind, name) = (K::kind(&()), object["metadata"]["name"].as_str().unwrap());
+        let mut objects = self.write::<K>("apply", name)?;
+        if let Some(message) = objects.denied.get(&*kind) {
+            return Err(refusal(name, message));
+        }
+        if mode != Apply::DryRun {
+            objects.store(&kind, name, object.clone());
+        }
+        Ok(parse(object))
+    }
+
+    fn patch<K: Namespaced>(&self, name: &str, patch: Value) -> Result<(), Error> {
+        let (mut objects, kind) = (self.write::<K>("patch", name)?, K::kind(&()));
+        if let Some(object) = objects.stored.get_mut(&(kind.into(), name.to_owned()))
+            && let Some(mut data) = patch["data"].as_object().cloned()
+        {
+            data.remove("$patch");
+            object["data"] = data.into();
+        }
+        Ok(())
+    }
+
+    fn delete<K: Namespaced>(&self, name: &str) -> Result<(), Error> {
+        let key = (K::kind(&()).into(), name.to_owned());
+        self.write::<K>("delete", name)?.stored.remove(&key);
+        Ok(())
+    }
+
+    fn expand(&self, _: &ClaimGrowth) -> Result<(), CommandFault> {
+        Err(CommandFault::Declined(declined("volumes cannot grow")))
+    }
+
+    /// Runs `du`.
+    fn exec(&self, pod: &str, _: &str, _: &[String]) -> Result<Output, Error> {
+        if self.release.servers().get(pod).pod != servers::Pod::Running {
+            return Err(refusal(pod, "the container is not running"));
+        }
+        Ok(Output {
+            failure: None,
+            stdout: "1024\t/data".to_owned(),
+            stderr: String::new(),
+        })
+    }
+
+    fn events(&self, _: &str) -> Result<Vec<Event>, Error> {
+        Ok(Vec::new())
+    }
+
+    fn publish(&self, _: Reason, _: &[String]) {}
+
+    fn snapshot(&self, _: &Scope) -> Result<Snapshot, Error> {
+        Ok(self.objects()?.live.clone())
+    }
+
+    fn describe_members(&self, groups: &mut [Group]) -> Result<(), Error> {
+        for group in groups {
+            *group = self.release.servers().observe(&group.name);
+        }
+        Ok(())
+    }
+
+    fn diagnose(&self) -> Vec<Finding> {
+        Vec::new()
+    }
+
+    /// The cluster has one zone.
+    fn zones(&self) -> Result<PodZones, Error> {
+        let zone = |pod: &Pod| (pod.name().to_owned(), Some("a".to_owned()));
+        Ok(self.objects()?.live.pods.iter().map(zone).collect())
+    }
+
+    fn stranded(&self, _: &[Pod], _: &[PersistentVolumeClaim]) -> Result<Vec<Stranded>, Error> {
+        Ok(self.release.servers().stranded())
+    }
+
+    fn journal(&self, section: &'static str) -> Result<Stored, StoreFault> {
+        Ok(self.release.journal(section))
+    }
+}

@@ -1,0 +1,77 @@
+//! The checks that need only the release's Kubernetes objects.
+
+use midships_actions::checks::{RESTARTS, open_plan};
+use midships_engine::step::Problem;
+use midships_engine::world::StoreFault;
+use midships_operations_guards::checks::{foreign_services, rename};
+use midships_operations_guards::volumes::moves;
+
+use crate::input::arguments::{Action, Phase};
+use crate::output::failure::Failure;
+use crate::output::log::told;
+use crate::run::environment::{Environment, Kubernetes};
+use crate::run::installation::Installation;
+use crate::run::job::Run;
+
+/// The checks that the templates can make only with `lookup`.
+pub fn rendering(env: &impl Environment, installation: &Installation) -> Result<(), Failure> {
+    let Installation { rollout, live, .. } = installation;
+    // The first sync under a new name, or of another chart, would start empty servers.
+    if env.is_offline() && rollout.rendering.has_guards && rollout.applied.is_some() {
+        let job = env.get(&rollout.object("before"))?.unwrap_or_default();
+        let others = env.list(&rename::selector(rollout))?;
+        if let Some(warning) = rename::check(rollout, live, &job, &others)? {
+            env.log(&format!("WARNING: {warning}"));
+        }
+    }
+    // Another system's Service must not select the pods of an install.
+    if live.is_empty() && !rollout.rendering.pod_labels.is_empty() {
+        for service in env.list("")? {
+            if let Some(selector) = foreign_services::matching(rollout, &service) {
+                foreign_services::check(rollout, &service, &selector, &env.list(&selector)?)?;
+            }
+        }
+    }
+    if env.is_offline() {
+        installation.check_advisories()?;
+    }
+    Ok(())
+}
+
+/// The refusal of an action under an unfinished plan, unless the name of its operation starts with `own`.
+pub fn unfinished(env: &impl Kubernetes, own: Option<&str>) -> Result<Option<Problem>, Failure> {
+    match env.journal("") {
+        Ok(stored) => Ok(open_plan(&stored, own)),
+        Err(StoreFault::Missing { .. }) => Ok(None),
+        Err(fault) => Err(Failure::Crash(format!(
+            "cannot read the journal: {fault:?}"
+        ))),
+    }
+}
+
+/// A retried Job finds its own plan open, which is no reason to refuse.
+pub fn no_open_plan(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
+    let own = (run.requested.action == Some(Action::Restart)).then_some(RESTARTS);
+    unfinished(run.env, own)?.map_or(Ok(()), |problem| Err(problem.into()))
+}
+
+/// Refuses what would restart or stop servers while a PVC is being deleted. An upgrade passes if a rebuild may need it first.
+pub fn deleted_claims(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+    let Some(problem) = it.doomed_volume() else {
+        return Ok(());
+    };
+    let stops = run.file.rendering.is_stopped();
+    if moves(&it.rollout, &it.live).iter().any(|one| one.is_marked) && !stops {
+        // The interrupted replacement continues with that PVC.
+        return Ok(());
+    }
+    let is_refused = match run.phase {
+        Phase::After => it.has_pending_restart(),
+        _ => stops || (it.is_serving() && !it.is_rollback() && !it.adds_replicas()),
+    };
+    if is_refused {
+        return Err(problem.into());
+    }
+    run.warn(&[told(&problem)]);
+    Ok(())
+}

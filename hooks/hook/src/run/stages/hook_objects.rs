@@ -1,0 +1,58 @@
+//! Cleans up after hooks, whose objects Helm does not manage.
+
+use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::api::core::v1::{ConfigMap, ServiceAccount};
+use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
+use midships_client_kubernetes::Error;
+use midships_model::input::INIT_PASSWORD;
+use midships_operations_guards::Rollout;
+use midships_operations_guards::objects::reference;
+use serde_json::{Value, json};
+
+use crate::run::environment::{Environment, Kubernetes};
+
+type Patch<E> = fn(&E, &str, Value) -> Result<(), Error>;
+
+/// Helm does not delete hook objects at an uninstall, so they get an owner: the pre-upgrade Job for its own objects, and the journal for
+/// the post-install Job, which would otherwise outlive an install that Helm has undone.
+pub fn set_owners<E: Environment>(env: &E, rollout: &Rollout) -> Result<(), Error> {
+    if !rollout.rendering.owns_hook_objects {
+        return Ok(());
+    }
+    let (name, kinds, owner): (_, &[Patch<E>], _) = if rollout.applied.is_some() {
+        let job = env.get::<Job>(&rollout.object("before"))?;
+        (
+            "before",
+            &[
+                E::patch::<ConfigMap>,
+                E::patch::<ServiceAccount>,
+                E::patch::<Role>,
+                E::patch::<RoleBinding>,
+            ],
+            job.as_ref().map(reference),
+        )
+    } else {
+        let journal = env.get::<ConfigMap>(&rollout.object("journal"))?;
+        ("after", &[E::patch::<Job>], journal.as_ref().map(reference))
+    };
+    for patch in kinds.iter().filter(|_| owner.is_some()) {
+        let owners = json!({"metadata": {"ownerReferences": [owner]}});
+        if let Err(error) = patch(env, &rollout.object(name), owners) {
+            env.log(&format!(
+                "WARNING: an uninstall may leave this object: {error}"
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Revokes the permissions of the Job that has created the password during an install.
+pub fn revoke_password_job(env: &impl Kubernetes, rollout: &Rollout) -> Result<(), Error> {
+    let name = rollout.object(INIT_PASSWORD);
+    if rollout.rendering.disabled_jobs.contains(&name) {
+        env.delete::<RoleBinding>(&name)?;
+        env.delete::<Role>(&name)?;
+        env.delete::<ServiceAccount>(&name)?;
+    }
+    Ok(())
+}

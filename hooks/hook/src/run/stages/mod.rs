@@ -1,0 +1,132 @@
+//! Performs stages. Each module has those of one subject.
+
+mod checks;
+mod components;
+mod connection_secret;
+mod grown_claims;
+mod guards;
+mod hook_objects;
+mod members;
+mod new_pods;
+mod operations;
+mod probe;
+mod rebuild;
+mod records;
+mod secrets;
+mod stop;
+mod volume_change;
+mod volume_order;
+mod zones;
+
+use midships_client_kubernetes::Reason;
+use midships_engine::report::Outcome;
+use midships_operations_members::Request;
+
+use self::members::MemberControl;
+use super::environment::Environment;
+use super::installation::Installation;
+use super::job::Run;
+use super::triggers::Stage;
+use crate::output::failure::Failure;
+use crate::output::log::told;
+
+/// Performs the stages until one fails. If one that fences masters has begun by then, every group is reopened.
+pub fn perform_all(
+    run: &Run<'_, impl Environment>,
+    stages: impl IntoIterator<Item = Stage>,
+) -> Result<(), Failure> {
+    let mut may_have_fenced = false;
+    let result = stages.into_iter().try_for_each(|stage| {
+        may_have_fenced |= stage.may_fence();
+        run.require_lease()?;
+        match &run.installation {
+            Some(installation) => perform(run, installation, stage),
+            None => perform_without_servers(run, stage),
+        }
+    });
+    if result.is_err() && may_have_fenced {
+        members::reopen_after_failure(run);
+    }
+    match result {
+        // A failed Job would raise alerts, and yielding is routine for the schedule.
+        Err(Failure::Ended(Outcome::Superseded, _)) if run.is_scheduled() => Ok(()),
+        Err(Failure::Refused(problem)) => {
+            run.publish(Reason::OperationRefused, &[told(&problem)]);
+            Err(Failure::Refused(problem))
+        }
+        result => result,
+    }
+}
+
+fn perform_without_servers(run: &Run<'_, impl Environment>, stage: Stage) -> Result<(), Failure> {
+    match stage {
+        Stage::AwaitSecrets => secrets::wait(run),
+        Stage::Operate => operations::operate(run)?,
+        _ => return Err(Failure::Usage(format!("stage {stage:?} needs servers"))),
+    }
+    Ok(())
+}
+
+fn perform(
+    run: &Run<'_, impl Environment>,
+    installation: &Installation,
+    stage: Stage,
+) -> Result<(), Failure> {
+    let (env, release, access) = (run.env, &run.release, run.access);
+    let (rollout, values) = (&installation.rollout, run.file.values());
+    let members = || MemberControl::of(run);
+    match stage {
+        Stage::AdmitClients => operations::admit_clients(run, installation)?,
+        Stage::AnnounceReturn => run.warn(installation.describe_return().as_slice()),
+        Stage::AwaitComponents => components::wait(env, installation)?,
+        Stage::AwaitNewPods => new_pods::wait(env, &rollout.desired.full_name),
+        Stage::AwaitSecrets | Stage::Operate => perform_without_servers(run, stage)?,
+        Stage::AwaitStop => stop::wait(env, &rollout.desired.full_name)?,
+        Stage::CheckCredentials => secrets::check_credentials(run, installation)?,
+        Stage::CheckDeferrable => secrets::check_deferrable(run, installation)?,
+        Stage::CheckNew => release.check_new(access)?,
+        Stage::CheckRendering => checks::rendering(env, installation)?,
+        Stage::CheckReplacements => probe::check_replacements(run, installation)?,
+        Stage::CheckScaleIn => release.check_scale_in(access)?,
+        Stage::CheckStoppedChanges => stop::check(installation)?,
+        Stage::CheckVolumeChange => volume_change::check(run, installation)?,
+        Stage::CheckVolumes => checks::deleted_claims(run, installation)?,
+        Stage::CheckZones => zones::check(env, installation)?,
+        Stage::CleanUp => release.clean_up(access, run.phase)?,
+        Stage::ConnectionSecret(stage) => {
+            connection_secret::reconcile(env, rollout, access.credentials.as_deref(), stage)?;
+        }
+        Stage::Discard => rebuild::discard_requested(run, installation)?,
+        Stage::DiscardStranded => rebuild::discard_stranded(run, installation)?,
+        Stage::Done(why) => env.log(&format!("Done: {why}")),
+        Stage::Guards(stage) => guards::run(run, installation, stage)?,
+        Stage::KeepOpen => env.keep_open(&run.file)?,
+        Stage::LoadCertificate => operations::load_certificate(run)?,
+        Stage::OwnHookObjects => hook_objects::set_owners(env, rollout)?,
+        Stage::Preflight => release.preflight(values, access)?,
+        Stage::RecordInSync => members::record_in_sync(run),
+        Stage::RecordReconciled => records::reconciled(run),
+        Stage::RecordSuccess => records::success(env, installation)?,
+        Stage::RecoverControllers => {
+            release.recover_controllers(
+                access,
+                run.requested.accept_data_loss,
+                &run.execution(),
+            )?;
+        }
+        Stage::Refill => rebuild::refill(run, &run.rebuilt.take())?,
+        Stage::RefuseStopped => Err(stop::refusal_of_actions())?,
+        Stage::Reopen => members::reopen(run, run.execution()),
+        Stage::ReplaceVolumes => volume_change::replace(run, installation)?,
+        Stage::RequireNoPlan => checks::no_open_plan(run)?,
+        Stage::RevokePasswordJob => hook_objects::revoke_password_job(env, rollout)?,
+        Stage::StopWrites => members()?.run(&Request::Stop)?,
+        Stage::Switchover => {
+            members()?.run(&Request::Switchover(run.requested.pod.first().cloned()))?;
+        }
+        Stage::UseConsent => records::consent_used(run),
+        Stage::Warn => run.warn(&release.warnings(values, access)?),
+        Stage::WarnOfLongStop => stop::warn_of_losses(run, installation),
+    }
+    Ok(())
+}

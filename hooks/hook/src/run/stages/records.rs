@@ -1,0 +1,56 @@
+//! Records what a run has achieved, for later runs, `doctor` and the alerts.
+
+use k8s_openapi::api::core::v1::ConfigMap;
+use midships_client_kubernetes::{Error, degradation};
+use midships_engine::remedy::Remedy::Reapply;
+use midships_operations_guards::{Snapshot, undrained};
+use midships_questions_releases::long_stop;
+
+use crate::run::consent;
+use crate::run::environment::Environment;
+use crate::run::installation::Installation;
+use crate::run::job::Run;
+
+/// Keeps a `discard…` field that stays on from covering a later loss.
+pub fn consent_used(run: &Run<'_, impl Environment>) {
+    if let Some(mark) = run.consent.mark_after_use() {
+        run.env.set_mark(consent::MARK, mark);
+    }
+}
+
+/// The alert `HooksSkipped` compares the `resourceVersion` of a ConfigMap with that of the applied values.
+pub fn success(env: &impl Environment, it: &Installation) -> Result<(), Error> {
+    let rollout = &it.rollout;
+    if !rollout.rendering.has_guards {
+        return Ok(());
+    }
+    let live = if undrained(rollout, &it.live).is_empty() {
+        Snapshot::default()
+    } else {
+        env.snapshot(&rollout.scope())?
+    };
+    let undrained = undrained(rollout, &live);
+    for name in &undrained {
+        env.log(&format!(
+            "WARNING: StatefulSet {name} is not in the values but may hold data; to drain it, {Reapply}"
+        ));
+    }
+    if undrained.is_empty() && rollout.rendering.records_success {
+        let patch = serde_json::json!({"data": {"time": env.time().to_string()}});
+        env.patch::<ConfigMap>(&rollout.object("synced"), patch)?;
+    }
+    Ok(())
+}
+
+/// `doctor` compares this with the applied values to tell that hooks were skipped, also without alerts.
+pub fn reconciled(run: &Run<'_, impl Environment>) {
+    let env = run.env;
+    env.set_mark(degradation::RECONCILED, &run.file.digest);
+    if !run.file.rendering.is_stopped() {
+        env.set_mark(long_stop::STOPPED_AT, "");
+    } else if env.mark(long_stop::STOPPED_AT).is_none() {
+        let now = env.time().to_string();
+        env.set_mark(long_stop::STOPPED_AT, &now);
+        env.set_mark(long_stop::LAST_STOP, &now);
+    }
+}
