@@ -6,6 +6,7 @@ use k8s_openapi::api::batch::v1::CronJob;
 use k8s_openapi::api::core::v1::Pod;
 use kube::{Resource, ResourceExt};
 use midships_client_kubernetes::caller::Result;
+use midships_client_kubernetes::fields::main_container;
 use midships_client_kubernetes::logs::ContainerLog;
 use midships_client_kubernetes::{Client, Refusal};
 use midships_model::{rabbitmq, rocketmq};
@@ -71,7 +72,7 @@ async fn outcome(client: &Client, name: &str) -> Result<Probe> {
         let main = pod
             .spec
             .as_ref()
-            .and_then(|spec| spec.containers.first())
+            .and_then(main_container)
             .map(|it| &it.name);
         // A mesh's sidecar can keep the pod running.
         let mut statuses = pod

@@ -12,6 +12,7 @@ use axum::response::{IntoResponse, Response};
 use k8s_openapi::api::authorization::v1::{ResourceAttributes, SelfSubjectAccessReview};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::AttachParams;
+use midships_client_kubernetes::fields::main_container;
 use midships_questions_releases::Place;
 use midships_questions_releases::api::{labelled, path};
 use midships_questions_releases::details::{CLUSTER, desired, running_containers};
@@ -176,7 +177,7 @@ fn running_container(pod: &Pod, target: &Target, options: &Options) -> Result<St
         let detail = format!("pod {name} does not belong to release {release}");
         return Err(Problem::new(StatusCode::FORBIDDEN, detail));
     }
-    let first = pod.spec.as_ref().and_then(|spec| spec.containers.first());
+    let first = pod.spec.as_ref().and_then(main_container);
     let container = options
         .container
         .as_ref()

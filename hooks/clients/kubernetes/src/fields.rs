@@ -1,6 +1,6 @@
 //! Reads the labels of objects and the conditions of pods.
 
-use k8s_openapi::api::core::v1::{Pod, PodCondition};
+use k8s_openapi::api::core::v1::{Container, Pod, PodCondition, PodSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 /// A label of an object.
@@ -28,11 +28,49 @@ pub fn condition<'a>(pod: &'a Pod, kind: &str) -> Option<&'a PodCondition> {
     conditions.iter().find(|condition| condition.type_ == kind)
 }
 
+/// The container that runs a pod's server or hook. A service mesh may have put its proxy first.
+#[must_use]
+pub fn main_container(pod: &PodSpec) -> Option<&Container> {
+    // A sidecar may be called `proxy` too, so that name comes last.
+    let names = [
+        "rabbitmq",
+        "broker",
+        "name-server",
+        "controller",
+        "server",
+        "sentinel",
+        "haproxy",
+        "console",
+        "hook",
+        "proxy",
+    ];
+    let named = |name| pod.containers.iter().find(|it| it.name == name);
+    names.into_iter().find_map(named).or(pod.containers.first())
+}
+
 /// The main container of a pod, and the path at which it mounts the data volume.
 #[must_use]
 pub fn data_mount(pod: &Pod) -> Option<(&str, &str)> {
-    let container = pod.spec.as_ref()?.containers.first()?;
+    let container = main_container(pod.spec.as_ref()?)?;
     let mut mounts = container.volume_mounts.iter().flatten();
     let mount = mounts.find(|mount| mount.name == "data")?;
     Some((&container.name, &mount.mount_path))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn an_injected_first_container_does_not_hide_the_data_volume() {
+        let server =
+            json!({"name": "server", "volumeMounts": [{"name": "data", "mountPath": "/data"}]});
+        let pod = json!({"spec": {"containers": [{"name": "proxy"}, server]}});
+        assert_eq!(
+            data_mount(&serde_json::from_value(pod).unwrap()),
+            Some(("server", "/data"))
+        );
+    }
 }

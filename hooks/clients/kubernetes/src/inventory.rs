@@ -283,8 +283,8 @@ impl From<apps::StatefulSet> for Workload {
             generation,
             created: moment(set.metadata.creation_timestamp.as_ref()),
             container: pod
-                .and_then(|pod| pod.containers.first())
-                .map(|first| first.name.clone())
+                .and_then(crate::fields::main_container)
+                .map(|main| main.name.clone())
                 .unwrap_or_default(),
             deletes_claims: retention
                 .is_some_and(|policy| policy.when_deleted.as_deref() == Some("Delete")),

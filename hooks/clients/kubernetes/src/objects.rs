@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::fields::has_condition;
 
+use crate::fields::main_container;
+
 /// The label that names a pod's or a `StatefulSet`'s cluster; its value is the release's full name.
 pub const CLUSTER_LABEL: &str = "midships/cluster";
 
@@ -298,7 +300,7 @@ impl From<core::Pod> for Pod {
             }),
             labels,
             ip: status.pod_ip.filter(|ip| !ip.is_empty()),
-            image: first_image(&spec),
+            image: main_image(&spec),
             environment: variables(&spec.containers),
             node: spec.node_name.filter(|node| !node.is_empty()),
             has_run,
@@ -316,10 +318,10 @@ impl From<apps::StatefulSet> for StatefulSet {
         let data = data_volume(&spec);
         let pod = spec.template.spec.as_ref();
         let environment = pod
-            .and_then(|pod| pod.containers.first())
-            .map(|first| variables(std::slice::from_ref(first)))
+            .and_then(main_container)
+            .map(|main| variables(std::slice::from_ref(main)))
             .unwrap_or_default();
-        let image = pod.map_or_else(String::new, first_image);
+        let image = pod.map_or_else(String::new, main_image);
         let status = set.status.unwrap_or_default();
         let looked = status.observed_generation == set.metadata.generation;
         Self {
@@ -350,9 +352,8 @@ fn variables(containers: &[core::Container]) -> BTreeMap<String, String> {
         .collect()
 }
 
-fn first_image(pod: &core::PodSpec) -> String {
-    pod.containers
-        .first()
+fn main_image(pod: &core::PodSpec) -> String {
+    main_container(pod)
         .and_then(|container| container.image.clone())
         .unwrap_or_default()
 }

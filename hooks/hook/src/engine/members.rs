@@ -6,7 +6,7 @@ use std::rc::Rc;
 use futures::future::LocalBoxFuture;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use midships_client_kubernetes::fields::{condition, has_condition};
+use midships_client_kubernetes::fields::{condition, has_condition, main_container};
 use midships_client_kubernetes::inventory::{self, CREATED_TOGETHER, Change};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_client_kubernetes::{Client, Error, nodes};
@@ -102,7 +102,7 @@ fn describe_pod(member: &mut Member, pod: &Pod) {
         let name = pod
             .spec
             .as_ref()
-            .and_then(|spec| Some(&spec.containers.first()?.name));
+            .and_then(|spec| Some(&main_container(spec)?.name));
         let mut containers = pod
             .status
             .iter()

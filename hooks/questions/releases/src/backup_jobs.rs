@@ -2,6 +2,7 @@
 
 use k8s_openapi::api::batch::v1::Job;
 use kube::ResourceExt;
+use midships_client_kubernetes::fields::main_container;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -72,7 +73,7 @@ impl BackupAction {
 #[must_use]
 pub fn subcommand(job: &Job) -> Option<&str> {
     let pod = job.spec.as_ref()?.template.spec.as_ref()?;
-    let arguments = pod.containers.first()?.args.as_ref()?;
+    let arguments = main_container(pod)?.args.as_ref()?;
     arguments.get(1).map(String::as_str)
 }
 

@@ -228,7 +228,10 @@ fn arguments(pod: &mut PodSpec) -> &mut Vec<String> {
     if pod.containers.is_empty() {
         pod.containers.push(<_>::default());
     }
-    pod.containers[0].args.get_or_insert_default()
+    let own = pod.containers.iter().position(|it| it.name == CONTAINER);
+    pod.containers[own.unwrap_or(0)]
+        .args
+        .get_or_insert_default()
 }
 
 fn place_beside(pod: &mut PodSpec, parent: PodSpec, argument: &str) {
@@ -246,7 +249,8 @@ fn place_beside(pod: &mut PodSpec, parent: PodSpec, argument: &str) {
         (pod.node_name, pod.tolerations) = (parent.node_name, parent.tolerations);
         (pod.node_selector, pod.affinity) = (None, None);
     }
-    if let Some(container) = pod.containers.first_mut() {
+    let own = pod.containers.iter().position(|it| it.name == CONTAINER);
+    if let Some(container) = pod.containers.get_mut(own.unwrap_or(0)) {
         container
             .args
             .get_or_insert_default()

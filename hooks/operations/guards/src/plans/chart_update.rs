@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
+use midships_client_kubernetes::fields::main_container;
 
 use super::revisions::SKIPPED_TEMPLATE;
 use crate::objects::{DIGEST, Object, spec};
@@ -78,7 +79,7 @@ pub fn allow_revert(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
             .workload(set)
             .filter(|workload| !rollout.is_volatile(workload))?;
         let digest = set.annotation(DIGEST);
-        let has_probe = spec(pod).containers.first()?.startup_probe.is_some();
+        let has_probe = main_container(spec(pod))?.startup_probe.is_some();
         let is_current = !outdated.contains(pod.uid());
         (has_probe && is_current && rollout.desired.templates.get(workload.component)? != digest)
             .then(|| Target::new(Kind::Pod, pod).annotated(SKIPPED_TEMPLATE, Some(digest)))

@@ -9,6 +9,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Status;
 use kube::api::AttachParams;
+use midships_client_kubernetes::fields::main_container;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -63,7 +64,7 @@ impl<'a> Directory<'a> {
     /// `None` if this kind of pod writes no log files.
     #[must_use]
     pub fn of(pod: &'a Pod) -> Option<Self> {
-        let main = &pod.spec.as_ref()?.containers.first()?.name;
+        let main = &main_container(pod.spec.as_ref()?)?.name;
         let &(container, path) = DIRECTORIES.iter().find(|(name, _)| name == main)?;
         Some(Self {
             pod,
