@@ -270,6 +270,13 @@ rules:
       - data-{{ $name }}-server-{{ . }}
       {{- end }}
     verbs: [delete, patch]
+  {{- if $.Values.checkReplacements }}
+  # To check with a dry run that a new PVC would be admitted.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch]
+  {{- end }}
   {{- end }}
   {{- if and (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
@@ -309,6 +316,13 @@ rules:
       {{- end }}
     verbs: {{ toJson . }}
   {{- end }}
+  {{- if and $replaces $.Values.checkReplacements }}
+  # To check with a dry run that a new PVC would be admitted.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch]
+  {{- end }}
 
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
@@ -336,6 +350,12 @@ rules:
     resources: [pods]
     resourceNames: ["{{ $name }}-probe"]
     verbs: [get, create, patch, delete]
+  {{- else if $.Values.checkReplacements }}
+  # To check with a dry run that a server's replacement would be admitted.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch]
   {{- end }}
   {{- if not (and $.Values.backup.enabled $.Values.backup.beforeUpgrade) }}{{ $disabled = append $disabled (print $name "-pre-backup") }}{{ end }}
   {{- if not $.Values.restore.enabled }}{{ $disabled = append $disabled (print $name "-restore") }}{{ end }}

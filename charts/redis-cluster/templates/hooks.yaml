@@ -343,6 +343,13 @@ rules:
     resourceNames:
       {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
     verbs: [delete, patch]
+  {{- if $.Values.checkReplacements }}
+  # To check with a dry run that a new PVC would be admitted.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch]
+  {{- end }}
   {{- end }}
   {{- if and (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
@@ -364,6 +371,13 @@ rules:
     resourceNames:
       {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
     verbs: {{ toJson . }}
+  {{- end }}
+  {{- if and $replaces $.Values.checkReplacements }}
+  # To check with a dry run that a new PVC would be admitted.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch]
   {{- end }}
   {{- if $replaces }}
   # To measure whether the data fits in the new volume.
@@ -407,6 +421,12 @@ rules:
     resources: [pods]
     resourceNames: ["{{ $name }}-probe"]
     verbs: [get, create, patch, delete]
+  {{- else if $.Values.checkReplacements }}
+  # To check with a dry run that a server's replacement would be admitted.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch]
   {{- end }}
   {{- if not (and $.Values.backup.enabled $.Values.backup.beforeUpgrade) }}{{ $disabled = append $disabled (print $name "-pre-backup") }}{{ end }}
   {{- if not $.Values.restore.enabled }}{{ $disabled = append $disabled (print $name "-restore") }}{{ end }}

@@ -297,6 +297,13 @@ rules:
     resourceNames:
       - data-{{ $name }}-server-0
     verbs: [delete, patch]
+  {{- if $.Values.checkReplacements }}
+  # To check with a dry run that a new PVC would be admitted.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch]
+  {{- end }}
   {{- end }}
   {{- $replaces := false }}
   {{- $labels := false }}
@@ -311,6 +318,13 @@ rules:
     resourceNames:
       - data-{{ $name }}-server-0
     verbs: {{ toJson . }}
+  {{- end }}
+  {{- if and $replaces $.Values.checkReplacements }}
+  # To check with a dry run that a new PVC would be admitted.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch]
   {{- end }}
   {{- if $replaces }}
   # To measure whether the data fits in the new volume.
@@ -354,6 +368,12 @@ rules:
     resources: [pods]
     resourceNames: ["{{ $name }}-probe"]
     verbs: [get, create, patch, delete]
+  {{- else if $.Values.checkReplacements }}
+  # To check with a dry run that a server's replacement would be admitted.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch]
   {{- end }}
   {{- if not (and $.Values.backup.enabled $.Values.backup.beforeUpgrade) }}{{ $disabled = append $disabled (print $name "-pre-backup") }}{{ end }}
   {{- if not $.Values.restore.enabled }}{{ $disabled = append $disabled (print $name "-restore") }}{{ end }}

@@ -388,6 +388,13 @@ rules:
       {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
       {{- include "rocketmq.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
     verbs: [delete, patch]
+  {{- if $.Values.checkReplacements }}
+  # To check with a dry run that a new PVC would be admitted.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch]
+  {{- end }}
   {{- end }}
   {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "StorageClass") (eq $.Values.nameServers.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
@@ -438,6 +445,13 @@ rules:
       {{- include "rocketmq.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
     verbs: {{ toJson . }}
   {{- end }}
+  {{- if and $replaces $.Values.checkReplacements }}
+  # To check with a dry run that a new PVC would be admitted.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch]
+  {{- end }}
   {{- if $replaces }}
   # To measure whether the data fits in the new volume.
   - apiGroups: [""]
@@ -475,6 +489,12 @@ rules:
     resources: [pods]
     resourceNames: ["{{ $name }}-probe"]
     verbs: [get, create, patch, delete]
+  {{- else if $.Values.checkReplacements }}
+  # To check with a dry run that a server's replacement would be admitted.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [create, patch]
   {{- end }}
   {{- if not (and $.Values.backup.enabled $.Values.backup.beforeUpgrade) }}{{ $disabled = append $disabled (print $name "-pre-backup") }}{{ end }}
   {{- if not $.Values.restore.enabled }}{{ $disabled = append $disabled (print $name "-restore") }}{{ end }}

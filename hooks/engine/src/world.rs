@@ -1,6 +1,6 @@
 //! What the engine needs of the world: a clock, answers, commands, a journal and a lease.
 
-use crate::step::{Moment, Unanswered};
+use crate::step::{Moment, Problem, Unanswered};
 
 /// This runner must stop at once: it was killed, or lost its right to act.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -172,6 +172,11 @@ pub trait World {
     /// Whether a newer run wants the lease. Polled while this run holds it and is only waiting.
     fn has_successor(&mut self) -> bool {
         false
+    }
+
+    /// Why the last command was declined, if repeating it cannot help. The step then cleans up and ends, without using its attempts.
+    fn veto(&mut self) -> Option<Problem> {
+        None
     }
 
     /// Whether the run has further stages. The engine then leaves the lease held when an operation ends, and takes it again without

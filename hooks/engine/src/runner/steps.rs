@@ -165,6 +165,10 @@ where
                 matches!(verdict, Verdict::Done),
                 matches!(verdict, Verdict::Fail(_)),
             );
+            if let Some(problem) = self.world.veto().filter(|_| !done) {
+                self.relieve(&mut effort, &relief)?;
+                return Ok((Established::No(problem), effort));
+            }
             match verdict {
                 // A view may be older than the last change. A change of its own the step has just
                 // seen; otherwise two equal views, a pause apart, are believed.

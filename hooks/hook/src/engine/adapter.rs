@@ -31,9 +31,30 @@ pub trait Adapter {
         command: &Self::Command,
     ) -> impl Future<Output = Result<(), CommandFault>>;
 
-    /// The pods that a command evicts or deletes, whose logs are saved.
-    fn removed_pods(_command: &Self::Command) -> Vec<String> {
-        Vec::new()
+    /// The pods that a command evicts or deletes. Their logs are saved, and the replacement of an evicted one is checked first.
+    fn removed_pods(_command: &Self::Command) -> Removal {
+        Removal::NONE
+    }
+}
+
+/// The pods that one command removes.
+pub enum Removal {
+    /// Its StatefulSet creates this pod again.
+    Evicted(String),
+    /// These go with their StatefulSet.
+    Deleted(Vec<String>),
+}
+
+impl Removal {
+    /// That of any other command.
+    pub const NONE: Self = Self::Deleted(Vec::new());
+
+    /// The names of the pods.
+    pub fn pods(&self) -> &[String] {
+        match self {
+            Self::Evicted(pod) => std::slice::from_ref(pod),
+            Self::Deleted(pods) => pods,
+        }
     }
 }
 

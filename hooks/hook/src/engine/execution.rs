@@ -38,6 +38,8 @@ pub struct Execution<'a> {
     pub ends_on_stall: bool,
     /// Whether this is the first run after the servers were created.
     pub is_first_install: bool,
+    /// Whether a server is evicted only if its replacement would be admitted.
+    pub checks_admission: bool,
 }
 
 impl<'a> Execution<'a> {
@@ -53,6 +55,7 @@ impl<'a> Execution<'a> {
             lacks_store: false,
             ends_on_stall: false,
             is_first_install: false,
+            checks_admission: false,
         }
     }
 
@@ -83,6 +86,7 @@ impl<'a> Execution<'a> {
         world.is_first_install = self.is_first_install;
         if let Some(cluster) = self.cluster {
             world.join(cluster, self.succession.cloned(), self.ends_on_stall);
+            world.checked_cluster = self.checks_admission.then(|| cluster.to_owned());
         }
         let identity = world.identity().to_owned();
         let ended = operations(&mut world, &identity);

@@ -14,6 +14,7 @@ use midships_questions_releases::logs::saved::SavedLogs;
 use midships_questions_releases::logs::secrets::is_secret_key;
 use tokio::time::{Instant, timeout, timeout_at};
 
+use super::adapter::Removal;
 use crate::kubernetes::lookup::Person;
 use crate::output::log;
 
@@ -26,13 +27,15 @@ const LINES: u32 = 1_000;
 const BYTES: u32 = 1 << 20;
 
 /// The pods that a change evicts or deletes.
-pub fn pods_removed_by(change: &Change) -> Vec<String> {
+pub fn pods_removed_by(change: &Change) -> Removal {
     match change {
-        Change::Evict(pod) => vec![pod.name.clone()],
-        Change::DeleteSet(set) => (0..set.replicas)
-            .map(|ordinal| format!("{}-{ordinal}", set.name))
-            .collect(),
-        _ => Vec::new(),
+        Change::Evict(pod) => Removal::Evicted(pod.name.clone()),
+        Change::DeleteSet(set) => Removal::Deleted(
+            (0..set.replicas)
+                .map(|ordinal| format!("{}-{ordinal}", set.name))
+                .collect(),
+        ),
+        _ => Removal::NONE,
     }
 }
 

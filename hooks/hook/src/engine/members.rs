@@ -15,7 +15,9 @@ use midships_engine::world::CommandFault;
 use midships_operations_guards::objects::Object;
 use midships_operations_members::{Command, Group, Member, Order};
 
-use super::adapter::{Adapter, evict};
+use super::adapter::{Adapter, Removal, evict};
+use super::successors;
+use crate::output::log::told;
 
 /// What a family provides for switchover and rebuild.
 pub trait Servers {
@@ -73,6 +75,8 @@ pub struct Members {
     pub in_sync: InSync,
     /// Whether replicas count as repaired, as they will be when the request runs.
     pub is_preview: bool,
+    /// Whether a PVC is deleted only if the new pod and the new PVC would be admitted.
+    pub checks_admission: bool,
 }
 
 /// The [`unbroken_since`] of each pod when its whole group was last seen in sync.
@@ -193,14 +197,25 @@ impl Adapter for Members {
             {
                 member.eviction_refusal = Some(format!("it cannot be evicted: {}", fault.why));
             }
+            // Once the PVC is being deleted, only the eviction can finish the rebuild.
+            if self.checks_admission
+                && member.eviction_refusal.is_none()
+                && !member.is_claim_deleted
+            {
+                let refusal = successors::check_rebuild(client, &self.cluster, &member.pod).await;
+                member.eviction_refusal = refusal
+                    .map_err(|error| error.unanswered())?
+                    .as_ref()
+                    .map(told);
+            }
         }
         Ok(group)
     }
 
-    fn removed_pods(command: &Command) -> Vec<String> {
+    fn removed_pods(command: &Command) -> Removal {
         match command {
-            Command::Evict(pod, _) => vec![pod.clone()],
-            _ => Vec::new(),
+            Command::Evict(pod, _) => Removal::Evicted(pod.clone()),
+            _ => Removal::NONE,
         }
     }
 

@@ -11,5 +11,6 @@ pub mod reporter;
 pub mod session;
 pub mod stall;
 pub mod succession;
+mod successors;
 pub mod tenure;
 pub mod world;

@@ -13,10 +13,11 @@ use midships_engine::world::{
     CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, Stored, World,
 };
 
-use super::adapter::Adapter;
+use super::adapter::{Adapter, Removal};
 use super::log_saver::LogSaver;
 use super::reporter::Reporter;
 use super::succession::Succession;
+use super::successors;
 use super::tenure::Tenure;
 use crate::input::signals::Signals;
 use crate::kubernetes::connection::{Runtime, identity, runtime};
@@ -50,6 +51,10 @@ pub struct RealWorld<F> {
     pub log_saver: Option<LogSaver>,
     /// Whether a person is waiting for a first install, which then polls more often.
     pub is_first_install: bool,
+    /// The cluster whose servers are evicted only if their replacements would be admitted.
+    pub checked_cluster: Option<String>,
+    /// Why the last eviction was declined, if a retry would get the same denial.
+    veto: Option<Problem>,
     /// Whether this world is only looked at: nothing is told, no Event written and nothing waited for.
     glance: bool,
     /// What a look would have waited for.
@@ -80,6 +85,8 @@ impl<F: Adapter> RealWorld<F> {
             tenure: None,
             log_saver: None,
             is_first_install: false,
+            checked_cluster: None,
+            veto: None,
             glance: false,
             awaited: None,
         })
@@ -240,10 +247,20 @@ impl<F: Adapter> World for RealWorld<F> {
 
     fn perform(&mut self, command: &Self::Command, permit: &Permit) -> Result<(), CommandFault> {
         self.check().map_err(CommandFault::Interrupted)?;
-        let client = self.store.client();
+        let (client, removal) = (self.store.client(), F::removed_pods(command));
+        // Every eviction of every operation passes here, so no trigger can omit this check.
+        if let (Removal::Evicted(pod), Some(cluster)) = (&removal, &self.checked_cluster) {
+            let check = self
+                .runtime
+                .block_on(successors::check_eviction(client, cluster, pod));
+            self.veto = check.map_err(|error| CommandFault::Declined(error.unanswered()))?;
+            if let Some(Problem { object, why, .. }) = self.veto.clone() {
+                return Err(CommandFault::Declined(Unanswered { object, why }));
+            }
+        }
         let logs = self
             .runtime
-            .block_on(LogSaver::capture(client, &F::removed_pods(command)));
+            .block_on(LogSaver::capture(client, removal.pods()));
         if !in_time(self.clock.now(), permit.until()) {
             return Err(CommandFault::Declined(Unanswered {
                 object: "lease".to_owned(),
@@ -282,6 +299,10 @@ impl<F: Adapter> World for RealWorld<F> {
             Some(tenure) => tenure.lend(write),
             None => write(),
         }
+    }
+
+    fn veto(&mut self) -> Option<Problem> {
+        self.veto.take()
     }
 
     fn keeps_lease(&self) -> bool {

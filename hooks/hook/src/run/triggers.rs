@@ -30,6 +30,7 @@ pub enum Stage {
     CheckNew,
     CheckRendering,
     CheckReplacements,
+    CheckRestart,
     CheckScaleIn,
     CheckStoppedChanges,
     CheckVolumeChange,
@@ -267,7 +268,9 @@ impl Situation {
             (.., Some(Action::Rebalance)) => REBALANCE,
             (.., Some(Action::Rebuild)) => REBUILD,
             (.., Some(Action::RecoverControllers)) => RECOVER_CONTROLLERS,
-            (.., Some(Action::Restart)) => return [&[RequireNoPlan], POST_UPGRADE].concat(),
+            (.., Some(Action::Restart)) => {
+                return [&[RequireNoPlan, CheckRestart], POST_UPGRADE].concat();
+            }
             (State::New, ..) => PRE_INSTALL,
             (State::Stopped, Phase::Before, _) => PRE_UPGRADE_STOPPED,
             (_, Phase::Before, _) if self.stops => PRE_STOP,

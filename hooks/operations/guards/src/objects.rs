@@ -79,6 +79,14 @@ pub fn reference<K: Metadata<Ty = ObjectMeta>>(owner: &K) -> OwnerReference {
     }
 }
 
+/// The owner reference of a StatefulSet's pods. Policies often admit only the pods of a controller.
+pub(crate) fn controller(set: &StatefulSet) -> OwnerReference {
+    OwnerReference {
+        controller: Some(true),
+        ..reference(set)
+    }
+}
+
 /// The pod that a template describes.
 pub(crate) fn pod_of(template: PodTemplateSpec) -> Pod {
     Pod {

@@ -15,7 +15,7 @@ use midships_operations_rabbitmq::cli::Cli;
 use midships_operations_rabbitmq::{Activity, Answer, Command, Inspection, Query, Read, Write};
 
 use super::nodes::Nodes;
-use crate::engine::adapter::Adapter;
+use crate::engine::adapter::{Adapter, Removal};
 use crate::engine::background::Background;
 use crate::engine::log_saver::pods_removed_by;
 
@@ -156,10 +156,10 @@ impl Adapter for Rabbitmq {
         answer.map_err(|error| error.unanswered())
     }
 
-    fn removed_pods(command: &Command) -> Vec<String> {
+    fn removed_pods(command: &Command) -> Removal {
         match command {
             Command::Change(change) => pods_removed_by(change),
-            _ => Vec::new(),
+            _ => Removal::NONE,
         }
     }
 

@@ -16,7 +16,7 @@ use midships_operations_redis::cluster_standby::SiteCommand;
 use midships_operations_redis::{Answer, Command, Desired, Query};
 
 use super::{site_state, source};
-use crate::engine::adapter::{self, Adapter, CallFault as _};
+use crate::engine::adapter::{self, Adapter, CallFault as _, Removal};
 use crate::engine::log_saver::pods_removed_by;
 use crate::output::log;
 
@@ -233,11 +233,13 @@ impl Adapter for Redis {
         }
     }
 
-    fn removed_pods(command: &SiteCommand) -> Vec<String> {
+    fn removed_pods(command: &SiteCommand) -> Removal {
         match command {
-            SiteCommand::Usual(Command::Restart(clearance)) => vec![clearance.pod().to_owned()],
+            SiteCommand::Usual(Command::Restart(clearance)) => {
+                Removal::Evicted(clearance.pod().to_owned())
+            }
             SiteCommand::Usual(Command::Change(change)) => pods_removed_by(change),
-            _ => Vec::new(),
+            _ => Removal::NONE,
         }
     }
 

@@ -15,7 +15,7 @@ use midships_questions_releases::commit_log::CommitLog;
 use midships_questions_releases::replicas::{self, Peer};
 use tokio::sync::Mutex;
 
-use crate::engine::adapter::{self, Adapter, CallFault as _};
+use crate::engine::adapter::{self, Adapter, CallFault as _, Removal};
 use crate::engine::log_saver::pods_removed_by;
 
 /// The addresses of a release's brokers and name servers.
@@ -242,11 +242,11 @@ impl Adapter for Rocketmq {
         }
     }
 
-    fn removed_pods(command: &Command) -> Vec<String> {
+    fn removed_pods(command: &Command) -> Removal {
         match command {
-            Command::Restart(clearance) => vec![clearance.pod().to_owned()],
+            Command::Restart(clearance) => Removal::Evicted(clearance.pod().to_owned()),
             Command::Change(change) => pods_removed_by(change),
-            _ => Vec::new(),
+            _ => Removal::NONE,
         }
     }
 

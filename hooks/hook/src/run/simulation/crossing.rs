@@ -333,3 +333,42 @@ fn giving_up_one_rocketmq_group_never_erases_another_nor_delays_its_restore() {
     }
     cases.finish(8);
 }
+
+#[test]
+fn no_volume_is_discarded_while_the_new_pod_or_pvc_would_be_denied() {
+    for family in FAMILIES.iter().filter(|family| family.size > 1) {
+        for kind in ["Pod", "PersistentVolumeClaim"] {
+            let release = Release::new(family, State::Healthy, None, false).unwrap();
+            let rebuild = Ask::Rebuild("g0-1".to_owned(), true);
+            release.objects().denied.insert(kind, "a policy denies it");
+            let ending = release.run(&rebuild);
+            assert!(
+                matches!(&ending, Ending::Failed(it) if it.why.contains("a policy denies it")),
+                "{}: {ending:?}",
+                family.name
+            );
+            let server = release.servers().get("g0-1").clone();
+            assert!(server.responds() && !server.is_claim_deleted && server.volumes == 0);
+            release.objects().denied.clear();
+            assert!(
+                matches!(release.run(&rebuild), Ending::Done),
+                "{}",
+                family.name
+            );
+        }
+    }
+}
+
+#[test]
+fn a_denial_in_the_middle_of_a_step_ends_the_job_and_reopens_the_master() {
+    let family = FAMILIES.iter().find(|it| it.kind == Kind::Elected).unwrap();
+    let release = Release::new(family, State::Healthy, None, true).unwrap();
+    let denial = Problem::new("pod", "it is denied", "change the policy");
+    release.veto.replace(Some(denial.clone()));
+    let ending = release.run(&Ask::Action(Action::Switchover));
+    assert!(
+        matches!(&ending, Ending::Failed(it) if it.why.contains(&denial.why)),
+        "{ending:?}"
+    );
+    assert!(!release.is_fenced() && release.servers().get("g0-0").is_master);
+}

@@ -124,10 +124,11 @@ impl Environment for Rc<Process> {
 
     fn run_members(
         &self,
-        _: Members,
+        members: Members,
         operation: &MemberOperation,
         execution: &Execution<'_>,
     ) -> Result<(), Failure> {
+        self.release.checks_admission.set(members.checks_admission);
         let mut world = Stage::<world::Members>::new(self);
         world.is_unranked = execution.succession.is_none();
         world.run(operation)
@@ -135,9 +136,10 @@ impl Environment for Rc<Process> {
 
     fn plan_members(
         &self,
-        _: Members,
+        members: Members,
         operation: &MemberOperation,
     ) -> Result<Planning<MemberStep>, Failure> {
+        self.release.checks_admission.set(members.checks_admission);
         runner::plan_once(&mut Stage::<world::Members>::new(self), operation)
             .map_err(|stop| Failure::Crash(stop.why))
     }

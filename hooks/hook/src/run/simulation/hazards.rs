@@ -8,6 +8,7 @@ use std::rc::Rc;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use midships_client_kubernetes::degradation::RECONCILED;
 use midships_client_kubernetes::growth::REPLACE_ANNOTATION;
+use midships_client_kubernetes::objects::RESTART_ANNOTATION;
 use midships_engine::journal::hash;
 use midships_engine::step::Moment;
 use midships_operations_members::{Command, Order};
@@ -97,12 +98,13 @@ const HAZARDS: &[Hazard] = &[
     (&[ActionWhileStopped], nothing, Refusal("the release is stopped")),
     // Servers that would not return, or would return without their data.
     (&[Install, PreUpgrade, PostUpgrade], denied_pods, Refusal("cannot be admitted")),
+    (&[Restart], denied_restart, Refusal("its replacement would be denied")),
     (&[PreUpgrade], denied_claims, Refusal("a PVC of it was denied")),
     (&[PreUpgrade, PreStop], deleted_claim, Refusal("its PVC is being deleted")),
     (&[PostUpgrade], deleted_claim, Failure("its PVC is being deleted")),
     (&[PreStop, Switchover, Rebalance, Restart], |it, _| it.leave_plan_open(), Refusal("it is unfinished")),
-    (&[PreStop], nothing, Holds(is_fenced)),
-    (&[PreUpgrade, PostUpgrade, Schedule], abandoned_fence, Holds(|it| !is_fenced(it))),
+    (&[PreStop], nothing, Holds(Release::is_fenced)),
+    (&[PreUpgrade, PostUpgrade, Schedule], abandoned_fence, Holds(|it| !it.is_fenced())),
     (&[PostUpgrade, PostStop], given_consent, Holds(|it| it.mark(consent::MARK).is_some_and(|mark| mark == "used"))),
     // The guards.
     (&[PreUpgrade, WithoutSecret, PostUpgrade, PreStop, WhileStopped, Schedule], shards, Trace("ran protect_members")),
@@ -213,6 +215,12 @@ fn denied_pods(it: &Rc<Release>, new: &mut Revision) {
     new.rendering["pods"] = json!({"server": {}});
 }
 
+fn denied_restart(it: &Rc<Release>, _: &mut Revision) {
+    let mut objects = it.objects();
+    objects.denied.insert("Pod", "a policy denies it");
+    objects.live.pods[1].metadata.annotations = parse(json!({RESTART_ANNOTATION: "now"}));
+}
+
 fn denied_claims(it: &Rc<Release>, new: &mut Revision) {
     it.objects()
         .denied
@@ -224,11 +232,6 @@ fn denied_claims(it: &Rc<Release>, new: &mut Revision) {
 fn deleted_claim(it: &Rc<Release>, _: &mut Revision) {
     outdate(it);
     it.servers().get("g0-1").is_claim_deleted = true;
-}
-
-fn is_fenced(it: &Release) -> bool {
-    let members = it.servers().observe("g0").members;
-    members.iter().any(|member| member.fenced_until.is_some())
 }
 
 fn abandoned_fence(it: &Rc<Release>, _: &mut Revision) {

@@ -17,19 +17,10 @@ use midships_operations_guards::{Scope, Snapshot};
 use midships_operations_members::Group;
 use serde_json::{Value, json};
 
-use super::objects::{Objects, parse};
+use super::objects::{Objects, forbidden, parse};
 use super::servers::{self, declined};
 use super::world::Process;
 use crate::run::environment::Kubernetes;
-
-fn refusal(object: &str, message: &str) -> Error {
-    Error::Refused {
-        object: object.to_owned(),
-        code: 403,
-        message: message.to_owned(),
-        causes: Vec::new(),
-    }
-}
 
 fn is_selected(object: &Value, selector: &str) -> bool {
     let label = |key: &str| &object["metadata"]["labels"][key];
@@ -89,9 +80,7 @@ impl Kubernetes for Rc<Process> {
     fn apply<K: Namespaced>(&self, object: Value, mode: Apply) -> Result<K, Error> {
         let (kind, name) = (K::kind(&()), object["metadata"]["name"].as_str().unwrap());
         let mut objects = self.write::<K>("apply", name)?;
-        if let Some(message) = objects.denied.get(&*kind) {
-            return Err(refusal(name, message));
-        }
+        objects.admit(&kind)?;
         if mode != Apply::DryRun {
             objects.store(&kind, name, object.clone());
         }
@@ -122,7 +111,7 @@ impl Kubernetes for Rc<Process> {
     /// Runs `du`.
     fn exec(&self, pod: &str, _: &str, _: &[String]) -> Result<Output, Error> {
         if self.release.servers().get(pod).pod != servers::Pod::Running {
-            return Err(refusal(pod, "the container is not running"));
+            return Err(forbidden(pod, "the container is not running"));
         }
         Ok(Output {
             failure: None,

@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
+use midships_client_kubernetes::Error;
+use midships_engine::step::Problem;
 use midships_operations_guards::Snapshot;
+use midships_operations_guards::checks::admission::Successor;
 use midships_operations_guards::objects::{Object, REVISION};
 use midships_operations_guards::steps::{Command, RESIZE_REFUSED};
 use serde::de::DeserializeOwned;
@@ -19,6 +22,15 @@ pub const CLASS: &str = "/persistence/storage/className";
 
 pub fn parse<K: DeserializeOwned>(object: Value) -> K {
     serde_json::from_value(object).unwrap()
+}
+
+pub fn forbidden(object: &str, message: &str) -> Error {
+    Error::Refused {
+        object: object.to_owned(),
+        code: 403,
+        message: message.to_owned(),
+        causes: Vec::new(),
+    }
 }
 
 /// What the chart renders for the hook.
@@ -118,6 +130,21 @@ impl Objects {
 
     pub fn find(&self, kind: &str, name: &str) -> Option<&Value> {
         self.stored.get(&(kind.to_owned(), name.to_owned()))
+    }
+
+    /// The response of admission to a new object.
+    pub fn admit(&self, kind: &str) -> Result<(), Error> {
+        self.denied
+            .get(kind)
+            .map_or(Ok(()), |message| Err(forbidden(kind, message)))
+    }
+
+    /// The result of a dry run.
+    pub fn refusal<K: k8s_openapi::Resource>(
+        &self,
+        successor: Option<Successor<K>>,
+    ) -> Option<Problem> {
+        successor?.refusal(self.admit(K::KIND).err()?).unwrap()
     }
 
     /// Applies only the hook's ConfigMap.

@@ -152,6 +152,10 @@ pub struct Release {
     /// When the Secret for the servers starts to exist.
     pub secret_created: Cell<Moment>,
     pub is_offline: Cell<bool>,
+    /// A denial that the next step meets after it has fenced a master.
+    pub veto: RefCell<Option<Problem>>,
+    /// Whether the current member operation makes dry runs.
+    pub checks_admission: Cell<bool>,
     /// The method of the family that refuses.
     objection: Cell<&'static str>,
     /// The Jobs' logs, writes, operations and calls to the family.
@@ -204,6 +208,8 @@ impl Release {
             credentials: OnceCell::new(),
             secret_created: Cell::default(),
             is_offline: Cell::default(),
+            veto: RefCell::default(),
+            checks_admission: Cell::default(),
             objection: Cell::default(),
             trace: RefCell::default(),
             stages: RefCell::default(),
@@ -328,6 +334,15 @@ impl Release {
         let mut objects = self.objects.borrow_mut();
         objects.follow(&self.servers.borrow());
         objects
+    }
+
+    pub fn denies_anything(&self) -> bool {
+        !self.objects.borrow().denied.is_empty()
+    }
+
+    pub fn is_fenced(&self) -> bool {
+        let members = self.servers().observe("g0").members;
+        members.iter().any(|member| member.fenced_until.is_some())
     }
 
     pub fn apply(&self, revision: &Revision) {

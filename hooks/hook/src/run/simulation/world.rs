@@ -8,10 +8,11 @@ use std::sync::Arc;
 use midships_actions::ACTION_JOURNAL;
 use midships_engine::report::{Outcome, Report};
 use midships_engine::runner;
-use midships_engine::step::{Moment, Operation, Step, Unanswered};
+use midships_engine::step::{Moment, Operation, Problem, Step, Unanswered};
 use midships_engine::world::{
     CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, Stored, World,
 };
+use midships_operations_guards::checks::admission::Successor;
 use midships_operations_guards::{self as guards, Snapshot};
 use midships_operations_members as members;
 use midships_operations_rocketmq::Broker;
@@ -120,7 +121,17 @@ impl Vocabulary for Members {
     const SECTION: &'static str = ACTION_JOURNAL;
 
     fn ask(release: &Release, group: &String) -> Result<members::Group, Unanswered> {
-        Ok(release.servers().observe(group))
+        let mut group = release.servers().observe(group);
+        if release.checks_admission.get() && release.denies_anything() {
+            let objects = release.objects();
+            for member in group.members.iter_mut().filter(|it| !it.is_claim_deleted) {
+                let pod = objects.refusal(Successor::of_pod(&objects.live, &member.pod));
+                let claim = objects.refusal(Successor::of_claim(&objects.live, &member.pod));
+                let denial = pod.or(claim).map(|problem| problem.why);
+                member.eviction_refusal = member.eviction_refusal.take().or(denial);
+            }
+        }
+        Ok(group)
     }
 
     fn perform(release: &Release, command: &members::Command) -> Result<(), CommandFault> {
@@ -318,6 +329,11 @@ impl<V: Vocabulary> World for Stage<'_, V> {
             self.process.hold.set(Some(Hold::Held));
         }
         Ok(self.process.write_lease(lease, false))
+    }
+
+    fn veto(&mut self) -> Option<Problem> {
+        let release = &self.process.release;
+        release.veto.borrow_mut().take_if(|_| release.is_fenced())
     }
 
     fn keeps_lease(&self) -> bool {

@@ -12,6 +12,7 @@ use super::checks::unfinished;
 use crate::engine::execution::Execution;
 use crate::engine::members::{InSync, Members, Servers, unbroken_since, was_seen};
 use crate::engine::tenure::Hold;
+use crate::input::arguments::Phase;
 use crate::kubernetes::connection::block_on;
 use crate::output::failure::Failure;
 
@@ -90,6 +91,9 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         let claims = request.claims();
         Members {
             is_preview,
+            // Before the apply, the StatefulSets do not have the templates of the replacements yet.
+            checks_admission: self.execution.checks_admission
+                && self.execution.phase == Phase::After,
             cluster: self.run.file.desired.full_name.clone(),
             servers: self.servers.clone(),
             evicted: claims.iter().map(|(pod, _)| (*pod).clone()).collect(),

@@ -5,11 +5,13 @@ use std::time::Duration;
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{Event, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use midships_client_kubernetes::objects::RESTART_ANNOTATION;
 use midships_client_kubernetes::{Apply, Error};
 use midships_engine::step::Problem;
+use midships_operations_guards::checks::admission::{Successor, is_dry_run_unavailable};
 use midships_operations_guards::checks::replacement::evidence::{self, Evidence};
 use midships_operations_guards::checks::replacement::{
-    Replacement, complete, may_preempt, replacements,
+    Replacement, complete, may_preempt, replacements, within_limit_range,
 };
 use midships_operations_guards::objects::{Object, reference, spec};
 use midships_operations_guards::{Rollout, Snapshot};
@@ -55,6 +57,23 @@ pub fn check_replacements(
         return Err(problem.into());
     }
     checked
+}
+
+/// Refuses a requested restart before it begins, if one of its pods could not be created again. Each eviction checks its pod once more.
+pub fn check_restart(env: &impl Environment, it: &Installation) -> Result<(), Failure> {
+    let marked = it
+        .live
+        .pods
+        .iter()
+        .filter(|pod| it.checks_admission() && !pod.annotation(RESTART_ANNOTATION).is_empty());
+    for successor in marked.filter_map(|pod| Successor::of_server(&it.live, pod.name())) {
+        if let Err(error) = env.apply::<Pod>(json!(successor.object), Apply::DryRun)
+            && let Some(problem) = successor.refusal(error)?
+        {
+            return Err(problem.into());
+        }
+    }
+    Ok(())
 }
 
 /// Runs the probes, unless the values turn them off.
@@ -145,7 +164,9 @@ impl<E: Environment> Probe<'_, E> {
     fn create(&self, pod: &Pod, dry_run: bool) -> Result<Result<Box<Pod>, String>, Error> {
         let mut pod = json!(pod);
         pod["metadata"]["name"] = json!(self.name);
-        pod["metadata"]["ownerReferences"] = json!(self.owners);
+        if pod["metadata"]["ownerReferences"].is_null() {
+            pod["metadata"]["ownerReferences"] = json!(self.owners);
+        }
         let mode = if dry_run {
             Apply::DryRun
         } else {
@@ -164,12 +185,23 @@ impl<E: Environment> Probe<'_, E> {
         assess: impl Fn(&Pod, &[Event]) -> Option<Evidence>,
         patience: impl Fn(&str) -> u64,
     ) -> Result<Evidence, Error> {
-        let created = match self.create(pod, true)? {
+        let (mut pod, mut dry_run) = (pod.clone(), self.create(pod, true)?);
+        // The probe asks for as little as possible. A higher minimum can break a ratio, and the reverse.
+        for _ in 0..2 {
+            if let Some(raised) = dry_run
+                .as_ref()
+                .err()
+                .and_then(|why| within_limit_range(&pod, why))
+            {
+                (dry_run, pod) = (self.create(&raised, true)?, raised);
+            }
+        }
+        let created = match dry_run {
             Ok(admitted) if may_preempt(&admitted, self.live) => Err(
                 "a probe pod would have a higher priority than a server, and could preempt it"
                     .to_owned(),
             ),
-            Ok(_) => self.create(pod, false)?,
+            Ok(_) => self.create(&pod, false)?,
             rejected => rejected,
         };
         if let Err(message) = created {
@@ -214,13 +246,8 @@ impl<E: Environment> Probe<'_, E> {
         {
             return Ok(evidence);
         }
-        // A policy that also rejects the live template may only object to pods that a Job creates.
-        if let Some(current) = &new.current
-            && self
-                .create(&complete(current), true)?
-                .err()
-                .is_none_or(|control| control.contains("exceeded quota"))
-        {
+        // In a first install no server is at stake, and a policy may object only to the pods of a Job.
+        if new.current.is_some() && !is_dry_run_unavailable(&message) {
             return Ok(Evidence::no("FailedCreate", &message));
         }
         Ok(Evidence::Unknown(message))

@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
 use serde::Deserialize;
 
-pub use self::pods::{Replacement, complete};
-use crate::objects::{DIGEST, Object, is_ready, pod_of, spec, template};
+pub use self::pods::{Replacement, complete, within_limit_range};
+use crate::objects::{DIGEST, Object, controller, is_ready, pod_of, spec, template};
 use crate::rollout::Rollout;
 use crate::snapshot::{Snapshot, next_revision};
 
@@ -80,18 +80,20 @@ pub fn replacements<'a>(
             found.insert((workload.component, &spec(pod).node_name), (set, pod));
         }
     }
-    let found = found
-        .into_iter()
-        .map(|((component, _), (set, old))| Replacement {
+    let found = found.into_iter().map(|((component, _), (set, old))| {
+        let mut new = templates
+            .get(component)
+            .cloned()
+            .unwrap_or_else(|| template(set));
+        new.metadata.owner_references = Some(vec![controller(set)]);
+        Replacement {
             component: component.to_owned(),
-            template: templates
-                .get(component)
-                .cloned()
-                .unwrap_or_else(|| template(set)),
+            template: new,
             current: Some(template(set)),
             old: Some(old),
             removed: removed.clone(),
-        });
+        }
+    });
     Ok(found.collect())
 }
 

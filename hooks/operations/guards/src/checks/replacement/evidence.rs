@@ -2,9 +2,9 @@
 
 use k8s_openapi::api::core::v1::{Event, Pod};
 use midships_client_kubernetes::diagnosis::Finding;
-use midships_model::fields::quantity::thousandths;
 
-use super::pods::{Amounts, Replacement};
+use super::pods::Replacement;
+use crate::checks::quota;
 use crate::objects::{condition, is_scaling_up, spec};
 
 /// Whether the real pod would get past a stage.
@@ -45,29 +45,6 @@ fn is_rejected_for_everyone(message: &str) -> bool {
     .any(|phrase| message.contains(phrase))
 }
 
-/// Whether the quota in an `exceeded quota` message is still exceeded when the old pods are gone.
-fn exceeds_quota(message: &str, freed: impl Fn(&str) -> Amounts) -> bool {
-    let amount = |list: &str, resource: &str| {
-        let mut entries = message.split_once(list)?.1.split(' ').next()?.split(',');
-        thousandths(entries.find_map(|entry| entry.strip_prefix(resource)?.strip_prefix('='))?)
-    };
-    let exceeds = |resource: &str| {
-        let (side, name) = resource.split_once('.').unwrap_or(("requests", resource));
-        let needed = amount("requested: ", resource)? + amount("used: ", resource)?;
-        Some(needed > amount("limited: ", resource)? + freed(side).get(name).copied().unwrap_or(0))
-    };
-    [
-        "cpu",
-        "memory",
-        "requests.cpu",
-        "requests.memory",
-        "limits.cpu",
-        "limits.memory",
-    ]
-    .into_iter()
-    .any(|resource| exceeds(resource) == Some(true))
-}
-
 /// Interprets the rejection of a complete pod. `None` if it may come from a policy that only objects to pods that a Job creates.
 ///
 /// `is_early` says that the apply may still create objects, and `may_raise_quota` that it may also change a quota.
@@ -79,7 +56,12 @@ pub fn admission(
     may_raise_quota: bool,
 ) -> Option<Evidence> {
     let is_definite = if message.contains("exceeded quota") {
-        if !exceeds_quota(message, |side| new.freed(side)) {
+        // The hook Job has ended before the pods of a first install are created.
+        let mut freed = new.freed();
+        if new.current.is_none() {
+            freed.extend(quota::of_pods([&Pod::default()]));
+        }
+        if !quota::is_exceeded(message, &freed) {
             return Some(Evidence::Yes);
         }
         !(is_early && may_raise_quota && new.current.is_some())
@@ -172,9 +154,8 @@ mod tests {
     fn the_old_pod_does_not_count_against_the_quota() {
         let message = "exceeded quota: q, requested: limits.cpu=2,pods=1, used: limits.cpu=3500m,pods=4, limited: limits.cpu=4,pods=4";
         let freeing = |cpu| {
-            exceeds_quota(message, |side| {
-                [("cpu".to_owned(), if side == "limits" { cpu } else { 0 })].into()
-            })
+            let freed = [("limits.cpu".to_owned(), cpu), ("pods".to_owned(), 1000)];
+            quota::is_exceeded(message, &freed.into())
         };
         assert_eq!([freeing(1500), freeing(1499)], [false, true]);
     }

@@ -1,6 +1,6 @@
 //! Builds the probe pods. Their command does not exist, so no process ever runs in them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::{
     Affinity, Container, EnvVar, NodeAffinity, NodeSelector, NodeSelectorRequirement,
@@ -10,10 +10,8 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use midships_model::fields::quantity::thousandths;
 
+use crate::checks::quota::{self, Amounts, total};
 use crate::objects::{Object, spec};
-
-/// Thousandths of each resource.
-pub type Amounts = BTreeMap<String, u128>;
 
 /// The container runtime needs these limits to get as far as the missing command.
 const MINIMUM_LIMITS: [(&str, u128); 2] = [("cpu", 100), ("memory", 32_000 << 20)];
@@ -31,35 +29,6 @@ pub struct Replacement<'a> {
     pub(crate) old: Option<&'a Pod>,
     /// The pods that the same revision removes.
     pub(crate) removed: Vec<&'a Pod>,
-}
-
-/// The sum of the `requests` or `limits` of the long-running containers of some pods.
-fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> Amounts {
-    let mut sum = Amounts::new();
-    for pod in pods.into_iter().map(spec) {
-        let sidecars = pod
-            .init_containers
-            .iter()
-            .flatten()
-            .filter(|container| container.restart_policy.as_deref() == Some("Always"));
-        for resources in pod
-            .containers
-            .iter()
-            .chain(sidecars)
-            .filter_map(|container| container.resources.as_ref())
-        {
-            // A request defaults to its limit.
-            let given = resources
-                .limits
-                .iter()
-                .chain(resources.requests.iter().filter(|_| side == "requests"))
-                .flatten();
-            for (name, Quantity(amount)) in given.collect::<BTreeMap<_, _>>() {
-                *sum.entry(name.clone()).or_default() += thousandths(amount).unwrap_or(0);
-            }
-        }
-    }
-    sum
 }
 
 fn subtract(mut requests: Amounts, freed: &Amounts) -> Amounts {
@@ -112,6 +81,31 @@ fn resources(mut requests: Amounts) -> ResourceRequirements {
     }
 }
 
+/// A probe pod that meets the minimums and ratios of the `LimitRange` whose denial is `message`, if that changes it.
+#[must_use]
+pub fn within_limit_range(probe: &Pod, message: &str) -> Option<Pod> {
+    let mut pod = probe.clone();
+    let containers = pod.spec.iter_mut().flat_map(|spec| &mut spec.containers);
+    for own in containers.filter_map(|container| container.resources.as_mut()) {
+        let (requests, limits) = own.requests.as_mut().zip(own.limits.as_mut())?;
+        for (name, request) in requests {
+            let minimum = ["Container", "Pod"].into_iter().filter_map(|scope| {
+                let (_, rest) =
+                    message.split_once(&format!("minimum {name} usage per {scope} is "))?;
+                thousandths(rest.split([',', ' ']).next()?.trim_end_matches('.'))
+            });
+            let limit = limits.get_mut(name)?;
+            let (mut low, high) = (thousandths(&request.0)?, thousandths(&limit.0)?);
+            if message.contains(&format!("{name} max limit to request ratio")) {
+                low = high;
+            }
+            let low = minimum.fold(low, u128::max);
+            (request.0, limit.0) = (format!("{low}m"), format!("{}m", high.max(low)));
+        }
+    }
+    (pod != *probe).then_some(pod)
+}
+
 /// The pod that a StatefulSet creates from a template. Only for a dry run.
 #[must_use]
 pub fn complete(template: &Pod) -> Pod {
@@ -136,14 +130,15 @@ pub fn complete(template: &Pod) -> Pod {
 }
 
 impl Replacement<'_> {
-    /// The `requests` or `limits` that are released before the new pod is created.
-    pub(crate) fn freed(&self, side: &str) -> Amounts {
-        total(self.removed.iter().copied().chain(self.old), side)
+    /// The share of a quota that is released before the new pod is created.
+    pub(crate) fn freed(&self) -> Amounts {
+        quota::of_pods(self.removed.iter().copied().chain(self.old))
     }
 
     /// The requests beyond what is released.
     fn growth(&self) -> Amounts {
-        subtract(total([&self.template], "requests"), &self.freed("requests"))
+        let freed = total(self.removed.iter().copied().chain(self.old), "requests");
+        subtract(total([&self.template], "requests"), &freed)
     }
 
     /// Whether the current node may no longer be eligible.
@@ -413,5 +408,18 @@ mod tests {
             json!({"team": "shop", "sidecar.istio.io/inject": "false"})
         );
         assert_eq!(spec(&probe).priority_class_name, None);
+    }
+
+    #[test]
+    fn a_probe_is_raised_to_the_minimums_of_a_limit_range() {
+        let probe: Pod = crate::objects::parse(
+            serde_json::json!({"spec": {"containers": [{"name": "a", "resources": resources(Amounts::new())}]}}),
+        );
+        let message = "[minimum cpu usage per Container is 10m, but request is 0, minimum memory usage per Container is 64Mi, but request is 0]";
+        let raised = within_limit_range(&probe, message).unwrap();
+        let [requests, limits] = ["requests", "limits"].map(|side| total([&raised], side));
+        assert_eq!([requests["cpu"], limits["cpu"]], [10, 100]);
+        assert_eq!([requests["memory"], limits["memory"]], [64_000 << 20; 2]);
+        assert_eq!(within_limit_range(&probe, "exceeded quota"), None);
     }
 }

@@ -1,0 +1,64 @@
+//! Checks with a dry run that Kubernetes would admit what replaces a pod or a PVC.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use midships_client_kubernetes::client::Namespaced;
+use midships_client_kubernetes::objects::CLUSTER_LABEL;
+use midships_client_kubernetes::{Apply, Client, Error};
+use midships_engine::step::Problem;
+use midships_operations_guards::Snapshot;
+use midships_operations_guards::checks::admission::Successor;
+use midships_operations_guards::objects::Object;
+use serde::Serialize;
+use serde_json::json;
+
+/// One pod with its StatefulSet.
+async fn read(client: &Client, cluster: &str, pod: &str) -> Result<Snapshot, Error> {
+    let (selector, mut live) = (format!("{CLUSTER_LABEL}={cluster}"), Snapshot::default());
+    let own = |set: StatefulSet| pod.starts_with(set.name()).then_some(set);
+    live.sets = client.list_with(&selector, own).await?;
+    let selector = format!("{selector},statefulset.kubernetes.io/pod-name={pod}");
+    live.pods = client.list(&selector).await?;
+    Ok(live)
+}
+
+async fn dry_run<K: Namespaced + Serialize>(
+    client: &Client,
+    successor: Option<Successor<K>>,
+) -> Result<Option<Problem>, Error> {
+    let Some(successor) = successor else {
+        return Ok(None);
+    };
+    let object = json!(successor.object);
+    match client.resources::<K>().apply(object, Apply::DryRun).await {
+        Ok(_) => Ok(None),
+        Err(error) => successor.refusal(error),
+    }
+}
+
+/// Why a pod must not be evicted, if it serves and could not be created again.
+pub async fn check_eviction(
+    client: &Client,
+    cluster: &str,
+    pod: &str,
+) -> Result<Option<Problem>, Error> {
+    let live = read(client, cluster, pod).await?;
+    dry_run(client, Successor::of_server(&live, pod)).await
+}
+
+/// Why a pod's PVC must not be deleted, if either could not be created again.
+pub async fn check_rebuild(
+    client: &Client,
+    cluster: &str,
+    pod: &str,
+) -> Result<Option<Problem>, Error> {
+    let mut live = read(client, cluster, pod).await?;
+    let own = |claim: PersistentVolumeClaim| claim.name().ends_with(pod).then_some(claim);
+    live.claims = client
+        .list_with(&format!("{CLUSTER_LABEL}={cluster}"), own)
+        .await?;
+    match dry_run(client, Successor::of_pod(&live, pod)).await? {
+        None => dry_run(client, Successor::of_claim(&live, pod)).await,
+        refusal => Ok(refusal),
+    }
+}

@@ -1,0 +1,243 @@
+//! Builds the pod and the PVC that a StatefulSet would create in place of a member's, and interprets their dry run.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use midships_client_kubernetes::Error;
+use midships_client_kubernetes::nodes::data_claim;
+use midships_client_kubernetes::objects::CLUSTER_LABEL;
+use midships_engine::step::Problem;
+use midships_model::fields::quantity::thousandths;
+
+use super::quota::{self, Amounts};
+use super::replacement::complete;
+use crate::objects::{Object, controller, is_ready, template};
+use crate::snapshot::Snapshot;
+
+/// An object that will be created after another one is gone.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Successor<K> {
+    /// The object for a dry run. It has the name of the probe, to which the Job's Role is limited.
+    pub object: K,
+    /// The kind and the name of the one that it replaces.
+    subject: String,
+    /// The share of a quota that this one releases.
+    freed: Amounts,
+}
+
+fn owner<'a>(live: &'a Snapshot, pod: &str) -> Option<&'a StatefulSet> {
+    let (set, ordinal) = pod.rsplit_once('-')?;
+    let set = live.sets.iter().find(|it| it.name() == set)?;
+    let replicas = set.spec.as_ref()?.replicas.unwrap_or(1);
+    (ordinal.parse::<i32>().ok()? < replicas).then_some(set)
+}
+
+fn rename(metadata: &mut ObjectMeta, set: &StatefulSet) {
+    metadata.name = Some(format!("{}-probe", set.label(CLUSTER_LABEL)));
+}
+
+impl Successor<Pod> {
+    /// The successor of the pod `name`, unless no StatefulSet recreates it.
+    #[must_use]
+    pub fn of_pod(live: &Snapshot, name: &str) -> Option<Self> {
+        let set = owner(live, name)?;
+        let mut object = complete(&template(set));
+        rename(&mut object.metadata, set);
+        object.metadata.owner_references = Some(vec![controller(set)]);
+        Some(Self {
+            object,
+            subject: format!("pod {name}"),
+            freed: quota::of_pods(live.pods.iter().filter(|pod| pod.name() == name)),
+        })
+    }
+
+    /// The same, if that pod is ready. Replacing any other stops no server, and may be what repairs it.
+    #[must_use]
+    pub fn of_server(live: &Snapshot, name: &str) -> Option<Self> {
+        let is_serving = |pod: &Pod| pod.name() == name && is_ready(pod);
+        Self::of_pod(live, name).filter(|_| live.pods.iter().any(is_serving))
+    }
+}
+
+impl Successor<PersistentVolumeClaim> {
+    /// The successor of the PVC of the pod `name`, unless it has none.
+    #[must_use]
+    pub fn of_claim(live: &Snapshot, name: &str) -> Option<Self> {
+        let (set, old) = (owner(live, name)?, data_claim(name, &live.claims)?);
+        let templates = set.spec.as_ref()?.volume_claim_templates.as_ref()?;
+        let mut object = templates.first()?.clone();
+        object.status = None;
+        rename(&mut object.metadata, set);
+        // The controller adds these, and a policy may require them.
+        let selector = set.spec.as_ref()?.selector.match_labels.clone();
+        let labels = object.metadata.labels.get_or_insert_default();
+        labels.extend(selector.into_iter().flatten());
+        let spec = old.spec.as_ref()?;
+        let requests = spec.resources.as_ref().and_then(|it| it.requests.as_ref());
+        let size = requests.and_then(|it| thousandths(&it.get("storage")?.0));
+        let class = spec.storage_class_name.as_deref().unwrap_or_default();
+        Some(Self {
+            object,
+            subject: format!("PVC {}", old.name()),
+            freed: quota::of_claim(class, size.unwrap_or(0)),
+        })
+    }
+}
+
+/// Whether a dry run has failed because the Role of an older chart lacks the rule, or because a webhook has side effects.
+#[must_use]
+pub fn is_dry_run_unavailable(message: &str) -> bool {
+    [
+        "cannot patch resource",
+        "cannot create resource",
+        "does not support dry run",
+    ]
+    .iter()
+    .any(|phrase| message.contains(phrase))
+}
+
+impl<K> Successor<K> {
+    /// Why the old object must stay, given the `error` of the dry run. `None` if the new one would be admitted when the old one is
+    /// gone, or if this cluster allows no dry run.
+    ///
+    /// # Errors
+    /// When the API server has not decided, so that the dry run must be repeated.
+    pub fn refusal(&self, error: Error) -> Result<Option<Problem>, Error> {
+        let Error::Refused {
+            code: 400 | 403 | 422,
+            message,
+            ..
+        } = &error
+        else {
+            return Err(error);
+        };
+        let remedy = if is_dry_run_unavailable(message) {
+            return Ok(None);
+        } else if message.contains("exceeded quota") {
+            if !quota::is_exceeded(message, &self.freed) {
+                return Ok(None);
+            }
+            "raise the ResourceQuota, or request fewer resources"
+        } else if message.contains("pod updates may not change")
+            || message.contains("spec is immutable")
+        {
+            "delete that probe, which an interrupted check has left"
+        } else {
+            "change the values or the admission policy that denies it"
+        };
+        Ok(Some(Problem::new(
+            &self.subject,
+            format!("it was left in place, because its replacement would be denied: {message}"),
+            format!("{remedy}; to skip this check, set checkReplacements to false"),
+        )))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::objects::parse;
+
+    fn live(is_ready: &str) -> Snapshot {
+        let spec =
+            json!({"containers": [{"name": "server", "resources": {"limits": {"cpu": "1"}}}]});
+        let claim =
+            json!({"storageClassName": "old", "resources": {"requests": {"storage": "1Gi"}}});
+        Snapshot {
+            sets: vec![parse(json!({
+                "metadata": {"name": "r-server", "labels": {CLUSTER_LABEL: "r"}},
+                "spec": {"replicas": 1, "template": {"spec": spec}, "volumeClaimTemplates": [{"spec": claim}]}
+            }))],
+            pods: vec![parse(json!({
+                "metadata": {"name": "r-server-0"}, "spec": spec, "status": {"conditions": [{"type": "Ready", "status": is_ready}]}
+            }))],
+            claims: vec![parse(
+                json!({"metadata": {"name": "data-r-server-0"}, "spec": claim}),
+            )],
+            ..Snapshot::default()
+        }
+    }
+
+    fn verdict<K>(successor: &Successor<K>, code: u16, message: &str) -> &'static str {
+        let (object, message, causes) = (String::new(), message.to_owned(), Vec::new());
+        match successor.refusal(Error::Refused {
+            object,
+            code,
+            message,
+            causes,
+        }) {
+            Ok(None) => "allowed",
+            Ok(Some(_)) => "denied",
+            Err(_) => "undecided",
+        }
+    }
+
+    #[test]
+    fn only_a_ready_pod_that_its_stateful_set_recreates_is_checked() {
+        let successor = Successor::of_server(&live("True"), "r-server-0").unwrap();
+        assert_eq!(successor.object.name(), "r-probe");
+        assert!(Successor::of_server(&live("False"), "r-server-0").is_none());
+        assert!(Successor::of_pod(&live("True"), "r-server-1").is_none());
+    }
+
+    #[test]
+    fn every_denial_counts_but_a_full_quota_allows_a_pod_of_the_same_size() {
+        let successor = Successor::of_pod(&live("True"), "r-server-0").unwrap();
+        for (code, message, expected) in [
+            (
+                403,
+                "exceeded quota: q, requested: limits.cpu=1,pods=1, used: limits.cpu=4,pods=4, limited: limits.cpu=4,pods=4",
+                "allowed",
+            ),
+            (
+                403,
+                "exceeded quota: q, requested: limits.cpu=1100m, used: limits.cpu=4, limited: limits.cpu=4",
+                "denied",
+            ),
+            (
+                403,
+                "exceeded quota: q, requested: count/pods=1, used: count/pods=5, limited: count/pods=4",
+                "denied",
+            ),
+            (
+                403,
+                "maximum memory usage per Container is 200Mi, but limit is 256Mi",
+                "denied",
+            ),
+            (
+                400,
+                "admission webhook \"policy\" denied the request",
+                "denied",
+            ),
+            (
+                403,
+                "User \"r-after\" cannot patch resource \"pods\" in API group \"\"",
+                "allowed",
+            ),
+            (500, "failed calling webhook", "undecided"),
+        ] {
+            assert_eq!(verdict(&successor, code, message), expected, "{message}");
+        }
+    }
+
+    #[test]
+    fn a_claim_releases_only_the_quota_of_its_own_class() {
+        let successor = Successor::of_claim(&live("True"), "r-server-0").unwrap();
+        for (resource, expected) in [
+            ("requests.storage", "allowed"),
+            (
+                "old.storageclass.storage.k8s.io/requests.storage",
+                "allowed",
+            ),
+            ("new.storageclass.storage.k8s.io/requests.storage", "denied"),
+        ] {
+            let message = format!(
+                "exceeded quota: q, requested: {resource}=1Gi, used: {resource}=3Gi, limited: {resource}=3Gi"
+            );
+            assert_eq!(verdict(&successor, 403, &message), expected, "{resource}");
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! What pods and PVCs count against a `ResourceQuota`.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::core::v1::{Container, Pod};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use midships_model::fields::quantity::thousandths;
+
+use crate::objects::spec;
+
+/// Thousandths of each resource.
+pub type Amounts = BTreeMap<String, u128>;
+
+const ONE: u128 = 1000;
+
+fn add(sum: &mut Amounts, more: impl IntoIterator<Item = (String, u128)>) {
+    for (name, amount) in more {
+        *sum.entry(name).or_default() += amount;
+    }
+}
+
+fn parse<'a>(all: impl Iterator<Item = &'a BTreeMap<String, Quantity>>) -> Amounts {
+    let amounts = all.flatten();
+    amounts
+        .map(|(name, amount)| (name.clone(), thousandths(&amount.0).unwrap_or(0)))
+        .collect()
+}
+
+/// The `requests` or `limits` of some pods, as the scheduler and a quota count them.
+pub fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> Amounts {
+    // A request defaults to its limit.
+    let own = |container: &Container| {
+        parse(container.resources.iter().flat_map(|it| {
+            let requests = it.requests.iter().filter(|_| side == "requests");
+            it.limits.iter().chain(requests)
+        }))
+    };
+    let mut sum = Amounts::new();
+    for pod in pods.into_iter().map(spec) {
+        // An init container runs beside only the sidecars that precede it.
+        let (mut running, mut phases) = (Amounts::new(), Vec::new());
+        for container in pod.init_containers.iter().flatten() {
+            let mut phase = running.clone();
+            add(&mut phase, own(container));
+            if container.restart_policy.as_deref() == Some("Always") {
+                running = phase;
+            } else {
+                phases.push(phase);
+            }
+        }
+        add(&mut running, pod.containers.iter().flat_map(own));
+        for (name, amount) in phases.into_iter().flatten() {
+            let largest = running.entry(name).or_default();
+            *largest = amount.max(*largest);
+        }
+        add(&mut sum, running);
+    }
+    sum
+}
+
+/// The share of some pods, by the names that a quota uses.
+pub fn of_pods<'a>(pods: impl IntoIterator<Item = &'a Pod>) -> Amounts {
+    let mut share = Amounts::new();
+    for pod in pods {
+        add(
+            &mut share,
+            ["pods", "count/pods"].map(|name| (name.to_owned(), ONE)),
+        );
+        for (prefix, side) in [
+            ("", "requests"),
+            ("requests.", "requests"),
+            ("limits.", "limits"),
+        ] {
+            let amounts = total([pod], side)
+                .into_iter()
+                .chain(parse(spec(pod).overhead.iter()));
+            add(
+                &mut share,
+                amounts.map(|(name, amount)| (format!("{prefix}{name}"), amount)),
+            );
+        }
+    }
+    share
+}
+
+/// The share of a PVC whose size is in thousandths of a byte.
+pub fn of_claim(class: &str, size: u128) -> Amounts {
+    let mut share = Amounts::from([("count/persistentvolumeclaims".to_owned(), ONE)]);
+    for prefix in [
+        String::new(),
+        format!("{class}.storageclass.storage.k8s.io/"),
+    ] {
+        share.insert(format!("{prefix}persistentvolumeclaims"), ONE);
+        share.insert(format!("{prefix}requests.storage"), size);
+    }
+    share
+}
+
+/// Whether the quota in an `exceeded quota` message is still exceeded when `freed` is released. A message that cannot be read stands.
+pub fn is_exceeded(message: &str, freed: &Amounts) -> bool {
+    let list = |title: &str| -> Option<Amounts> {
+        let entries = message.split_once(title)?.1.split(' ').next()?;
+        let entries = entries.split_terminator(',').map(|entry| {
+            let (name, amount) = entry.split_once('=')?;
+            Some((name.to_owned(), thousandths(amount)?))
+        });
+        entries.collect()
+    };
+    let [Some(requested), Some(used), Some(limited)] =
+        ["requested: ", "used: ", "limited: "].map(list)
+    else {
+        return true;
+    };
+    requested.iter().any(|(name, amount)| {
+        let of = |amounts: &Amounts| amounts.get(name).copied().unwrap_or(0);
+        amount + of(&used) > of(&limited) + of(freed)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn an_init_container_counts_only_where_it_exceeds_the_others() {
+        let container = |cpu, memory| json!({"name": "", "resources": {"limits": {"cpu": cpu, "memory": memory}}});
+        let pod = json!({"spec": {"initContainers": [container("3", "1")], "containers": [container("1", "1"), container("1", "1")]}});
+        let share = of_pods([&crate::objects::parse(pod)]);
+        assert_eq!(
+            [share["limits.cpu"], share["memory"], share["pods"]],
+            [3000, 2000, 1000]
+        );
+    }
+}
