@@ -20,6 +20,7 @@ use crate::checks::{UPGRADE_STARTED, conflict, upgrade_in_progress};
 use crate::{deleted_files, restart};
 
 const FLAG: &str = "--action=";
+const RBAC: &str = "rbac.authorization.k8s.io";
 
 /// Something that a user can ask for.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq)]
@@ -125,7 +126,7 @@ async fn launch(
         (Action::Rebuild, Some(_)) => {
             arguments.extend(claim_arguments(&client, &targets).await?);
             arguments.push(format!("{FLAG}rebuild"));
-            rules = Some(rebuild_rules(&targets));
+            rules = Some(rebuild_rules(&place.full_name, &targets));
         }
         (Action::RecoverControllers, None) => {
             arguments.push(format!("{FLAG}recover-controllers"));
@@ -140,16 +141,21 @@ async fn launch(
                 .map(|started| format!("--failed-upgrade={started}")),
         );
     }
+    let Some((need, rules)) = rules else {
+        return Ok(create_job(&client, place, arguments).await?.name_any());
+    };
+    let explain = |refusal: Refusal| Refusal {
+        detail: format!("{need} and to create Roles and RoleBindings: {refusal}"),
+        ..refusal
+    };
+    // The Job starts before its Role exists, and could do the first steps without it.
+    let account = format!("{}-after", place.full_name);
+    let rules = lendable(&client, &account, rules).await.map_err(explain)?;
     let job = create_job(&client, place, arguments).await?;
-    if let Some((need, rules)) = rules
-        && let Err(refusal) =
-            lend(&client, &job, &format!("{}-after", place.full_name), rules).await
-    {
+    let metadata = json!({"name": job.name_any(), "ownerReferences": [job.owner_ref(&())]});
+    if let Err(refusal) = lend(&client, &metadata, &account, &rules).await {
         client.delete_job(&job.name_any()).await?;
-        return Err(Refusal {
-            detail: format!("{need} and to create Roles and RoleBindings: {refusal}"),
-            ..refusal
-        });
+        return Err(explain(refusal));
     }
     Ok(job.name_any())
 }
@@ -157,11 +163,12 @@ async fn launch(
 /// The start of a refusal, and the RBAC rules that an action's Job needs beyond those of the release.
 type Rules = (&'static str, Value);
 
-fn rebuild_rules(pods: &BTreeSet<String>) -> Rules {
+fn rebuild_rules(full_name: &str, pods: &BTreeSet<String>) -> Rules {
     let claims: Vec<_> = pods.iter().map(|pod| format!("data-{pod}")).collect();
     let rules = json!([
         {"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": claims, "verbs": ["delete", "patch"]},
-        {"apiGroups": [""], "resources": ["pods/eviction"], "resourceNames": pods, "verbs": ["create"]}
+        {"apiGroups": [""], "resources": ["pods/eviction"], "resourceNames": pods, "verbs": ["create"]},
+        {"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": [format!("{full_name}-probe")], "verbs": ["create", "patch"]}
     ]);
     ("a rebuild needs permission to delete the PVC", rules)
 }
@@ -292,32 +299,72 @@ fn find<'a>(pods: &'a [Pod], place: &Place, name: &str) -> Result<&'a Pod> {
         })
 }
 
-/// Gives the Job's account more rules for as long as the Job exists. Kubernetes allows only rules that the caller has.
-async fn lend(client: &Client, job: &Job, account: &str, rules: Value) -> Result<()> {
-    let (name, group) = (job.name_any(), "rbac.authorization.k8s.io");
-    let (version, metadata) = (
-        format!("{group}/v1"),
-        json!({"name": name, "ownerReferences": [job.owner_ref(&())]}),
-    );
-    let mut role =
-        json!({"apiVersion": version, "kind": "Role", "metadata": metadata, "rules": rules});
-    let objects = || client.resources::<Role>().cast::<Value>();
-    if objects().apply(role.clone(), Apply::Normal).await.is_err() {
-        // A rebuild needs `patch` only to expand a new PVC to the size of a grown one, and works without that.
-        if let Some(verbs) = role["rules"][0]["verbs"].as_array_mut() {
-            verbs.retain(|verb| verb != "patch");
-        }
-        objects().apply(role, Apply::Normal).await?;
+fn role(metadata: &Value, rules: &Value) -> Value {
+    json!({"apiVersion": format!("{RBAC}/v1"), "kind": "Role", "metadata": metadata, "rules": rules})
+}
+
+fn binding(metadata: &Value, account: &str, namespace: &str) -> Value {
+    json!({
+        "apiVersion": format!("{RBAC}/v1"), "kind": "RoleBinding", "metadata": metadata,
+        "roleRef": {"apiGroup": RBAC, "kind": "Role", "name": metadata["name"]},
+        "subjects": [{"kind": "ServiceAccount", "name": account, "namespace": namespace}]
+    })
+}
+
+/// The rules, followed by smaller sets with which a rebuild works too. It needs the third rule only for a dry run of the new PVC, and
+/// `patch` only to expand that to the size of a grown one.
+fn alternatives(rules: Value) -> Vec<Value> {
+    let mut without_dry_run = rules.clone();
+    if let Some(rules) = without_dry_run.as_array_mut() {
+        rules.truncate(2);
     }
-    let binding = json!({
-        "apiVersion": version, "kind": "RoleBinding", "metadata": metadata,
-        "roleRef": {"apiGroup": group, "kind": "Role", "name": name},
-        "subjects": [{"kind": "ServiceAccount", "name": account, "namespace": client.namespace()}]
-    });
-    client
-        .resources::<RoleBinding>()
-        .cast::<Value>()
-        .apply(binding, Apply::Normal)
+    let mut least = without_dry_run.clone();
+    if let Some(verbs) = least[0]["verbs"].as_array_mut() {
+        verbs.retain(|verb| verb != "patch");
+    }
+    let mut all = vec![rules, without_dry_run, least];
+    all.dedup();
+    all
+}
+
+/// Finds with dry runs the rules that the caller may lend. Kubernetes allows only those that the caller has.
+async fn lendable(client: &Client, account: &str, rules: Value) -> Result<Value> {
+    let metadata = json!({"name": format!("{account}-dry-run")});
+    let mut lendable = Ok(Value::Null);
+    for rules in alternatives(rules) {
+        let roles = client.resources::<Role>().cast::<Value>();
+        lendable = roles
+            .apply(role(&metadata, &rules), Apply::DryRun)
+            .await
+            .map(|_| rules);
+        if lendable.is_ok() {
+            break;
+        }
+    }
+    let (rules, bindings) = (lendable?, client.resources::<RoleBinding>().cast::<Value>());
+    match bindings
+        .apply(
+            binding(&metadata, account, client.namespace()),
+            Apply::DryRun,
+        )
+        .await
+    {
+        // With the permission, it fails only because its Role does not exist.
+        Err(error) if !error.to_string().contains("not found") => Err(error.into()),
+        _ => Ok(rules),
+    }
+}
+
+/// Gives the Job's account more rules for as long as the owner in `metadata` exists.
+async fn lend(client: &Client, metadata: &Value, account: &str, rules: &Value) -> Result<()> {
+    let roles = client.resources::<Role>().cast::<Value>();
+    roles.apply(role(metadata, rules), Apply::Normal).await?;
+    let bindings = client.resources::<RoleBinding>().cast::<Value>();
+    bindings
+        .apply(
+            binding(metadata, account, client.namespace()),
+            Apply::Normal,
+        )
         .await?;
     Ok(())
 }
