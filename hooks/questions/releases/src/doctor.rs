@@ -21,6 +21,7 @@ mod finding;
 mod fixtures;
 mod forecast;
 mod mounts;
+mod mutations;
 mod nodes;
 mod observation;
 mod rabbitmq;
@@ -170,6 +171,7 @@ pub(crate) fn diagnose<'a>(
 fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
     (found.namespace, found.release) = (seen.desired.namespace.clone(), seen.reference());
     let is_operating = rollout::examine(seen, found);
+    mutations::examine_jobs(seen, found);
     if seen.is_stopped {
         found.add(
             Kind::Stopped,
@@ -196,6 +198,7 @@ fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
     if !is_operating && !found.has(Kind::HelmPending) {
         drift::examine(seen, found);
         disks::examine_claims(seen, found);
+        mutations::examine_limits(seen, found);
     }
     secrets::examine(seen, found);
     upkeep::examine(seen, found);

@@ -110,6 +110,7 @@ kinds! {
     ComponentDown,       "component-down",       Critical, Outage,  "A component is down",                  "组件不可用";
     ConnectionsFull,     "connections-full",     Critical, Other,   "The connection limit is reached",      "连接数已达上限";
     ProbeFailed,         "probe-failed",         Critical, Outage,  "A test write failed",                  "测试写入失败";
+    JobNotEnding,        "job-not-ending",       Warning,  Other,   "A sidecar keeps a Job from ending",    "Sidecar 使 Job 无法结束";
     HelmPending,         "helm-pending",         Warning,  Other,   "The Helm release is pending",          "Helm Release 处于挂起状态";
     OperationFailed,     "operation-failed",     Warning,  Other,   "An operation failed",                  "操作失败";
     HelmFailed,          "helm-failed",          Warning,  Other,   "The last Helm revision failed",        "最近的 Helm 修订版本失败";
@@ -123,6 +124,7 @@ kinds! {
     ShovelStopped,       "shovel-stopped",       Warning,  Other,   "A shovel is not running",              "Shovel 未在运行";
     DiskFullSoon,        "disk-full-soon",       Warning,  Other,   "A disk will stop writes soon",         "磁盘即将导致写入停止";
     DiskFilling,         "disk-filling",         Warning,  Other,   "A disk is filling up",                 "磁盘即将写满";
+    MemoryLimitLowered,  "memory-limit-lowered", Warning,  Other,   "A memory limit is below the values",   "内存限制低于配置值";
     MemoryHigh,          "memory-high",          Warning,  Other,   "Memory use is high",                   "内存使用率高";
     ConnectionsHigh,     "connections-high",     Warning,  Other,   "Connections are near their limit",     "连接数接近上限";
     FlushBehind,         "flush-behind",         Warning,  Other,   "A broker flushes too slowly",          "Broker 刷盘过慢";

@@ -46,6 +46,7 @@ pub(super) fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) 
             json!({"metadata": {"name": format!("r-{chart}-operations")}, "data": {"epoch": "1", "reconciled": "new"}}),
         )],
         pods,
+        hook_pods: Vec::new(),
         sets: Some(objects),
         claims: Vec::new(),
         deployments: Vec::new(),

@@ -70,6 +70,8 @@ pub(super) struct Observation {
     pub maps: Vec<ConfigMap>,
     /// The pods, without those of Jobs and agents.
     pub pods: Vec<Pod>,
+    /// Those other pods.
+    pub hook_pods: Vec<Pod>,
     pub sets: Option<Vec<StatefulSet>>,
     pub claims: Vec<PersistentVolumeClaim>,
     pub deployments: Vec<Deployment>,
@@ -115,8 +117,10 @@ impl Observation {
             map("operations"),
             map("objects"),
         );
-        let (mut maps, mut pods) = (maps?, pods?);
-        pods.retain(|pod| component_of(&pod.metadata).as_deref() != Some("hook"));
+        let mut maps = maps?;
+        let (hook_pods, pods): (Vec<_>, Vec<_>) = pods?
+            .into_iter()
+            .partition(|pod| component_of(&pod.metadata).as_deref() == Some("hook"));
         if place.applied_map(&maps).and_then(input_of).is_err()
             && let Some(rendered) = applied_map_from_helm(api, place, &pods).await
         {
@@ -153,6 +157,7 @@ impl Observation {
             revision: applied.revision,
             maps,
             pods,
+            hook_pods,
             sets: found.known("StatefulSets", sets),
             claims: found.known("PVCs", claims).unwrap_or_default(),
             deployments: found.known("Deployments", deployments).unwrap_or_default(),
