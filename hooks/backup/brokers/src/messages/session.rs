@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{RESTORED, State, Writer};
+use midships_backup::continuous::recorder::{MAX_TEST_BYTES, RESTORED, State, Writer};
 use midships_backup::continuous::{Cursor, LogIndex, now};
 use midships_backup::waiting::{locked, poll};
 use midships_engine::step::Problem;
@@ -16,7 +16,6 @@ use super::format::{Coverage, Ends, SKEW, Sample};
 use super::survey::{Brokers, Member, Site, unavailable};
 use super::tables::{TOPICS, Tables, is_compacted};
 use super::tap::{Source, Tap};
-use super::target::MAX_TEST_BYTES;
 use super::watch::{Interval, Watch};
 use crate::block_on;
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use midships_backup::Result;
+use midships_backup::continuous::recorder::MAX_TEST_BYTES;
 use midships_client_rocketmq::commit_log::Record;
 use midships_client_rocketmq::system::is_temporary;
 
@@ -11,9 +12,6 @@ use super::format::Ends;
 use super::group::GroupPlan;
 use super::log_copy::Ledger;
 use super::survey::{Brokers, Member, unavailable};
-
-/// The longest commit log that is searched for a client's message. Each `helm test` adds less than a kilobyte.
-pub(super) const MAX_TEST_BYTES: u64 = 256 << 10;
 
 impl Brokers {
     /// The anchors of a broker's messages, unless a client has sent one.

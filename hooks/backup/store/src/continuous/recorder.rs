@@ -9,5 +9,5 @@ mod writer;
 
 pub use self::pacing::{Pacing, microseconds};
 pub use self::queue::{Queue, State};
-pub use self::reporter::{Handover, Host, RESTORED, Reporter, Settings, Status};
+pub use self::reporter::{Handover, Host, MAX_TEST_BYTES, RESTORED, Reporter, Settings, Status};
 pub use self::writer::{Trimming, Writer};

@@ -14,6 +14,8 @@ use crate::waiting::locked;
 
 /// The last words of the cause of a gap, if empty servers have received a restore.
 pub const RESTORED: &str = "was restored";
+/// The longest commit log of a broker that may have had no client. Each `helm test` adds less than a kilobyte.
+pub const MAX_TEST_BYTES: u64 = 256 << 10;
 const PARTS_IN_FLIGHT: usize = 2;
 const TICK_SECONDS: u32 = 3;
 
@@ -208,12 +210,15 @@ impl<'a> Reporter<'a> {
         });
     }
 
-    /// Takes the newest window and gap from what the store has. The gap of a restore into an empty release is no fault.
+    /// Takes the newest window and gap from what the store has. The gap of a restore into an unused release is no fault.
     pub fn timeline(&self, timeline: &Timeline) {
         let is_expected = |gap: &Gap| {
             let mut windows = timeline.windows();
             gap.cause.ends_with(RESTORED)
-                && windows.any(|(chain, (_, to))| to == gap.from && chain.head.keys == 0)
+                && windows.any(|(chain, (_, to))| {
+                    let mut logs = chain.head.cursors.iter();
+                    to == gap.from && logs.all(|log| log.offset <= MAX_TEST_BYTES)
+                })
         };
         self.update(|status| {
             let newest = timeline.windows().next_back().map(|(_, (_, to))| to);
