@@ -5,7 +5,8 @@
 //! announce what it has. It is one server at a time, replicas first: if others do not reach the first one at its new place, it goes back
 //! to the former one, and nobody has noticed. Servers before 7.0 read what they announce only when they start, so that what is to go stays.
 
-use midships_engine::step::{Limits, Operation, Phase, Planning, Problem, Unanswered};
+use midships_engine::step::{Operation, Phase, Planning, Problem, Unanswered};
+use midships_operations_workloads::operation;
 
 use crate::announcement::Announcement;
 use crate::desired::{Desired, Server, Shard};
@@ -145,22 +146,7 @@ fn planned(
 
 impl Operation for AnnounceAddresses {
     type Step = RedisStep;
-
-    fn name(&self) -> &'static str {
-        "announce_addresses"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        patient_limits(&self.desired)
-    }
+    operation!(self, "announce_addresses", patient_limits(&self.desired));
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         let mut wanted = vec![

@@ -5,7 +5,8 @@
 //! shard is left without any replica is what was asked for; its master stays. Further replicas join when Helm has made them: see
 //! `create_cluster`. Of a set that Sentinels watch, it is enough that the master stays: Sentinels forget servers by themselves.
 
-use midships_engine::step::{Limits, Operation, Phase, Planning, Verdict};
+use midships_engine::step::{Operation, Phase, Planning, Verdict};
+use midships_operations_workloads::operation;
 
 use crate::departure::{self, Departure};
 use crate::desired::{Desired, Server, Shard, Watch};
@@ -115,22 +116,7 @@ impl ChangeReplicas {
 
 impl Operation for ChangeReplicas {
     type Step = RedisStep;
-
-    fn name(&self) -> &'static str {
-        "change_replicas"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
-    }
+    operation!(self, "change_replicas");
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         if self.phase == Phase::After {

@@ -8,8 +8,9 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::Information;
-use midships_engine::step::{Limits, Operation, Phase, Planning, Problem, Unanswered};
+use midships_engine::step::{Operation, Phase, Planning, Problem, Unanswered};
 use midships_model::redis::version::Version;
+use midships_operations_workloads::operation;
 
 use crate::desired::{Desired, Server};
 use crate::formats::Line;
@@ -171,22 +172,7 @@ fn is_of(program: &Information, version: Version) -> bool {
 
 impl Operation for ConfigureServers {
     type Step = RedisStep;
-
-    fn name(&self) -> &'static str {
-        "configure_servers"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        patient_limits(&self.desired)
-    }
+    operation!(self, "configure_servers", patient_limits(&self.desired));
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         let view = View::new(seen);

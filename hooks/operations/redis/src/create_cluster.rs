@@ -6,7 +6,8 @@
 
 use midships_client_redis::{Request, Slots};
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
-use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
+use midships_engine::step::{Operation, Phase, Planning, Problem};
+use midships_operations_workloads::operation;
 
 use crate::desired::Desired;
 use crate::layout;
@@ -75,22 +76,7 @@ fn unowned(landscape: &Landscape<'_>) -> Vec<ShardSlots> {
 
 impl Operation for CreateCluster {
     type Step = RedisStep;
-
-    fn name(&self) -> &'static str {
-        "create_cluster"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        patient_limits(&self.desired)
-    }
+    operation!(self, "create_cluster", patient_limits(&self.desired));
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         if self.phase == Phase::Before {

@@ -1,13 +1,10 @@
-//! `grow_volumes`: volumes become larger while their pods go on, before Helm applies the new size.
-//!
-//! Kubernetes lets claims grow, but not the part of a StatefulSet that they are made from. So each claim is told the new size and has
-//! it before its StatefulSet is deleted with its pods left running; Helm makes it anew with the new size, and it takes the pods over.
-//! No pod restarts. Nothing is ever made smaller: a rollback keeps the volumes as they are.
+//! `grow_volumes`: expands the volumes of servers and Sentinels before Helm applies the new size. No pod restarts.
 
 use midships_client_kubernetes::StatefulSet;
-use midships_client_kubernetes::growth::{self, Resized};
-use midships_engine::step::{Limits, Operation, Phase, Planning};
-use midships_operations_workloads::volumes;
+use midships_client_kubernetes::growth::{GrownClaim, Resized};
+use midships_engine::step::{Operation, Phase, Planning};
+use midships_operations_workloads::operation;
+use midships_operations_workloads::volumes::{Planner, UNCHANGED, has_bound_claim};
 
 use crate::desired::Desired;
 use crate::query::Observation;
@@ -15,11 +12,6 @@ use crate::steps::RedisStep;
 use crate::survey::{absent, nothing};
 use crate::view::{View, ask_claims, ask_config_map, ask_stateful_sets, told};
 use crate::vocabulary::Query;
-
-/// The field that says how large the volumes of servers are.
-const SERVERS: &str = "persistence.storage.size";
-/// The same of Sentinels.
-const SENTINELS: &str = "sentinels.storage.size";
 
 /// The operation, for one release; in the phase *after* it only carries on a plan that is open.
 #[derive(Clone, Debug)]
@@ -34,46 +26,37 @@ impl GrowVolumes {
     pub fn new(desired: Desired, phase: Phase) -> Self {
         Self { desired, phase }
     }
+}
 
-    /// The StatefulSets that stay and were made with another size. Helm makes none anew that leaves: its pods would be left behind.
-    fn resized<'a>(&self, sets: &'a [StatefulSet]) -> Vec<Resized<'a>> {
-        let resized = sets.iter().filter_map(|set| {
-            let (after, field) = self.wanted(&set.name)?;
-            volumes::resized(set, after, field)
-        });
-        resized.collect()
+impl Planner for GrowVolumes {
+    type Step = RedisStep;
+
+    fn wanted(&self, set: &StatefulSet) -> Option<(u64, &'static str)> {
+        let mut shards = self.desired.shards.iter();
+        if shards.any(|shard| self.desired.stateful_set(shard.number) == set.name) {
+            return Some((self.desired.volume_mebibytes?, "persistence.storage.size"));
+        }
+        (self.desired.watch()?.stateful_set == set.name)
+            .then_some((self.desired.sentinel_mebibytes?, "sentinels.storage.size"))
     }
 
-    /// How many mebibytes the volumes of a StatefulSet shall have, if it stays, and the field that says so.
-    fn wanted(&self, stateful_set: &str) -> Option<(u64, &'static str)> {
-        let mut shards = self.desired.shards.iter();
-        if shards.any(|shard| self.desired.stateful_set(shard.number) == stateful_set) {
-            return Some((self.desired.volume_mebibytes?, SERVERS));
+    fn expand(&self, claims: Vec<GrownClaim>) -> RedisStep {
+        let cluster = self.desired.full_name.clone();
+        RedisStep::ClaimsGrown { cluster, claims }
+    }
+
+    fn orphan(&self, resized: &Resized<'_>) -> RedisStep {
+        RedisStep::RoomMade {
+            cluster: self.desired.full_name.clone(),
+            stateful_set: resized.set.name.clone(),
+            mebibytes: resized.after,
         }
-        let watch = self.desired.watch()?;
-        (watch.stateful_set == stateful_set)
-            .then_some((self.desired.sentinel_mebibytes?, SENTINELS))
     }
 }
 
 impl Operation for GrowVolumes {
     type Step = RedisStep;
-
-    fn name(&self) -> &'static str {
-        "grow_volumes"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
-    }
+    operation!(self, "grow_volumes");
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         if self.phase == Phase::After {
@@ -99,30 +82,19 @@ impl Operation for GrowVolumes {
             Ok(sets) => sets,
             Err(unanswered) => return absent(&told(&[unanswered])),
         };
-        let mut resized = self.resized(sets);
-        if resized.is_empty() {
-            return nothing("volume sizes are unchanged");
+        if self.resized(sets).is_empty() {
+            return nothing(UNCHANGED);
         }
         let claims = match view.claims(cluster) {
             Ok(claims) => claims,
             Err(unanswered) => return absent(&told(&[unanswered])),
         };
-        let stands = view.config_map(&self.desired.after_config_map());
-        let is_rollback = growth::allows_smaller_size(self.desired.revision, stands.ok().flatten());
-        resized.retain(|one| volumes::has_bound_claim(one.set, claims));
-        volumes::plan(
-            &resized,
+        let applied = view.config_map(&self.desired.after_config_map());
+        let bound = sets.iter().filter(|set| has_bound_claim(set, claims));
+        self.grow(
+            bound,
             claims,
-            is_rollback,
-            |claims| RedisStep::ClaimsGrown {
-                cluster: cluster.clone(),
-                claims,
-            },
-            |one| RedisStep::RoomMade {
-                cluster: cluster.clone(),
-                stateful_set: one.set.name.clone(),
-                mebibytes: one.after,
-            },
+            (self.desired.revision, applied.ok().flatten()),
         )
     }
 }

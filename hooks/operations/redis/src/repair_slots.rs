@@ -5,7 +5,8 @@
 //! a key with two copies that are not the same, none is replaced: a person is told of it.
 
 use midships_client_redis::Slots;
-use midships_engine::step::{Limits, Operation, Phase, Planning, Verdict};
+use midships_engine::step::{Operation, Phase, Planning, Verdict};
+use midships_operations_workloads::operation;
 
 use crate::departure::{self, Departure};
 use crate::desired::{Desired, Shard};
@@ -85,22 +86,7 @@ impl RepairSlots {
 
 impl Operation for RepairSlots {
     type Step = RedisStep;
-
-    fn name(&self) -> &'static str {
-        "repair_slots"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
-    }
+    operation!(self, "repair_slots");
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         let view = View::new(seen);

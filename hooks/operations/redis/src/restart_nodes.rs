@@ -4,7 +4,8 @@
 //! wait for the time that the two need to agree, and nothing that was acknowledged is lost. Who is a master is what the cluster says
 //! at each look.
 
-use midships_engine::step::{Limits, Operation, Phase, Planning, Unanswered};
+use midships_engine::step::{Operation, Phase, Planning, Unanswered};
+use midships_operations_workloads::operation;
 
 use crate::desired::Desired;
 use crate::query::Observation;
@@ -56,22 +57,7 @@ impl RestartNodes {
 
 impl Operation for RestartNodes {
     type Step = RedisStep;
-
-    fn name(&self) -> &'static str {
-        "restart_nodes"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        patient_limits(&self.desired)
-    }
+    operation!(self, "restart_nodes", patient_limits(&self.desired));
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         if self.phase == Phase::Before {

@@ -5,7 +5,8 @@
 //! stops. A single server is away for as long as its restart takes.
 
 use midships_client_kubernetes::{Pod, StatefulSet};
-use midships_engine::step::{Limits, Operation, Phase, Planning, Unanswered};
+use midships_engine::step::{Operation, Phase, Planning, Unanswered};
+use midships_operations_workloads::operation;
 
 use crate::desired::{Desired, Server};
 use crate::query::Observation;
@@ -129,22 +130,7 @@ fn turn(server: &Server, view: View<'_>) -> Turn {
 
 impl Operation for RestartServers {
     type Step = RedisStep;
-
-    fn name(&self) -> &'static str {
-        "restart_servers"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        patient_limits(&self.desired)
-    }
+    operation!(self, "restart_servers", patient_limits(&self.desired));
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         if self.phase == Phase::Before {

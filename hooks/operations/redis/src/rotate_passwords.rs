@@ -7,7 +7,8 @@
 //! bring a Secret into pods a minute and a half late. Servers and Sentinels do not wait for that; HAProxy has to.
 
 use midships_client_redis::Holder;
-use midships_engine::step::{Limits, Operation, Phase, Planning, Problem, Unanswered, Verdict};
+use midships_engine::step::{Operation, Phase, Planning, Problem, Unanswered, Verdict};
+use midships_operations_workloads::operation;
 
 use crate::desired::{Desired, Kind, Server, Shown};
 use crate::query::Observation;
@@ -131,22 +132,7 @@ impl RotatePasswords {
 
 impl Operation for RotatePasswords {
     type Step = RedisStep;
-
-    fn name(&self) -> &'static str {
-        "rotate_passwords"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
-    }
+    operation!(self, "rotate_passwords");
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         if !self.is_wanted() {

@@ -22,9 +22,10 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::{ElectedBroker, Request, TopicConfiguration};
-use midships_engine::step::{Limits, Operation, Planning, Problem, Seen, Unanswered};
+use midships_engine::step::{Operation, Planning, Problem, Seen, Unanswered};
 use midships_model::fields::StorageMode;
 use midships_model::rocketmq::{KeptVolumes, OrderedTopics};
+use midships_operations_workloads::operation;
 
 use crate::desired::{Broker, Desired, Phase};
 use crate::health::{self, Health};
@@ -414,22 +415,11 @@ fn state(master: &Broker, lost_volume: bool, view: View<'_>) -> Result<State, Un
 
 impl Operation for AddBrokers {
     type Step = RocketmqStep;
-
-    fn name(&self) -> &'static str {
-        "add_brokers"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
+    operation!(
+        self,
+        "add_brokers",
         survey::limits(&self.desired, self.phase)
-    }
+    );
 
     fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);

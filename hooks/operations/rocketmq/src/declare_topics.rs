@@ -4,8 +4,9 @@
 mod tests;
 
 use midships_client_rocketmq::{Request, TopicConfiguration, system};
-use midships_engine::step::{Limits, Operation, Planning, Problem, Seen, Unanswered};
+use midships_engine::step::{Operation, Planning, Problem, Seen, Unanswered};
 use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopics};
+use midships_operations_workloads::operation;
 
 use crate::desired::{Desired, Phase};
 use crate::scene::Scene;
@@ -173,22 +174,11 @@ fn topic_state(wanted: &TopicConfiguration, found: Option<&TopicConfiguration>) 
 
 impl Operation for DeclareTopics {
     type Step = RocketmqStep;
-
-    fn name(&self) -> &'static str {
-        "declare_topics"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
+    operation!(
+        self,
+        "declare_topics",
         survey::limits(&self.desired, self.phase)
-    }
+    );
 
     fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
         let mut queries = self.declaration.queries(false, View::new(seen));

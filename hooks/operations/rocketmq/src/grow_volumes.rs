@@ -1,15 +1,11 @@
-//! `grow_volumes`: volumes become larger while their pods go on, before Helm applies the new size.
-//!
-//! Kubernetes lets claims grow, but not the part of a StatefulSet that they are made from. So each claim is told the new
-//! size and has it before its StatefulSet is deleted with its pods left running; Helm makes it anew with the new size, and
-//! it takes the pods over. No pod restarts. Nothing is ever made smaller: a rollback keeps the volumes as they are.
+//! `grow_volumes`: expands the volumes of brokers, name servers and controllers before Helm applies the new size. No pod restarts.
 
 use midships_client_kubernetes::StatefulSet;
-use midships_client_kubernetes::growth::{Resized, allows_smaller_size};
-use midships_engine::step::{Limits, Operation, Planning, Seen};
-use midships_operations_workloads::volumes;
+use midships_client_kubernetes::growth::{GrownClaim, Resized};
+use midships_engine::step::{Operation, Planning, Seen};
+use midships_operations_workloads::operation;
+use midships_operations_workloads::volumes::{Planner, UNCHANGED};
 
-use crate::creation::DataPlace;
 use crate::desired::{Desired, Phase};
 use crate::health;
 use crate::recovery::stateful_sets::is_recreated;
@@ -22,53 +18,52 @@ use crate::vocabulary::{Answer, Query};
 #[derive(Clone, Debug)]
 pub struct GrowVolumes {
     desired: Desired,
+    phase: Phase,
 }
 
 impl GrowVolumes {
     /// Grows the volumes of a release.
     #[must_use]
     pub fn new(desired: Desired) -> Self {
-        Self { desired }
+        let phase = Phase::Before;
+        Self { desired, phase }
+    }
+}
+
+impl Planner for GrowVolumes {
+    type Step = RocketmqStep;
+
+    fn wanted(&self, set: &StatefulSet) -> Option<(u64, &'static str)> {
+        let (desired, fixed) = (&self.desired, &self.desired.fixed);
+        let (place, field) = if set.name == desired.name_server_set() {
+            (&fixed.name_server_data, "nameServers.storage.size")
+        } else if set.name == desired.controller_set() && desired.is_elected() {
+            (&fixed.controller_data, "controllers.storage.size")
+        } else if desired.has_broker_set(&set.name) {
+            (&fixed.broker_data, "brokers.storage.size")
+        } else {
+            return None;
+        };
+        Some((place.mebibytes?, field))
     }
 
-    fn resized<'a>(&self, sets: &'a [StatefulSet]) -> Vec<Resized<'a>> {
-        let fixed = &self.desired.fixed;
-        let name_server_set = self.desired.name_server_set();
-        let resized = sets.iter().filter_map(|set| {
-            let (place, field): (&DataPlace, _) = if set.name == name_server_set {
-                (&fixed.name_server_data, "nameServers.storage.size")
-            } else if set.name == self.desired.controller_set() && self.desired.is_elected() {
-                (&fixed.controller_data, "controllers.storage.size")
-            } else if self.desired.has_broker_set(&set.name) {
-                (&fixed.broker_data, "brokers.storage.size")
-            } else {
-                // Helm makes no StatefulSet anew that leaves: its pods would be left behind.
-                return None;
-            };
-            volumes::resized(set, place.mebibytes?, field)
-        });
-        resized.collect()
+    fn expand(&self, claims: Vec<GrownClaim>) -> RocketmqStep {
+        let cluster = self.desired.full_name.clone();
+        RocketmqStep::ClaimsGrown { cluster, claims }
+    }
+
+    fn orphan(&self, resized: &Resized<'_>) -> RocketmqStep {
+        RocketmqStep::RoomMade {
+            cluster: self.desired.full_name.clone(),
+            stateful_set: resized.set.name.clone(),
+            mebibytes: resized.after,
+        }
     }
 }
 
 impl Operation for GrowVolumes {
     type Step = RocketmqStep;
-
-    fn name(&self) -> &'static str {
-        "grow_volumes"
-    }
-
-    fn phase(&self) -> &'static str {
-        Phase::Before.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
-    }
+    operation!(self, "grow_volumes");
 
     fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
@@ -95,32 +90,22 @@ impl Operation for GrowVolumes {
         if sets.is_empty() {
             return survey::nothing_stands();
         }
-        let mut resized = self.resized(sets);
+        let mut kept: Vec<_> = sets.iter().collect();
         if let Ok(inventory) = view.inventory(cluster) {
-            resized.retain(|one| !is_recreated(&self.desired, inventory, one.set));
+            kept.retain(|set| !is_recreated(&self.desired, inventory, set));
         }
-        if resized.is_empty() {
-            return nothing("volume sizes are unchanged");
+        if self.resized(kept.clone()).is_empty() {
+            return nothing(UNCHANGED);
         }
         let claims = match view.claims(cluster) {
             Ok(claims) => claims,
             Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
         };
         let applied = view.config_map(&self.desired.after_config_map());
-        let rollback = allows_smaller_size(self.desired.revision, applied.ok().flatten());
-        volumes::plan(
-            &resized,
+        self.grow(
+            kept,
             claims,
-            rollback,
-            |claims| RocketmqStep::ClaimsGrown {
-                cluster: cluster.clone(),
-                claims,
-            },
-            |one| RocketmqStep::RoomMade {
-                cluster: cluster.clone(),
-                stateful_set: one.set.name.clone(),
-                mebibytes: one.after,
-            },
+            (self.desired.revision, applied.ok().flatten()),
         )
     }
 }

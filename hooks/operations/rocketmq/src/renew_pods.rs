@@ -6,7 +6,8 @@
 use std::collections::BTreeSet;
 
 use midships_client_kubernetes::DataVolume;
-use midships_engine::step::{Limits, Operation, Planning, Seen};
+use midships_engine::step::{Operation, Planning, Seen};
+use midships_operations_workloads::operation;
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{Desired, Phase};
@@ -66,22 +67,7 @@ impl RenewPods {
 
 impl Operation for RenewPods {
     type Step = RocketmqStep;
-
-    fn name(&self) -> &'static str {
-        "renew_pods"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
-    }
+    operation!(self, "renew_pods");
 
     fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);

@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_client_rocketmq::Request;
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
+use midships_engine::step::{Operation, Planning, Problem, Seen};
+use midships_operations_workloads::operation;
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{Broker, Desired, Phase};
@@ -266,22 +267,11 @@ impl RestartBrokers {
 
 impl Operation for RestartBrokers {
     type Step = RocketmqStep;
-
-    fn name(&self) -> &'static str {
-        "restart_brokers"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
+    operation!(
+        self,
+        "restart_brokers",
         survey::limits(&self.desired, self.phase)
-    }
+    );
 
     fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);

@@ -3,7 +3,8 @@
 //! The invariant that it keeps: while one is away, every other one lists every broker that it listed.
 
 use midships_client_kubernetes::{self as kubernetes, DataVolume};
-use midships_engine::step::{Limits, Operation, Planning, Problem, Seen, Unanswered};
+use midships_engine::step::{Operation, Planning, Problem, Seen, Unanswered};
+use midships_operations_workloads::operation;
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{Desired, Phase};
@@ -180,22 +181,7 @@ impl RestartNameServers {
 
 impl Operation for RestartNameServers {
     type Step = RocketmqStep;
-
-    fn name(&self) -> &'static str {
-        "restart_name_servers"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
-    }
+    operation!(self, "restart_name_servers");
 
     fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);

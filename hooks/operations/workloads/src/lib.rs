@@ -4,6 +4,7 @@
 
 pub mod discard;
 mod dispatch;
+mod operation;
 pub mod reset;
 pub mod restart;
 pub mod verdict;

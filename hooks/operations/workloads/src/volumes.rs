@@ -5,7 +5,7 @@
 
 use midships_client_kubernetes::growth::{self, ClaimGrowth, GrownClaim, Resized, Room};
 use midships_client_kubernetes::inventory::Change;
-use midships_client_kubernetes::{Claim, DataVolume, Pod, StatefulSet};
+use midships_client_kubernetes::{Claim, ConfigMap, DataVolume, Pod, StatefulSet};
 use midships_engine::step::{Memory, Planning, Progress, Verdict};
 use midships_model::fields::Bytes;
 
@@ -38,6 +38,51 @@ pub fn has_bound_claim(set: &StatefulSet, claims: &[Claim]) -> bool {
         .iter()
         .any(|claim| claim.name.starts_with(&prefix) && claim.capacity.is_some())
 }
+
+/// Plans the growth of every family's volumes. A family supplies the sizes and its stored steps.
+pub trait Planner {
+    /// The family's steps.
+    type Step;
+
+    /// The MiB that each volume of a StatefulSet should have, and the field that says so. `None` for one that the revision removes,
+    /// because Helm would not recreate it.
+    fn wanted(&self, set: &StatefulSet) -> Option<(u64, &'static str)>;
+
+    /// The step that expands PVCs.
+    fn expand(&self, claims: Vec<GrownClaim>) -> Self::Step;
+
+    /// The step that deletes a StatefulSet and keeps its pods.
+    fn orphan(&self, resized: &Resized<'_>) -> Self::Step;
+
+    /// The StatefulSets whose claim templates have another size.
+    fn resized<'a>(&self, sets: impl IntoIterator<Item = &'a StatefulSet>) -> Vec<Resized<'a>> {
+        let all = sets.into_iter().filter_map(|set| {
+            let (mebibytes, field) = self.wanted(set)?;
+            resized(set, mebibytes, field)
+        });
+        all.collect()
+    }
+
+    /// The plan for StatefulSets that no other operation resets. `applied` is the hook ConfigMap that `revision` replaces.
+    fn grow<'a>(
+        &self,
+        sets: impl IntoIterator<Item = &'a StatefulSet>,
+        claims: &[Claim],
+        (revision, applied): (Option<u64>, Option<&ConfigMap>),
+    ) -> Planning<Self::Step> {
+        let resized = self.resized(sets);
+        if resized.is_empty() {
+            let why = UNCHANGED.to_owned();
+            return Planning::Nothing { why };
+        }
+        let allows_smaller = growth::allows_smaller_size(revision, applied);
+        let (expand, orphan) = (|it| self.expand(it), |it: &Resized<'_>| self.orphan(it));
+        plan(&resized, claims, allows_smaller, expand, orphan)
+    }
+}
+
+/// Why no volume needs to grow.
+pub const UNCHANGED: &str = "volume sizes are unchanged";
 
 /// Plans one `expand` step for all bound PVCs and one `orphan` step per StatefulSet.
 /// With `allows_smaller`, as in a rollback, a smaller size changes only the claim template.

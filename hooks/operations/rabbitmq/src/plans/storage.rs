@@ -1,14 +1,16 @@
 //! Immutable fields, volume expansion and StatefulSet resets.
 
-use midships_client_kubernetes::{DataVolume, growth};
+use midships_client_kubernetes::growth::{GrownClaim, Resized};
+use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_engine::step::Planning;
 use midships_model::fields::{Storage, StorageMode};
 use midships_operations_workloads::reset::Reset;
-use midships_operations_workloads::volumes;
+use midships_operations_workloads::volumes::{self, Planner};
 use serde_json::json;
 
 use super::{Context, NOTHING, Plan};
 use crate::cluster::{Pending, refuse};
+use crate::steps::Goal;
 use crate::steps::storage::{ClaimsExpanded, PodsOrphaned, StatefulSetReset};
 
 pub(crate) fn check_immutable(context: &Context<'_>) -> Plan {
@@ -63,33 +65,33 @@ pub(crate) fn check_immutable(context: &Context<'_>) -> Plan {
     }
 }
 
-pub(crate) fn grow_volumes(
-    Context {
-        desired, cluster, ..
-    }: &Context<'_>,
-) -> Plan {
-    let claims = cluster.claims();
+impl Planner for Context<'_> {
+    type Step = Goal;
+
+    fn wanted(&self, _: &StatefulSet) -> Option<(u64, &'static str)> {
+        let size = &self.desired.values.persistence.storage.size;
+        Some((size.mebibytes()?, "persistence.storage.size"))
+    }
+
+    fn expand(&self, claims: Vec<GrownClaim>) -> Goal {
+        ClaimsExpanded { claims }.into()
+    }
+
+    fn orphan(&self, resized: &Resized<'_>) -> Goal {
+        let mebibytes = resized.after;
+        PodsOrphaned { mebibytes }.into()
+    }
+}
+
+pub(crate) fn grow_volumes(context: &Context<'_>) -> Plan {
+    let (cluster, claims) = (&context.cluster, context.cluster.claims());
     let set = cluster
         .set()
         .filter(|set| volumes::has_bound_claim(set, &claims));
-    let size = desired.values.persistence.storage.size.mebibytes();
-    let Some(resized) =
-        set.and_then(|set| volumes::resized(set, size?, "persistence.storage.size"))
-    else {
+    if context.resized(set).is_empty() {
         return NOTHING;
-    };
-    match volumes::plan(
-        &[resized],
-        &claims,
-        growth::allows_smaller_size(desired.revision, cluster.applied()?),
-        |claims| ClaimsExpanded { claims }.into(),
-        |resized| {
-            PodsOrphaned {
-                mebibytes: resized.after,
-            }
-            .into()
-        },
-    ) {
+    }
+    match context.grow(set, &claims, (context.desired.revision, cluster.applied()?)) {
         Planning::Steps(steps) => Ok(steps),
         Planning::Refused(problem) => Err(Pending::Refused(problem)),
         _ => NOTHING,
