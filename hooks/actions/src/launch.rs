@@ -118,6 +118,8 @@ async fn launch(
         (Action::Restart, _) => {
             restart::check(&client, place, &pods).await?;
             pods.retain(|pod| targets.is_empty() || targets.contains(&pod.name_any()));
+            let named = |pod: &str| targets.is_empty() || targets.contains(pod);
+            restart::check_admission(api, place, &named).await?;
             restart::request(&client, &release, &pods).await?;
             arguments = Vec::from_iter(takes_turns.then(|| format!("{FLAG}restart")));
         }
@@ -126,7 +128,9 @@ async fn launch(
         (Action::Rebuild, Some(_)) => {
             arguments.extend(claim_arguments(&client, &targets).await?);
             arguments.push(format!("{FLAG}rebuild"));
-            rules = Some(rebuild_rules(&place.full_name, &targets));
+            let probe = format!("{}-probe", place.full_name);
+            let probe = applied.rendering.checks_admission().then_some(probe);
+            rules = Some(rebuild_rules(&targets, probe));
         }
         (Action::RecoverControllers, None) => {
             arguments.push(format!("{FLAG}recover-controllers"));
@@ -163,13 +167,16 @@ async fn launch(
 /// The start of a refusal, and the RBAC rules that an action's Job needs beyond those of the release.
 type Rules = (&'static str, Value);
 
-fn rebuild_rules(full_name: &str, pods: &BTreeSet<String>) -> Rules {
+fn rebuild_rules(pods: &BTreeSet<String>, probe: Option<String>) -> Rules {
     let claims: Vec<_> = pods.iter().map(|pod| format!("data-{pod}")).collect();
-    let rules = json!([
-        {"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": claims, "verbs": ["delete", "patch"]},
-        {"apiGroups": [""], "resources": ["pods/eviction"], "resourceNames": pods, "verbs": ["create"]},
-        {"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": [format!("{full_name}-probe")], "verbs": ["create", "patch"]}
-    ]);
+    let needed = [
+        json!({"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": claims, "verbs": ["delete", "patch"]}),
+        json!({"apiGroups": [""], "resources": ["pods/eviction"], "resourceNames": pods, "verbs": ["create"]}),
+    ];
+    let dry_run = probe.map(|name| {
+        json!({"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": [name], "verbs": ["create", "patch"]})
+    });
+    let rules = needed.into_iter().chain(dry_run).collect();
     ("a rebuild needs permission to delete the PVC", rules)
 }
 
@@ -332,8 +339,8 @@ async fn lendable(client: &Client, account: &str, rules: Value) -> Result<Value>
     let metadata = json!({"name": format!("{account}-dry-run")});
     let mut lendable = Ok(Value::Null);
     for rules in alternatives(rules) {
-        let roles = client.resources::<Role>().cast::<Value>();
-        lendable = roles
+        let api = client.resources::<Role>().cast::<Value>();
+        lendable = api
             .apply(role(&metadata, &rules), Apply::DryRun)
             .await
             .map(|_| rules);
@@ -357,8 +364,8 @@ async fn lendable(client: &Client, account: &str, rules: Value) -> Result<Value>
 
 /// Gives the Job's account more rules for as long as the owner in `metadata` exists.
 async fn lend(client: &Client, metadata: &Value, account: &str, rules: &Value) -> Result<()> {
-    let roles = client.resources::<Role>().cast::<Value>();
-    roles.apply(role(metadata, rules), Apply::Normal).await?;
+    let api = client.resources::<Role>().cast::<Value>();
+    api.apply(role(metadata, rules), Apply::Normal).await?;
     let bindings = client.resources::<RoleBinding>().cast::<Value>();
     bindings
         .apply(

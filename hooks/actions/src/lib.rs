@@ -9,6 +9,7 @@ pub mod rabbitmq;
 pub mod redis;
 pub mod restart;
 pub mod rocketmq;
+pub mod successors;
 pub mod write;
 
 pub use launch::{Action, start, start_task};

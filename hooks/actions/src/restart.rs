@@ -2,20 +2,23 @@
 
 use std::collections::BTreeSet;
 
+use futures::future::BoxFuture;
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use midships_client_kubernetes::caller::Result;
-use midships_client_kubernetes::fields::component_of;
+use midships_client_kubernetes::caller::{DynApi, Result};
+use midships_client_kubernetes::fields::{component_of, has_condition};
 use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
 use midships_client_kubernetes::{Client, Place, Refusal, Store};
+use midships_engine::step::Problem;
 use midships_engine::world::StoreFault;
 use midships_model::desired::Desired;
 use midships_model::{rabbitmq, redis, redis_cluster, redis_sentinel, rocketmq};
 use serde_json::{Value, json};
 
 use crate::checks::{RESTARTS, conflict, doomed_pod, doomed_volume, open_plan};
+use crate::successors::check_eviction;
 
 /// The Job checks this too, but a refused restart must not leave pods marked. What cannot be read is therefore a refusal.
 pub(crate) async fn check(client: &Client, place: &Place, pods: &[Pod]) -> Result<()> {
@@ -42,6 +45,46 @@ pub(crate) async fn check(client: &Client, place: &Place, pods: &[Pod]) -> Resul
         }
     };
     open_plan(&journal, Some(RESTARTS)).map_or(Ok(()), |problem| Err(conflict(&problem)))
+}
+
+/// Refuses a restart before it begins, if one of the ready pods that are `named` could not be created again.
+///
+/// It passes if the caller may not read the release. The result is an error for a denial, and if the API server does not decide.
+pub fn check_admission<'a>(
+    api: &'a dyn DynApi,
+    place: &'a Place,
+    named: &'a (dyn Fn(&str) -> bool + Sync),
+) -> BoxFuture<'a, Result<()>> {
+    Box::pin(async move {
+        match denial(api, place, named).await {
+            Err(refusal) if matches!(refusal.status, 403 | 404) => Ok(()),
+            denial => denial?.map_or(Ok(()), |problem| Err(conflict(&problem))),
+        }
+    })
+}
+
+async fn denial(
+    api: &dyn DynApi,
+    place: &Place,
+    named: &(dyn Fn(&str) -> bool + Sync),
+) -> Result<Option<Problem>> {
+    let is_on = place.applied(api).await?.rendering.checks_admission();
+    let Some(client) = api.client(&place.namespace).filter(|_| is_on) else {
+        return Ok(None);
+    };
+    // The pods of one StatefulSet have the same successor.
+    let mut checked = BTreeSet::new();
+    for pod in place.objects::<Pod>(api).await? {
+        let name = pod.name_any();
+        if named(&name)
+            && has_condition(&pod, "Ready")
+            && checked.insert(name.rsplit_once('-').unwrap_or_default().0.to_owned())
+            && let Some(problem) = check_eviction(&client, &place.full_name, &name).await?
+        {
+            return Ok(Some(problem));
+        }
+    }
+    Ok(None)
 }
 
 /// Marks pods as outdated. The mark goes with the pod, so a Job that is retried restarts none twice.

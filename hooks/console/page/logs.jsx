@@ -34,7 +34,8 @@ export function Logs({ release, cluster, place }) {
   const word = useWords();
   // Servers first: pods of operations come and go.
   const pods = [...(release.pods ?? [])].sort((one, other) => (one.component === "hook") - (other.component === "hook"));
-  const there = pods.flatMap((pod) => pod.containers.map((container) => `${pod.name}/${container}`));
+  // Running containers start with the main one.
+  const there = pods.flatMap((pod) => [...new Set([...pod.runningContainers, ...pod.containers])].map((name) => `${pod.name}/${name}`));
   // The lists are read each time the menu opens. Listing files runs a command in the pod, so it waits for that.
   const [menu, setMenu] = useState({ opened: 0 });
   const [allSaved] = useList(`${place}/saved-logs`, "logs", menu.opened);

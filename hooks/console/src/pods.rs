@@ -7,9 +7,9 @@ use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use midships_actions::restart::rollout_patch;
+use midships_actions::restart::{check_admission, rollout_patch};
 use midships_client_kubernetes::caller::resources;
-use midships_questions_releases::api::{labelled, path};
+use midships_questions_releases::api::{Place, labelled, path};
 use midships_questions_releases::details::{CLUSTER, desired};
 use midships_questions_releases::families;
 use schemars::JsonSchema;
@@ -69,7 +69,8 @@ pub struct Going {
 /// Has a pod of a release go, after it has drained itself; another one takes its place.
 ///
 /// # Errors
-/// When it is no pod of a release, another one has taken its place, too many others are away, or the caller may not evict pods.
+/// When it is no pod of a release, another one has taken its place, too many others are away, its replacement would be denied, or the
+/// caller may not evict pods.
 pub async fn evict(
     State(shared): State<Shared>,
     caller: Caller,
@@ -79,11 +80,16 @@ pub async fn evict(
     let (name, api) = (whose.pod.as_str(), shared.cluster().asked_by(&caller));
     let object = format!("pod {name}");
     let found = whose.find(shared.cluster(), &caller).await?;
-    if labelled(&found.metadata, CLUSTER).is_none() {
+    let Some(full_name) = labelled(&found.metadata, CLUSTER) else {
         let detail =
             format!("{object} does not belong to a midships release; use kubectl to manage it");
         return Err(Problem::new(StatusCode::CONFLICT, detail));
-    }
+    };
+    let place = Place {
+        namespace: whose.namespace.to_string(),
+        full_name: full_name.to_owned(),
+    };
+    check_admission(&api, &place, &|pod| pod == name).await?;
     let pods = resources::<Pod>(&api, Some(whose.namespace.as_str()));
     pods.about(object)
         .evict(name, meant.uid.as_str(), false)
@@ -148,6 +154,11 @@ pub async fn restart(
                 .any(|name| is_named(metadata, name))
         });
     }
+    let is_meant = |pod: &str| {
+        let set = pod.rsplit_once('-').map(|(set, _)| set);
+        meant.iter().any(|(_, it)| it.name.as_deref() == set)
+    };
+    check_admission(&api, &place, &is_meant).await?;
     let now = Timestamp::now().to_string();
     for (kind, metadata) in meant {
         let mut change = rollout_patch(&now);

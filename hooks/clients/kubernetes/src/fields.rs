@@ -44,8 +44,8 @@ pub fn main_container(pod: &PodSpec) -> Option<&Container> {
         "hook",
         "proxy",
     ];
-    let named = |name| pod.containers.iter().find(|it| it.name == name);
-    names.into_iter().find_map(named).or(pod.containers.first())
+    let find = |name| pod.containers.iter().find(|it| it.name == name);
+    names.into_iter().find_map(find).or(pod.containers.first())
 }
 
 /// The main container of a pod, and the path at which it mounts the data volume.

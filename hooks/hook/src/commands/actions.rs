@@ -89,16 +89,9 @@ pub fn run(request: &Request) -> Exit {
                 return Ok(Failure::Refused(problem).conclude(Clock::start(), None));
             }
             match start(person, place, action, &pods, accepts_loss).await {
-                Ok(job) => {
-                    let exit = job_log::follow(&person.client, &job)
-                        .await
-                        .unwrap_or_else(|failure| failure.conclude(Clock::start(), None));
-                    // Its whole log has been printed, and it would count against a quota. If this fails, its TTL removes it.
-                    if matches!(exit, Exit::Done | Exit::Refused) {
-                        let _ = person.client.delete_job(&job).await;
-                    }
-                    Ok(exit)
-                }
+                Ok(job) => Ok(job_log::follow(&person.client, &job)
+                    .await
+                    .unwrap_or_else(|failure| failure.conclude(Clock::start(), None))),
                 Err(refusal) if refusal.status < 500 => {
                     log::complain(&format!("Refused: {refusal}"));
                     Ok(Exit::Refused)

@@ -32,6 +32,7 @@ fn preview(
         scope: Scope::Usual,
         skips_restarts: false,
         has_deleted_claim: false,
+        memory_limit: None,
         given_up: Some(&std::collections::BTreeSet::new()),
     })?;
     Ok(session.plan(

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use futures::future::LocalBoxFuture;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use midships_actions::successors;
 use midships_client_kubernetes::fields::{condition, has_condition, main_container};
 use midships_client_kubernetes::inventory::{self, CREATED_TOGETHER, Change};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
@@ -16,7 +17,6 @@ use midships_operations_guards::objects::Object;
 use midships_operations_members::{Command, Group, Member, Order};
 
 use super::adapter::{Adapter, Removal, evict};
-use super::successors;
 use crate::output::log::told;
 
 /// What a family provides for switchover and rebuild.
@@ -197,16 +197,17 @@ impl Adapter for Members {
             {
                 member.eviction_refusal = Some(format!("it cannot be evicted: {}", fault.why));
             }
-            // Once the PVC is being deleted, only the eviction can finish the rebuild.
+            // Once the PVC is being deleted, only the check of the eviction itself still applies.
             if self.checks_admission
                 && member.eviction_refusal.is_none()
                 && !member.is_claim_deleted
             {
                 let refusal = successors::check_rebuild(client, &self.cluster, &member.pod).await;
-                member.eviction_refusal = refusal
-                    .map_err(|error| error.unanswered())?
-                    .as_ref()
-                    .map(told);
+                // An error must not hide the group's state, from which a fenced master is reopened.
+                member.eviction_refusal = match refusal {
+                    Ok(denial) => denial.as_ref().map(told),
+                    Err(error) => Some(format!("its replacement cannot be checked: {error}")),
+                };
             }
         }
         Ok(group)

@@ -11,6 +11,5 @@ pub mod reporter;
 pub mod session;
 pub mod stall;
 pub mod succession;
-mod successors;
 pub mod tenure;
 pub mod world;

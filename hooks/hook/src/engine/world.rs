@@ -5,6 +5,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
+use midships_actions::successors;
 use midships_client_kubernetes::diagnosis::Finding;
 use midships_client_kubernetes::{Client, Store, TIMEOUT};
 use midships_engine::report::Report;
@@ -17,7 +18,6 @@ use super::adapter::{Adapter, Removal};
 use super::log_saver::LogSaver;
 use super::reporter::Reporter;
 use super::succession::Succession;
-use super::successors;
 use super::tenure::Tenure;
 use crate::input::signals::Signals;
 use crate::kubernetes::connection::{Runtime, identity, runtime};

@@ -147,6 +147,8 @@ pub struct Context<'a> {
     pub skips_restarts: bool,
     /// Whether a PVC is being deleted, so that its server may be kept from failovers on purpose.
     pub has_deleted_claim: bool,
+    /// Present if the servers' pods have less memory than the values say.
+    pub memory_limit: Option<midships_questions_releases::memory_limits::LoweredLimit>,
     /// If a `discard…` field also covers data that no scale-in removes: the pods that were down when it was turned on.
     pub given_up: Option<&'a std::collections::BTreeSet<String>>,
 }

@@ -22,7 +22,13 @@ pub async fn follow_to(client: &Client, job: &str, print: fn(&str)) -> Result<Ex
     let mut signals = Signals::listen(&Handle::current())?;
     log::complain(&format!("started Job {job}"));
     let kind = tokio::select! {
-        ended = relay(client, job, print) => return ended,
+        ended = relay(client, job, print) => {
+            if matches!(ended, Ok(Exit::Done | Exit::Refused)) {
+                // Its whole log has been printed, and it would count against a quota. If this fails, its TTL removes it.
+                let _ = client.delete_finished_command(job).await;
+            }
+            return ended;
+        }
         name = signals.next() => match name {
             INTERRUPT => SignalKind::interrupt(),
             _ => SignalKind::terminate(),

@@ -219,13 +219,6 @@ impl Installation {
         doomed_pod(&self.live.pods, &self.live.claims).map(doomed_volume)
     }
 
-    /// Whether a dry run precedes each eviction and each rebuild. With `checkReplacements: false`, the Role does not allow that.
-    pub fn checks_admission(&self) -> bool {
-        let rendering = &self.rollout.rendering;
-        rendering.has_guards
-            && rendering.manifest.values.get("checkReplacements") != Some(&json!(false))
-    }
-
     /// Whether any PVC is being deleted.
     pub fn has_deleted_claim(&self) -> bool {
         self.live.claims.iter().any(Object::is_terminating)

@@ -172,7 +172,8 @@ impl<'a, E: Environment> Run<'a, E> {
             cluster: installation.map(|it| it.rollout.desired.full_name.as_str()),
             succession: installation.and_then(|it| it.succession.as_ref()),
             is_scheduled: self.is_scheduled(),
-            checks_admission: installation.is_some_and(Installation::checks_admission),
+            checks_admission: installation
+                .is_some_and(|it| it.rollout.rendering.checks_admission()),
             lacks_store: installation.is_some_and(|it| it.lacks_store),
             is_first_install: installation.is_some_and(|it| it.was_just_created(self.env.time()))
                 && self.env.mark(degradation::RECONCILED).is_none(),

@@ -30,7 +30,6 @@ pub enum Stage {
     CheckNew,
     CheckRendering,
     CheckReplacements,
-    CheckRestart,
     CheckScaleIn,
     CheckStoppedChanges,
     CheckVolumeChange,
@@ -269,7 +268,7 @@ impl Situation {
             (.., Some(Action::Rebuild)) => REBUILD,
             (.., Some(Action::RecoverControllers)) => RECOVER_CONTROLLERS,
             (.., Some(Action::Restart)) => {
-                return [&[RequireNoPlan, CheckRestart], POST_UPGRADE].concat();
+                return [&[RequireNoPlan], POST_UPGRADE].concat();
             }
             (State::New, ..) => PRE_INSTALL,
             (State::Stopped, Phase::Before, _) => PRE_UPGRADE_STOPPED,

@@ -169,7 +169,7 @@ impl MemberOperation {
         if let Some(why) = &member.eviction_refusal {
             return Err(Hindrance::Passing(problem(
                 why,
-                "if its PodDisruptionBudget refuses, get the other pods ready first, or rebuild those that are down; `doctor` shows them",
+                "remove that cause; if its PodDisruptionBudget refuses, get the other pods ready first, or rebuild those that are down; `doctor` shows them",
             )));
         }
         let mut goals = Vec::new();

@@ -242,6 +242,17 @@ impl Desired {
         self
     }
 
+    /// Reduces `maxmemory` for pods whose limit is `real` instead of `declared`, with the same rounding as their start script.
+    pub fn reduce_memory(&mut self, real: u64, declared: u64) {
+        if let Some(setting) = self.settings.get_mut("maxmemory")
+            && let Ok(megabytes) = setting.trim_end_matches("mb").parse::<u64>()
+            && real < declared
+        {
+            // Zero would mean no bound.
+            *setting = format!("{}mb", (megabytes * real / declared).max(1));
+        }
+    }
+
     /// The same with the digest of what is asked for.
     fn digested(mut self, templates: &BTreeMap<String, String>) -> Self {
         let asked = format!(

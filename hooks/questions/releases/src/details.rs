@@ -11,6 +11,7 @@ use kube::api::ListParams;
 use midships_client_kubernetes::Resources;
 pub use midships_client_kubernetes::fields::component_of;
 pub(crate) use midships_client_kubernetes::fields::has_condition;
+use midships_client_kubernetes::fields::main_container;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 pub use midships_client_kubernetes::place::OF_HOOKS;
 use midships_client_kubernetes::place::{WITHOUT_OPERATIONS, input_of};
@@ -381,7 +382,7 @@ fn of_pod(pod: &Pod) -> PodDetails {
     }
 }
 
-/// The names of a pod's running containers, with init containers last.
+/// The names of a pod's running containers, with the main one first and init containers last.
 #[must_use]
 pub fn running_containers(pod: &Pod) -> Vec<String> {
     let is_running = |name: &String| {
@@ -397,9 +398,10 @@ pub fn running_containers(pod: &Pod) -> Vec<String> {
     pod.spec
         .iter()
         .flat_map(|spec| {
-            spec.containers
-                .iter()
-                .chain(spec.init_containers.iter().flatten())
+            let mut all: Vec<_> = spec.containers.iter().collect();
+            let main = main_container(spec).map(|it| &it.name);
+            all.sort_by_key(|it| Some(&it.name) != main);
+            all.into_iter().chain(spec.init_containers.iter().flatten())
         })
         .map(|container| container.name.clone())
         .filter(is_running)

@@ -12,6 +12,9 @@ use crate::api::{Place, Refusal, Result};
 /// Queries a release's servers.
 pub type Query = for<'a> fn(&'a Access) -> LocalBoxFuture<'a, Result<Report>>;
 
+/// Each component, its number of StatefulSets, and the number of pods in each.
+pub(crate) type Workloads = Vec<(&'static str, u64, u64)>;
+
 /// One entry of the family registry.
 #[derive(Debug)]
 #[non_exhaustive]
@@ -28,8 +31,8 @@ pub struct Family {
     pub(crate) entrance: fn(&Value) -> (&'static str, u16),
     /// Another release whose pods queries need too.
     pub(crate) neighbor: fn(&Desired<Value>) -> Option<Place>,
-    /// Given a chart and its values: each component, its number of StatefulSets, and the number of pods in each.
-    pub(crate) workloads: fn(&str, &Value) -> Vec<(&'static str, u64, u64)>,
+    /// The workloads of a chart with these values.
+    pub(crate) workloads: fn(&str, &Value) -> Workloads,
     /// The product and its version in the values.
     pub(crate) version: fn(&Value) -> String,
     /// Why that version should no longer be used, if there is a reason.

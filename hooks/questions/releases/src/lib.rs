@@ -22,6 +22,7 @@ mod health;
 pub mod inventory;
 pub mod logs;
 pub mod long_stop;
+pub mod memory_limits;
 pub mod operations;
 mod partial;
 mod places;

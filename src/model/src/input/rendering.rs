@@ -136,6 +136,12 @@ impl Rendering {
         self.values.stop.stopped
     }
 
+    /// Whether a dry run precedes each eviction and each rebuild. With `checkReplacements: false`, the Roles do not allow that.
+    #[must_use]
+    pub fn checks_admission(&self) -> bool {
+        self.has_guards && self.manifest.values.get("checkReplacements") != Some(&false.into())
+    }
+
     /// Whether self-healing performs pending restarts.
     #[must_use]
     pub fn heals_restarts(&self) -> bool {

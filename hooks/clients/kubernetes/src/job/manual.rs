@@ -82,6 +82,19 @@ impl Client {
         Ok(job.and_then(|job| job.metadata.name))
     }
 
+    /// Deletes the Job of a command that has ended, unless it is a backup or a drill, whose result its CronJob records.
+    ///
+    /// # Errors
+    /// When a request fails.
+    pub async fn delete_finished_command(&self, name: &str) -> Result<()> {
+        let job = self.get::<Job>(name).await?;
+        let owners = job.and_then(|job| job.metadata.owner_references);
+        if owners.is_some_and(|all| all.iter().all(|it| it.controller != Some(true))) {
+            self.delete_job(name).await?;
+        }
+        Ok(())
+    }
+
     async fn start_edited(
         &self,
         cron_job: &str,

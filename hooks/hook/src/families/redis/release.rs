@@ -113,7 +113,10 @@ impl Release for Desired {
     fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
         let credentials = credentials::read(context.access.credentials.as_deref())?;
         let encryption = tls::encryption(context.access.tls.as_deref())?;
-        let desired = self.showing(shown(credentials.as_ref()));
+        let mut desired = self.showing(shown(credentials.as_ref()));
+        if let Some(limit) = context.memory_limit {
+            desired.reduce_memory(limit.real, limit.declared);
+        }
         let (adapter, place) = (
             Redis::new(credentials, encryption).with_source(&desired),
             (desired.namespace.clone(), desired.full_name.clone()),

@@ -5,6 +5,7 @@ use std::path::Path;
 use futures::future::join_all;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
+use midships_actions::successors::check_eviction;
 use midships_client_kubernetes::Client;
 use midships_client_rocketmq::{self as rocketmq, CallError, Timeouts};
 use midships_client_tls::Validity;
@@ -57,6 +58,12 @@ pub async fn restart_stale(
     let patch = json!({"spec": {"template": {"metadata": {"annotations": {ANNOTATION: hash(&format!("{chain:?}"))}}}}});
     if are_stale(&desired.controllers).await {
         let name = desired.controller_set();
+        // Kubernetes restarts these pods by itself, so no eviction checks them.
+        if let Some(denial) =
+            check_eviction(client, &desired.full_name, &format!("{name}-0")).await?
+        {
+            return Err(denial.into());
+        }
         log::note(&format!(
             "restarting StatefulSet {name} to load the renewed certificate"
         ));

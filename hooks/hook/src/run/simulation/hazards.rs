@@ -8,7 +8,6 @@ use std::rc::Rc;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use midships_client_kubernetes::degradation::RECONCILED;
 use midships_client_kubernetes::growth::REPLACE_ANNOTATION;
-use midships_client_kubernetes::objects::RESTART_ANNOTATION;
 use midships_engine::journal::hash;
 use midships_engine::step::Moment;
 use midships_operations_members::{Command, Order};
@@ -98,7 +97,6 @@ const HAZARDS: &[Hazard] = &[
     (&[ActionWhileStopped], nothing, Refusal("the release is stopped")),
     // Servers that would not return, or would return without their data.
     (&[Install, PreUpgrade, PostUpgrade], denied_pods, Refusal("cannot be admitted")),
-    (&[Restart], denied_restart, Refusal("its replacement would be denied")),
     (&[PreUpgrade], denied_claims, Refusal("a PVC of it was denied")),
     (&[PreUpgrade, PreStop], deleted_claim, Refusal("its PVC is being deleted")),
     (&[PostUpgrade], deleted_claim, Failure("its PVC is being deleted")),
@@ -213,12 +211,6 @@ fn denied_pods(it: &Rc<Release>, new: &mut Revision) {
     let message = "maximum memory usage per Container is 200Mi, but limit is 256Mi";
     it.objects().denied.insert("Pod", message);
     new.rendering["pods"] = json!({"server": {}});
-}
-
-fn denied_restart(it: &Rc<Release>, _: &mut Revision) {
-    let mut objects = it.objects();
-    objects.denied.insert("Pod", "a policy denies it");
-    objects.live.pods[1].metadata.annotations = parse(json!({RESTART_ANNOTATION: "now"}));
 }
 
 fn denied_claims(it: &Rc<Release>, new: &mut Revision) {
@@ -419,7 +411,7 @@ fn every_trigger_handles_its_hazards() {
     for (index, hazard) in HAZARDS.iter().enumerate() {
         for &start in hazard.0 {
             cases.run(&format!("hazard {index} in {start:?}"), || {
-                meet(start, hazard, None).0.unwrap()
+                meet(start, hazard, None).0.unwrap();
             });
         }
     }

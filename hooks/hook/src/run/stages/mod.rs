@@ -87,7 +87,6 @@ fn perform(
         Stage::CheckNew => release.check_new(access)?,
         Stage::CheckRendering => checks::rendering(env, installation)?,
         Stage::CheckReplacements => probe::check_replacements(run, installation)?,
-        Stage::CheckRestart => probe::check_restart(env, installation)?,
         Stage::CheckScaleIn => release.check_scale_in(access)?,
         Stage::CheckStoppedChanges => stop::check(installation)?,
         Stage::CheckVolumeChange => volume_change::check(run, installation)?,

@@ -1,7 +1,11 @@
 //! Selects and runs the family's own operations.
 
+use std::collections::BTreeSet;
+
 use midships_client_kubernetes::degradation;
 use midships_operations_guards::objects::Object;
+use midships_operations_guards::{Rollout, Snapshot, assume_relabeled};
+use midships_questions_releases::memory_limits::LoweredLimit;
 
 use crate::engine::session::Session;
 use crate::families::registration::{Context, Scope};
@@ -11,11 +15,38 @@ use crate::run::environment::Environment;
 use crate::run::installation::Installation;
 use crate::run::job::Run;
 
+/// The servers' memory limit, if it is below that of the values. Pods that wait for a restart say nothing about it.
+fn lowered_limit(rollout: &Rollout, live: &Snapshot) -> Option<LoweredLimit> {
+    let outdated: BTreeSet<_> = live.outdated().map(|(_, pod, _)| pod.uid()).collect();
+    let current = || live.pods.iter().filter(|pod| !outdated.contains(pod.uid()));
+    let limit = LoweredLimit::lowest(&rollout.desired.values, current())?;
+    // Before the apply, the pods have the previous limit. If that changes, nothing shows yet what the new pods will get.
+    let is_unchanged = rollout.applied.as_ref().is_none_or(|applied| {
+        let old = applied.desired.as_ref();
+        old.and_then(|old| LoweredLimit::lowest(&old.values, current())) == Some(limit)
+    });
+    is_unchanged.then_some(limit)
+}
+
+fn limit_at_start(run: &Run<'_, impl Environment>) -> Option<LoweredLimit> {
+    let it = run.installation.as_ref()?;
+    lowered_limit(&it.rollout, &it.live)
+}
+
 /// Connects to the servers, for the operations of a phase.
 pub fn connect(
     run: &Run<'_, impl Environment>,
     phase: Phase,
     scope: Scope,
+) -> Result<Box<dyn Session>, Failure> {
+    connect_within(run, phase, scope, limit_at_start(run))
+}
+
+fn connect_within(
+    run: &Run<'_, impl Environment>,
+    phase: Phase,
+    scope: Scope,
+    memory_limit: Option<LoweredLimit>,
 ) -> Result<Box<dyn Session>, Failure> {
     run.env.release(&run.file)?.connect(&Context {
         clock: run.env.execution(phase).clock,
@@ -27,13 +58,31 @@ pub fn connect(
         skips_restarts: phase == Phase::After
             && run.when(|it| it.doomed_volume().is_some()).is_some(),
         has_deleted_claim: run.when(Installation::has_deleted_claim).is_some(),
+        memory_limit,
         given_up: run.consent.given_up.as_ref(),
     })
 }
 
 /// Runs the operations of the run's phase.
 pub fn operate(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
-    connect(run, run.phase, scope(run))?.run(&run.execution())
+    connect(run, run.phase, scope(run))?.run(&run.execution())?;
+    let Some(Installation { rollout, .. }) =
+        run.when(|it| run.phase == Phase::After && it.rollout.rendering.has_guards)
+    else {
+        return Ok(());
+    };
+    // Only a pod that has been admitted shows its limit, so the pods that have started meanwhile may need other settings.
+    let live = assume_relabeled(rollout, run.env.snapshot(&rollout.scope())?);
+    let limit = lowered_limit(rollout, &live);
+    if let Some(LoweredLimit { real, declared, .. }) = limit {
+        run.warn(&[format!(
+            "a server's memory limit is {real}Mi instead of {declared}Mi, so its memory settings are reduced in proportion"
+        )]);
+    }
+    if limit != limit_at_start(run) {
+        connect_within(run, run.phase, scope(run), limit)?.run(&run.execution())?;
+    }
+    Ok(())
 }
 
 fn scope(run: &Run<'_, impl Environment>) -> Scope {

@@ -5,10 +5,9 @@ use std::time::Duration;
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{Event, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use midships_client_kubernetes::objects::RESTART_ANNOTATION;
 use midships_client_kubernetes::{Apply, Error};
 use midships_engine::step::Problem;
-use midships_operations_guards::checks::admission::{Successor, is_dry_run_unavailable};
+use midships_operations_guards::checks::admission::is_dry_run_unavailable;
 use midships_operations_guards::checks::replacement::evidence::{self, Evidence};
 use midships_operations_guards::checks::replacement::{
     Replacement, complete, may_preempt, replacements, within_limit_range,
@@ -57,23 +56,6 @@ pub fn check_replacements(
         return Err(problem.into());
     }
     checked
-}
-
-/// Refuses a requested restart before it begins, if one of its pods could not be created again. Each eviction checks its pod once more.
-pub fn check_restart(env: &impl Environment, it: &Installation) -> Result<(), Failure> {
-    let marked = it
-        .live
-        .pods
-        .iter()
-        .filter(|pod| it.checks_admission() && !pod.annotation(RESTART_ANNOTATION).is_empty());
-    for successor in marked.filter_map(|pod| Successor::of_server(&it.live, pod.name())) {
-        if let Err(error) = env.apply::<Pod>(json!(successor.object), Apply::DryRun)
-            && let Some(problem) = successor.refusal(error)?
-        {
-            return Err(problem.into());
-        }
-    }
-    Ok(())
 }
 
 /// Runs the probes, unless the values turn them off.

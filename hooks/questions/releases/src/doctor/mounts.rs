@@ -2,6 +2,7 @@
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use midships_client_kubernetes::fields::main_container;
 use serde_json::{Value, json};
 
 use crate::access::{items, text};
@@ -20,7 +21,7 @@ pub(super) struct Mount {
 /// The required keys in a pod's volumes and variables.
 pub(super) fn of(pod: &Pod) -> Vec<Mount> {
     let (spec, mut mounts) = (json!(pod.spec), Vec::new());
-    let main = &spec["containers"][0];
+    let main = &json!(pod.spec.as_ref().and_then(main_container));
     let mut add = |source: &Value, key: &str, file| {
         if source["optional"] != true {
             mounts.push(Mount {

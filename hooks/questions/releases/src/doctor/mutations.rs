@@ -2,13 +2,11 @@
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use midships_client_kubernetes::fields::main_container;
-use midships_model::fields::quantity::thousandths;
 
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
-use crate::details::component_of;
+use crate::memory_limits::LoweredLimit;
 
 /// How long the other containers of a Job's pod may need to end after the hook.
 const GRACE_SECONDS: i64 = 15;
@@ -52,30 +50,21 @@ pub(super) fn examine_jobs(seen: &Observation, found: &mut Diagnosis) {
     }
 }
 
-/// The field with a pod's memory limit, its value, and the lower limit that the pod has.
-fn lowered<'a>(seen: &'a Observation, pod: &'a Pod) -> Option<(String, &'a str, &'a str)> {
-    let section = match component_of(&pod.metadata)?.as_str() {
-        "server" => "server",
-        "sentinel" | "broker" | "name-server" | "controller" => seen.section(&pod.name_any()),
-        _ => return None,
-    };
-    let wanted = seen.text(&format!("/{section}/resources/limits/memory"));
-    let resources = main_container(pod.spec.as_ref()?)?.resources.as_ref()?;
-    let real = resources.limits.as_ref()?.get("memory")?.0.as_str();
-    (thousandths(real)? < thousandths(wanted)?)
-        .then(|| (format!("{section}.resources.limits.memory"), wanted, real))
-}
-
-/// A server's `maxmemory`, heap or watermark is chosen for the limit in the values, so a lower one gets it killed.
+/// A server has less room for data than the values promise, and is killed if it started before its settings were reduced.
 pub(super) fn examine_limits(seen: &Observation, found: &mut Diagnosis) {
-    for pod in &seen.pods {
-        let name = pod.name_any();
-        if let Some((field, wanted, real)) = lowered(seen, pod).filter(|_| seen.is_current(&name)) {
-            let advice = "An admission webhook has probably lowered it. Set the real limit, or raise the request if the webhook copies that.";
+    for pod in seen.current_pods() {
+        if let Some(limit) = LoweredLimit::of(&seen.desired.values, pod) {
+            let (name, real) = (pod.name_any(), format!("{}Mi", limit.real));
+            let advice = "An admission webhook has probably lowered it, so a server reduces its memory settings when it starts. \
+                Set the real limit, or raise the request if the webhook copies that.";
+            let field = format!("{}.resources.limits.memory", limit.section);
             found.add(
                 Kind::MemoryLimitLowered,
-                format!("pod {name} has a memory limit of {real}, but its memory settings are for {wanted}"),
-                seen.set_value(advice, &field, real),
+                format!(
+                    "pod {name} has a memory limit of {real} instead of {}Mi",
+                    limit.declared
+                ),
+                seen.set_value(advice, &field, &real),
             );
         }
     }

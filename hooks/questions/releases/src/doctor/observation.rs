@@ -297,6 +297,12 @@ impl Observation {
             })
     }
 
+    /// The pods for which [`Self::is_current`] holds.
+    pub fn current_pods(&self) -> impl Iterator<Item = &Pod> {
+        let pods = self.pods.iter();
+        pods.filter(|pod| self.is_current(&pod.name_any()))
+    }
+
     /// The top-level section of the values that has a pod's `storage`.
     pub fn section(&self, name: &str) -> &'static str {
         let pod = self.pods.iter().find(|pod| pod.name_any() == name);

@@ -1,9 +1,10 @@
 //! Findings about RabbitMQ definitions and limits that differ from the values.
 
+use kube::ResourceExt;
 use midships_client_rabbitmq::definitions::{Definitions, Id};
 use midships_client_rabbitmq::passwords;
 use midships_model::monitoring::rabbitmq::Thresholds;
-use midships_model::rabbitmq::Values;
+use midships_model::rabbitmq::{Values, small_node};
 use midships_operations_rabbitmq::topology::{self, MATCHES_SECRET};
 use serde_json::Value;
 
@@ -14,6 +15,7 @@ use super::observation::Observation;
 use super::rabbitmq::{pod_of, ready_nodes};
 use crate::access::{Access, items, text};
 use crate::api::{Refusal, Result};
+use crate::memory_limits::LoweredLimit;
 
 /// Limits that a running node takes: the key in `rabbitmq.conf`, the node's field, and the command.
 const LIMITS: [(&str, &str, &str); 2] = [
@@ -235,10 +237,21 @@ fn limits(seen: &Observation, node: &Value, found: &mut Diagnosis) {
         pod_of(text(node, "/name")),
         seen.settings("server", "rabbitmq.conf"),
     );
+    let own = seen.pods.iter().filter(|it| it.name_any() == pod);
+    let lowered = LoweredLimit::lowest(&seen.desired.values, own);
     for (key, field, command) in LIMITS {
         let wanted = settings
             .get(&*format!("{key}.absolute"))
-            .and_then(|bytes| bytes.parse::<u64>().ok());
+            .and_then(|bytes| bytes.parse::<u64>().ok())
+            .map(|bytes| match lowered {
+                Some(limit) if field == "mem_limit" => {
+                    // The start script's result.
+                    let has_floor = limit.real >= small_node::MIN_LIMIT;
+                    let floor = bytes.min(u64::from(has_floor) * (small_node::WATERMARK << 20));
+                    floor.max(bytes.saturating_mul(limit.real) / limit.declared)
+                }
+                _ => bytes,
+            });
         if let Some((wanted, live)) = wanted.zip(node[field].as_u64())
             && wanted != live
             && !settings.contains_key(&*format!("{key}.relative"))

@@ -19,6 +19,7 @@ use super::redis::{Reports, is_standby};
 use super::redis_inspection::Inspection;
 use crate::access::{items, text};
 use crate::api::Result;
+use crate::memory_limits::LoweredLimit;
 
 /// Operations also use this setting to stop writes, so no Job resets it without knowing why it is set.
 const MIN_REPLICAS: &str = "min-replicas-to-write";
@@ -35,11 +36,14 @@ pub(super) struct Wanted {
 
 impl Wanted {
     pub fn of(seen: &Observation) -> Result<Self> {
-        let desired = match seen.desired.chart.as_str() {
+        let mut desired = match seen.desired.chart.as_str() {
             redis::CHART => Desired::of_single(&seen.typed()?, None),
             redis_cluster::CHART => Desired::of(&seen.typed()?, None).at_site(&seen.replication),
             _ => Desired::of_watched(&seen.typed()?, None),
         };
+        if let Some(limit) = LoweredLimit::lowest(&seen.desired.values, seen.current_pods()) {
+            desired.reduce_memory(limit.real, limit.declared);
+        }
         let configured = &seen.desired.values["tuning"]["configuration"];
         // Servers rewrite other kinds of values, and the recorder sizes the backlog.
         let named = desired

@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use crate::access::{Access, TLS_SECRET, count, text};
 use crate::api::{Refusal, Result};
-use crate::family::{Family, Report};
+use crate::family::{Family, Report, Workloads};
 use crate::places::Places;
 
 /// How many bytes a connection to Redis or Valkey may bring. Whoever may make pods may have one answer in a server's place.
@@ -52,7 +52,7 @@ pub(crate) const FAMILY: Family = Family {
     restart_refusal: midships_actions::restart::refusal,
 };
 
-fn workloads(chart: &str, values: &Value) -> Vec<(&'static str, u64, u64)> {
+fn workloads(chart: &str, values: &Value) -> Workloads {
     let count = |pointer| count(values, pointer);
     match chart {
         redis_sentinel::CHART => vec![

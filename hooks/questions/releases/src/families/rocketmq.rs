@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::access::{Access, TLS_SECRET, count, text};
 use crate::api::{Place, Refusal, Result};
-use crate::family::{Family, Report};
+use crate::family::{Family, Report, Workloads};
 use crate::places::Places;
 
 const ACL_SECRET: &str = "/accessControl/secretName";
@@ -43,7 +43,7 @@ pub(crate) const FAMILY: Family = Family {
     restart_refusal: midships_actions::restart::refusal,
 };
 
-fn workloads(_: &str, values: &Value) -> Vec<(&'static str, u64, u64)> {
+fn workloads(_: &str, values: &Value) -> Workloads {
     let count = |pointer| count(values, pointer);
     let name_servers = u64::from(values["nameServers"]["source"] == "Own");
     let controllers = u64::from(values["controllers"]["enabled"] == true);

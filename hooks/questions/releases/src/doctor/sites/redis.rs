@@ -86,7 +86,10 @@ async fn query(linked: Linked<'_>, site: &mut Site) -> Result<()> {
     cluster_standby::examine(&observed, &mut found);
     add_obstacles(&found.ranked(), site);
     let responses = reports.servers.values().flatten();
-    add_replication(&Vec::from_iter(responses.map(|it| &it.information)), site);
+    add_replication(
+        &responses.map(|it| &it.information).collect::<Vec<_>>(),
+        site,
+    );
     recordings::add_status(&observed, site);
     Ok(())
 }

@@ -37,6 +37,9 @@ async fn dry_run<K: Namespaced + Serialize>(
 }
 
 /// Why a pod must not be evicted, if it serves and could not be created again.
+///
+/// # Errors
+/// When the API server does not decide.
 pub async fn check_eviction(
     client: &Client,
     cluster: &str,
@@ -47,6 +50,9 @@ pub async fn check_eviction(
 }
 
 /// Why a pod's PVC must not be deleted, if either could not be created again.
+///
+/// # Errors
+/// When the API server does not decide.
 pub async fn check_rebuild(
     client: &Client,
     cluster: &str,

@@ -1,0 +1,50 @@
+//! Compares the memory limit of a running pod with the values. An admission webhook may have lowered it.
+
+use k8s_openapi::api::core::v1::Pod;
+use midships_client_kubernetes::fields::{component_of, main_container};
+use midships_model::fields::Bytes;
+use serde_json::Value;
+
+use crate::access::text;
+
+/// A memory limit that is below the one for which a server's settings were chosen.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct LoweredLimit {
+    /// The section of the values that has the `resources`.
+    pub(crate) section: &'static str,
+    /// The limit in the values, in MiB.
+    pub declared: u64,
+    /// The limit of the pod, in MiB.
+    pub real: u64,
+}
+
+impl LoweredLimit {
+    /// That of a pod which has the template of these values.
+    pub(crate) fn of(values: &Value, pod: &Pod) -> Option<Self> {
+        let section = match component_of(&pod.metadata)?.as_str() {
+            "server" => "server",
+            "sentinel" => "sentinels",
+            "broker" => "brokers",
+            "name-server" => "nameServers",
+            "controller" => "controllers",
+            _ => return None,
+        };
+        let mebibytes = |text: &str| Bytes(text.to_owned()).mebibytes();
+        let declared = mebibytes(text(values, &format!("/{section}/resources/limits/memory")))?;
+        let resources = main_container(pod.spec.as_ref()?)?.resources.as_ref()?;
+        let real = mebibytes(&resources.limits.as_ref()?.get("memory")?.0)?;
+        (real < declared).then_some(Self {
+            section,
+            declared,
+            real,
+        })
+    }
+
+    /// The lowest among the `server` pods, since each may have to hold the data of any other.
+    pub fn lowest<'a>(values: &Value, pods: impl Iterator<Item = &'a Pod>) -> Option<Self> {
+        pods.filter_map(|pod| Self::of(values, pod))
+            .filter(|limit| limit.section == "server")
+            .min_by_key(|limit| limit.real)
+    }
+}
