@@ -50,6 +50,11 @@ questions:
     group: "常规 – 高级"
     type: "boolean"
     show_if: "stopped=true"
+  - variable: minimumVolumeSize
+    label: "最小卷容量"
+    description: "将每个 PVC 的 size 提高到存储类能够创建的最小容量，例如阿里云为 20Gi。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 高级"
+    type: "string"
   - variable: clusterDomain
     label: "集群域名"
     description: "Kubernetes 集群的 DNS 域名。安装后不能更改。"
@@ -79,6 +84,12 @@ questions:
     group: "常规 – 专家"
     type: "string"
     max_length: 63
+  - variable: clusterAutoscaler
+    label: "Cluster Autoscaler"
+    description: "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于 0.6.0 起由 Helm 或 Flux 安装的 Release，单机 Redis 除外。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    group: "常规 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
   - variable: server.resources.requests.cpu
     label: "资源：请求：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"

@@ -35,6 +35,12 @@ questions:
     description: "留空则使用集群默认的 StorageClass。"
     group: "基本"
     type: "storageclass"
+  - variable: minimumVolumeSize
+    label: "最小卷容量"
+    description: "云平台允许的最小磁盘容量。阿里云为 20Gi，Google Hyperdisk 为 4Gi。"
+    group: "基本"
+    type: "enum"
+    options: ["0Gi", "4Gi", "10Gi", "20Gi"]
   - variable: outside.type
     label: "访问方式"
     description: "客户端从何处连接。密码会自动生成。"

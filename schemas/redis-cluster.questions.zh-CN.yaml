@@ -39,6 +39,11 @@ questions:
     group: "常规 – 高级"
     type: "boolean"
     show_if: "stopped=true"
+  - variable: minimumVolumeSize
+    label: "最小卷容量"
+    description: "将每个 PVC 的 size 提高到存储类能够创建的最小容量，例如阿里云为 20Gi。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 高级"
+    type: "string"
   - variable: clusterDomain
     label: "集群域名"
     description: "Kubernetes 集群的 DNS 域名。安装后不能更改。"
@@ -68,6 +73,12 @@ questions:
     group: "常规 – 专家"
     type: "string"
     max_length: 63
+  - variable: clusterAutoscaler
+    label: "Cluster Autoscaler"
+    description: "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于 0.6.0 起由 Helm 或 Flux 安装的 Release，单机 Redis 除外。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    group: "常规 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
   - variable: shards.count
     label: "分片数"
     description: "分片数量，每个分片一个主节点。缩容时先迁出编号最大的分片的槽，再移除这些分片。更改会在线迁移槽：迁入新分片，或迁出将被移除的分片。"

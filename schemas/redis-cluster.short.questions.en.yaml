@@ -32,6 +32,12 @@ questions:
     description: "Leave empty to use the cluster's default StorageClass."
     group: "Basic"
     type: "storageclass"
+  - variable: minimumVolumeSize
+    label: "Minimum volume size"
+    description: "The smallest disk of your cloud. Alibaba Cloud needs 20Gi, and Google Hyperdisk 4Gi."
+    group: "Basic"
+    type: "enum"
+    options: ["0Gi", "4Gi", "10Gi", "20Gi"]
   - variable: server.resources.limits.memory
     label: "Memory per server"
     description: "The memory limit. Part of it is kept free for persistence and buffers."

@@ -32,6 +32,12 @@ questions:
     description: "留空则使用集群默认的 StorageClass。"
     group: "基本"
     type: "storageclass"
+  - variable: minimumVolumeSize
+    label: "最小卷容量"
+    description: "云平台允许的最小磁盘容量。阿里云为 20Gi，Google Hyperdisk 为 4Gi。"
+    group: "基本"
+    type: "enum"
+    options: ["0Gi", "4Gi", "10Gi", "20Gi"]
   - variable: server.resources.limits.memory
     label: "每个节点的内存"
     description: "即内存上限，其中一部分留给持久化和缓冲区。"

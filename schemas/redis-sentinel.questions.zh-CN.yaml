@@ -46,6 +46,11 @@ questions:
     group: "常规 – 高级"
     type: "boolean"
     show_if: "stopped=true"
+  - variable: minimumVolumeSize
+    label: "最小卷容量"
+    description: "将每个 PVC 的 size 提高到存储类能够创建的最小容量，例如阿里云为 20Gi。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 高级"
+    type: "string"
   - variable: clusterDomain
     label: "集群域名"
     description: "Kubernetes 集群的 DNS 域名。安装后不能更改。"
@@ -75,6 +80,12 @@ questions:
     group: "常规 – 专家"
     type: "string"
     max_length: 63
+  - variable: clusterAutoscaler
+    label: "Cluster Autoscaler"
+    description: "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于 0.6.0 起由 Helm 或 Flux 安装的 Release，单机 Redis 除外。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    group: "常规 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
   - variable: servers.replicas
     label: "副本数"
     description: "主节点之外的副本数量。只有一个副本时，除非 minReplicas 为 0，否则它重启期间拒绝写入。更改会增加或移除副本；被移除的 Pod 若为主节点，会先进行主从切换。"

@@ -42,6 +42,12 @@ questions:
     description: "Leave empty to use the cluster's default StorageClass."
     group: "Basic"
     type: "storageclass"
+  - variable: minimumVolumeSize
+    label: "Minimum volume size"
+    description: "The smallest disk of your cloud. Alibaba Cloud needs 20Gi, and Google Hyperdisk 4Gi."
+    group: "Basic"
+    type: "enum"
+    options: ["0Gi", "4Gi", "10Gi", "20Gi"]
   - variable: haproxy.enabled
     label: "Proxy to the master"
     description: "Run HAProxy for clients outside the cluster or without Sentinel support."

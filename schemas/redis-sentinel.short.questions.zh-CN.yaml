@@ -42,6 +42,12 @@ questions:
     description: "留空则使用集群默认的 StorageClass。"
     group: "基本"
     type: "storageclass"
+  - variable: minimumVolumeSize
+    label: "最小卷容量"
+    description: "云平台允许的最小磁盘容量。阿里云为 20Gi，Google Hyperdisk 为 4Gi。"
+    group: "基本"
+    type: "enum"
+    options: ["0Gi", "4Gi", "10Gi", "20Gi"]
   - variable: haproxy.enabled
     label: "主节点代理"
     description: "为集群外或不支持 Sentinel 的客户端运行 HAProxy。"

@@ -36,6 +36,12 @@ questions:
     description: "Leave empty to use the cluster's default StorageClass."
     group: "Basic"
     type: "storageclass"
+  - variable: minimumVolumeSize
+    label: "Minimum volume size"
+    description: "The smallest disk of your cloud. Alibaba Cloud needs 20Gi, and Google Hyperdisk 4Gi."
+    group: "Basic"
+    type: "enum"
+    options: ["0Gi", "4Gi", "10Gi", "20Gi"]
   - variable: outside.type
     label: "Network access"
     description: "Where clients connect from. A password is generated for you."

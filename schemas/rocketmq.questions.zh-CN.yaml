@@ -32,6 +32,11 @@ questions:
     group: "常规 – 高级"
     type: "boolean"
     show_if: "stopped=true"
+  - variable: minimumVolumeSize
+    label: "最小卷容量"
+    description: "将每个 PVC 的 size 提高到存储类能够创建的最小容量，例如阿里云为 20Gi。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 高级"
+    type: "string"
   - variable: clusterDomain
     label: "集群域名"
     description: "Kubernetes 集群的 DNS 域名。安装后不能更改。"
@@ -61,6 +66,12 @@ questions:
     group: "常规 – 专家"
     type: "string"
     max_length: 63
+  - variable: clusterAutoscaler
+    label: "Cluster Autoscaler"
+    description: "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于 0.6.0 起由 Helm 或 Flux 安装的 Release，单机 Redis 除外。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    group: "常规 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
   - variable: networkPolicy.enabled
     label: "启用网络策略"
     description: "是否创建网络策略。启用后只有集群内的 Pod 可以连接（对外开放的服务器除外），复制端口仅限本 Release 的 Pod。更改随升级生效，不重启任何 Pod。"

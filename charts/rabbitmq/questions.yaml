@@ -50,6 +50,11 @@ questions:
     group: "General – Advanced"
     type: "boolean"
     show_if: "stopped=true"
+  - variable: minimumVolumeSize
+    label: "Minimum volume size"
+    description: "Raises the size of every PVC to the smallest disk that the StorageClass provisions, such as 20Gi on Alibaba Cloud. Changes apply without a restart."
+    group: "General – Advanced"
+    type: "string"
   - variable: clusterDomain
     label: "Cluster domain"
     description: "DNS domain of the Kubernetes cluster. Cannot be changed after installation."
@@ -79,6 +84,12 @@ questions:
     group: "General – Expert"
     type: "string"
     max_length: 63
+  - variable: clusterAutoscaler
+    label: "Cluster Autoscaler"
+    description: "Let Cluster Autoscaler evict pods although they have temporary emptyDir volumes. Pods without persistent data stay. Auto applies to releases that Helm or Flux has installed since version 0.6.0, except for standalone Redis. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    group: "General – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
   - variable: server.resources.requests.cpu
     label: "Resources: Requests: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."

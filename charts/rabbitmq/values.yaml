@@ -808,6 +808,15 @@ podDisruptionBudget:
   # replica. Allowed: 1 to 32.
   maxUnavailable: 1
 
+# Raises the `size` of every PVC to the smallest disk that the `StorageClass` provisions, such as 20Gi on
+# Alibaba Cloud. Allowed: a quantity such as 512Mi, 1.5Gi or 2G, or 0.
+minimumVolumeSize: "0Gi"
+
+# Let Cluster Autoscaler evict pods although they have temporary `emptyDir` volumes. Pods without persistent
+# data stay. `Auto` applies to releases that Helm or Flux has installed since version 0.6.0, except for
+# standalone Redis. Allowed: Auto, Enabled, Disabled.
+clusterAutoscaler: Auto
+
 # A copy of the server log on the data volume, which outlives the pod.
 logFiles:
   # Also write the server log to rotated files on the data volume. `kubectl logs` keeps working. Allowed:

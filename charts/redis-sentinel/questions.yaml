@@ -46,6 +46,11 @@ questions:
     group: "General – Advanced"
     type: "boolean"
     show_if: "stopped=true"
+  - variable: minimumVolumeSize
+    label: "Minimum volume size"
+    description: "Raises the size of every PVC to the smallest disk that the StorageClass provisions, such as 20Gi on Alibaba Cloud. Changes apply without a restart."
+    group: "General – Advanced"
+    type: "string"
   - variable: clusterDomain
     label: "Cluster domain"
     description: "DNS domain of the Kubernetes cluster. Cannot be changed after installation."
@@ -75,6 +80,12 @@ questions:
     group: "General – Expert"
     type: "string"
     max_length: 63
+  - variable: clusterAutoscaler
+    label: "Cluster Autoscaler"
+    description: "Let Cluster Autoscaler evict pods although they have temporary emptyDir volumes. Pods without persistent data stay. Auto applies to releases that Helm or Flux has installed since version 0.6.0, except for standalone Redis. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "General – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
   - variable: servers.replicas
     label: "Replicas"
     description: "Number of replicas of the master. With 1, writes are rejected while it restarts, unless minReplicas is 0. Changing this adds or removes replicas, with a switchover if a removed pod is a master."

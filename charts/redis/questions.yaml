@@ -39,6 +39,11 @@ questions:
     group: "General – Advanced"
     type: "boolean"
     show_if: "stopped=true"
+  - variable: minimumVolumeSize
+    label: "Minimum volume size"
+    description: "Raises the size of every PVC to the smallest disk that the StorageClass provisions, such as 20Gi on Alibaba Cloud. Changes apply without a restart."
+    group: "General – Advanced"
+    type: "string"
   - variable: nameOverride
     label: "Name override"
     description: "Replaces the chart name in object names (RELEASE-NAME). Required when a parent chart includes this chart twice. Cannot be changed after installation."
@@ -62,6 +67,12 @@ questions:
     group: "General – Expert"
     type: "string"
     max_length: 63
+  - variable: clusterAutoscaler
+    label: "Cluster Autoscaler"
+    description: "Let Cluster Autoscaler evict pods although they have temporary emptyDir volumes. Pods without persistent data stay. Auto applies to releases that Helm or Flux has installed since version 0.6.0, except for standalone Redis. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
+    group: "General – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
   - variable: server.resources.requests.cpu
     label: "Resources: Requests: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."

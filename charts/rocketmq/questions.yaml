@@ -32,6 +32,11 @@ questions:
     group: "General – Advanced"
     type: "boolean"
     show_if: "stopped=true"
+  - variable: minimumVolumeSize
+    label: "Minimum volume size"
+    description: "Raises the size of every PVC to the smallest disk that the StorageClass provisions, such as 20Gi on Alibaba Cloud. Changes apply without a restart."
+    group: "General – Advanced"
+    type: "string"
   - variable: clusterDomain
     label: "Cluster domain"
     description: "DNS domain of the Kubernetes cluster. Cannot be changed after installation."
@@ -61,6 +66,12 @@ questions:
     group: "General – Expert"
     type: "string"
     max_length: 63
+  - variable: clusterAutoscaler
+    label: "Cluster Autoscaler"
+    description: "Let Cluster Autoscaler evict pods although they have temporary emptyDir volumes. Pods without persistent data stay. Auto applies to releases that Helm or Flux has installed since version 0.6.0, except for standalone Redis. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    group: "General – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
   - variable: networkPolicy.enabled
     label: "Enable network policies"
     description: "Allow connections only from pods in the cluster, except to servers with external access. Only pods of this release can reach the replication port. Changes apply without a restart."

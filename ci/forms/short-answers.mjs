@@ -12,4 +12,4 @@ export const ANSWERS = {
 /** Markdown, operation names, YAML advice and notes about later changes. */
 export const NOISE = /`|\b[a-z]+_[a-z]+\b|in quotes|引号|is lost|丢失|Changing this|更改会/;
 /** Ten settings, and a StorageClass for each of at most two kinds of volume. */
-export const MAX_INPUTS = 12;
+export const MAX_INPUTS = 13;

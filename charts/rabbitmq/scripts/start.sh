@@ -19,6 +19,23 @@ replace_missing_ca() {
   fi
 }
 
+# Reduces the memory settings in proportion to a lowered memory limit. The watermark stays above what an idle node needs, if that fits.
+memory_lines() {
+  declared="$(sed -n 's/^total_memory_available_override_value = \([0-9]*\)$/\1/p' /etc/rabbitmq/rabbitmq.conf)"
+  declared="$((${declared:-0} / 1048576))"
+  real="$(lowered_memory_limit "$declared")" || return 0
+  least='180' least_limit='256'
+  least=$((least * 1048576))
+  sed -n -E 's/^(total_memory_available_override_value|vm_memory_high_watermark.absolute|raft.wal_max_size_bytes) = ([0-9]+)$/\1 \2/p' \
+    /etc/rabbitmq/rabbitmq.conf | while read -r key bytes; do
+    reduced=$((bytes * real / declared))
+    if [ "$key" = vm_memory_high_watermark.absolute ] && [ "$real" -ge "$least_limit" ] && [ "$reduced" -lt "$least" ]; then
+      reduced=$((bytes < least ? bytes : least))
+    fi
+    echo "$key = $reduced"
+  done
+}
+
 # Without the registry of its Raft members, a node starts with an empty metadata store, and then deletes the queues that it does not know.
 metadata_fault() {
   for member in /var/lib/rabbitmq/mnesia/*/coordination/*/*/config; do
@@ -40,6 +57,8 @@ raise_file_limit() {
 raise_file_limit 2>/dev/null
 # shellcheck disable=SC1091
 . /etc/rabbitmq/volume.sh
+# shellcheck disable=SC1091
+. /etc/rabbitmq/memory.sh
 check_volume /var/lib/rabbitmq
 record_usage /var/lib/rabbitmq "$run/volume-usage"
 # The agent compares this with the version that wrote the data.
@@ -55,6 +74,8 @@ while rm -f "$run/running"; [ -z "$terminating" ]; do
   [ -e "$run/start" ] || continue
   case "${MIDSHIPS_POD_IP:-}" in *:*) listen_on_ipv6 >"$run/conf.d/ipv6.conf" ;; esac
   replace_missing_ca
+  memory_lines >"$run/conf.d/memory.conf"
+  [ -s "$run/conf.d/memory.conf" ] || rm -f "$run/conf.d/memory.conf"
   docker-entrypoint.sh rabbitmq-server &
   server=$!
   while [ -e "$run/start" ] && [ -z "$terminating" ]; do

@@ -30,7 +30,9 @@
 {{- $_ := set .Values.tls "secretName" (.Values.tls.secretName | default (print (include "rabbitmq.fullName" .) "-tls")) }}
 {{- end }}
 {{- include "rabbitmq.planFirstInstall" . }}
+{{- include "rabbitmq.raiseVolumeSizes" . }}
 {{- include "rabbitmq.splitValues" (list . $fields.manifest) }}
+{{- include "rabbitmq.allowScaleDown" . }}
 {{- include "rabbitmq.guardPlaceholder" . }}
 {{- end }}
 {{- end }}

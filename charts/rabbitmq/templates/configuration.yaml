@@ -148,6 +148,8 @@ data:
     {{- .Files.Get "scripts/start.sh" | trim | replace "\n\n" "\n" | nindent 4 }}
   drain.sh: |
     {{- .Files.Get "scripts/drain.sh" | trim | replace "\n\n" "\n" | nindent 4 }}
+  memory.sh: |
+    {{- .Files.Get "scripts/memory.sh" | trim | replace "\n\n" "\n" | nindent 4 }}
   volume.sh: |
     {{- .Files.Get "scripts/volume.sh" | trim | replace "\n\n" "\n" | nindent 4 }}
 ---

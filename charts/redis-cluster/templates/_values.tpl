@@ -31,7 +31,9 @@
 {{- $_ := set .Values.tls "secretName" (.Values.tls.secretName | default (print (include "redis-cluster.fullName" .) "-tls")) }}
 {{- end }}
 {{- include "redis-cluster.planFirstInstall" . }}
+{{- include "redis-cluster.raiseVolumeSizes" . }}
 {{- include "redis-cluster.splitValues" (list . $fields.manifest) }}
+{{- include "redis-cluster.allowScaleDown" . }}
 {{- include "redis-cluster.guardPlaceholder" . }}
 {{- end }}
 {{- end }}

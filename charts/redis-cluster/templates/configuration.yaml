@@ -81,6 +81,7 @@ cluster-require-full-coverage {{ ternary "yes" "no" .Values.shards.requireFullCo
 # Certificates are of names, and so is what leads to load balancers. Those of pods are not known where nodes are.
 cluster-preferred-endpoint-type {{ ternary "hostname" "ip" (or .Values.outside.loadBalancers (not (or (empty .Values.tls.secretName) .Values.outside.nodePorts))) }}
 {{- end }}
+# memory-limit {{ include "redis-cluster.mebibytes" .Values.server.resources.limits.memory }}
 maxmemory {{ include "redis-cluster.dataMegabytes" . }}mb
 maxmemory-policy {{ .Values.memory.policy }}
 timeout {{ int .Values.tuning.timeoutSeconds }}
@@ -121,6 +122,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/cli.sh" | trimSuffix "\n") "    ${1}" }}
   logs.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/logs.sh" | trimSuffix "\n") "    ${1}" }}
+  memory.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/memory.sh" | trimSuffix "\n") "    ${1}" }}
   modules.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/modules.sh" | trimSuffix "\n") "    ${1}" }}
   namespace.sh: |

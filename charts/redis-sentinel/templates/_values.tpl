@@ -31,7 +31,9 @@
 {{- $_ := set .Values.tls "secretName" (.Values.tls.secretName | default (print (include "redis-sentinel.fullName" .) "-tls")) }}
 {{- end }}
 {{- include "redis-sentinel.planFirstInstall" . }}
+{{- include "redis-sentinel.raiseVolumeSizes" . }}
 {{- include "redis-sentinel.splitValues" (list . $fields.manifest) }}
+{{- include "redis-sentinel.allowScaleDown" . }}
 {{- include "redis-sentinel.guardPlaceholder" . }}
 {{- end }}
 {{- end }}

@@ -66,6 +66,7 @@ auto-aof-rewrite-min-size {{ int .Values.persistence.rewriteLeastMegabytes }}mb
 {{- end }}
 min-replicas-to-write {{ int .Values.servers.minReplicas }}
 min-replicas-max-lag {{ int .Values.servers.minReplicasLagSeconds }}
+# memory-limit {{ include "redis-sentinel.mebibytes" .Values.server.resources.limits.memory }}
 maxmemory {{ include "redis-sentinel.dataMegabytes" . }}mb
 maxmemory-policy {{ .Values.memory.policy }}
 timeout {{ int .Values.tuning.timeoutSeconds }}
@@ -106,6 +107,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/cli.sh" | trimSuffix "\n") "    ${1}" }}
   logs.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/logs.sh" | trimSuffix "\n") "    ${1}" }}
+  memory.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/memory.sh" | trimSuffix "\n") "    ${1}" }}
   modules.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/modules.sh" | trimSuffix "\n") "    ${1}" }}
   namespace.sh: |

@@ -3,6 +3,7 @@ set -eu
 . /scripts/server.sh
 . /scripts/namespace.sh
 . /scripts/volume.sh
+. /scripts/memory.sh
 . /scripts/aof.sh
 . /scripts/repair.sh
 . /scripts/data.sh
@@ -13,6 +14,14 @@ set -eu
 
 # A shell that is the first process of its container passes over a signal that it has no answer to.
 trap 'exit 143' TERM
+
+# Reduces maxmemory in proportion to a lowered memory limit, as the hook does for a running server.
+memory_lines() {
+  memory_declared="$(sed -n 's/^# memory-limit //p' /config/server/redis.conf)"
+  if memory_real="$(lowered_memory_limit "$memory_declared")"; then
+    echo "maxmemory $(($(sed -n 's/^maxmemory \([0-9]*\)mb$/\1/p' /config/server/redis.conf) * memory_real / memory_declared))mb"
+  fi
+}
 
 run_server() {
   [ -n "${MIDSHIPS_LOG_FILE_BYTES:-}" ] || exec "$server" "$configuration"
@@ -40,6 +49,7 @@ await_complete_data
 upstream="$(standby_upstream)"
 (umask 077 && : >"$configuration")
 cat /config/server/redis.conf >"$configuration"
+memory_lines >>"$configuration"
 if [ -n "$upstream" ]; then
   standby_lines "$upstream" >>"$configuration"
 fi

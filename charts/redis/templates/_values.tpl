@@ -31,7 +31,9 @@
 {{- $_ := set .Values.tls "secretName" (.Values.tls.secretName | default (print (include "redis.fullName" .) "-tls")) }}
 {{- end }}
 {{- include "redis.planFirstInstall" . }}
+{{- include "redis.raiseVolumeSizes" . }}
 {{- include "redis.splitValues" (list . $fields.manifest) }}
+{{- include "redis.allowScaleDown" . }}
 {{- include "redis.guardPlaceholder" . }}
 {{- end }}
 {{- end }}

@@ -55,6 +55,7 @@ appendfsync {{ get (dict "Always" "always" "EverySecond" "everysec" "Never" "no"
 auto-aof-rewrite-percentage {{ int .Values.persistence.rewritePercent }}
 auto-aof-rewrite-min-size {{ int .Values.persistence.rewriteLeastMegabytes }}mb
 {{- end }}
+# memory-limit {{ include "redis.mebibytes" .Values.server.resources.limits.memory }}
 maxmemory {{ include "redis.dataMegabytes" . }}mb
 maxmemory-policy {{ .Values.memory.policy }}
 timeout {{ int .Values.tuning.timeoutSeconds }}
@@ -95,6 +96,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/cli.sh" | trimSuffix "\n") "    ${1}" }}
   logs.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/logs.sh" | trimSuffix "\n") "    ${1}" }}
+  memory.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/memory.sh" | trimSuffix "\n") "    ${1}" }}
   modules.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/modules.sh" | trimSuffix "\n") "    ${1}" }}
   namespace.sh: |

@@ -117,14 +117,14 @@ helm.sh/hook-output-log-policy: hook-failed
 {{- end }}
 {{- end }}
 
-{{/* The annotations of a hook pod. An injected proxy must be a native sidecar, or the pod never completes. */}}
+{{/* The annotations of a hook pod. Karpenter must not evict it. An injected proxy must be a native sidecar, or it never completes. */}}
 {{- define "rocketmq-topic-transfer.jobAnnotations" -}}
 {{- $annotations := dict }}
 {{- if .root.midships.serviceMesh }}
 {{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true"
     "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
 {{- end }}
-{{- with mergeOverwrite $annotations .annotations }}{{ toYaml . }}{{ end }}
+{{- mergeOverwrite (dict "karpenter.sh/do-not-disrupt" "true") $annotations .annotations | toYaml }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.serviceAccountAnnotations" -}}

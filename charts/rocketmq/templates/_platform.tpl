@@ -69,6 +69,42 @@
 {{- end }}
 {{- end }}
 
+{{/* Raises each PVC's size to minimumVolumeSize. The rules and the hook see only the result. */}}
+{{- define "rocketmq.raiseVolumeSizes" -}}
+{{- range $section := omit .Values "global" }}
+{{- $storage := and (kindIs "map" $section) (get $section "storage") }}
+{{- if and (kindIs "map" $storage) (eq (toString $storage.mode) "StorageClass") }}
+{{- if lt (include "rocketmq.quantity" $storage.size | float64) (include "rocketmq.quantity" $.Values.minimumVolumeSize | float64) }}
+{{- $_ := set $storage "size" $.Values.minimumVolumeSize }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Tells Cluster Autoscaler which emptyDir volumes hold no data. A release keeps the choice of its install, because a change
+     would restart its pods. */}}
+{{- define "rocketmq.allowScaleDown" -}}
+{{- $key := "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" }}
+{{- $isDefault := false }}
+{{- if .midships.installed }}
+  {{- $isDefault = dig "data" "manifest.json" "{}" .midships.installed | fromJson | dig "allowsScaleDown" false }}
+{{- else if .midships.isLive }}
+  {{- $isDefault = true }}
+  {{- range ternary (lookup "apps/v1" "StatefulSet" .Release.Namespace "") (dict) .Release.IsUpgrade | default (dict) | dig "items" (list) }}
+  {{- if eq (dig "metadata" "labels" "midships/cluster" "" .) (include "rocketmq.fullName" $) }}
+  {{- $isDefault = and $isDefault (ne (dig "spec" "template" "metadata" "annotations" $key "" .) "") }}
+  {{- end }}
+  {{- end }}
+{{- end }}
+{{- $_ := set .midships "allowsScaleDown" $isDefault }}
+{{- if eq .Values.clusterAutoscaler "Enabled" (ternary "Auto" "" $isDefault) }}
+{{- $sections := pick .Values "server" "sentinels" "haproxy" "brokers" "nameServers" "controllers" "proxy" "console" }}
+{{- range $section := $sections }}
+{{- $_ := set $section.pod "annotations" (merge (dict) $section.pod.annotations (dict $key "home,logs,program,run,temporary,tmp")) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/*
 Decides which Jobs an install runs, because each costs seconds. The post-install Job always runs. Sets these in .midships:
   claims           the release's PVCs, if the install or a stop has to check them
@@ -193,14 +229,14 @@ helm.sh/hook-output-log-policy: hook-failed
 {{- end }}
 {{- end }}
 
-{{/* The annotations of a hook pod. An injected proxy must be a native sidecar, or the pod never completes. */}}
+{{/* The annotations of a hook pod. Karpenter must not evict it. An injected proxy must be a native sidecar, or it never completes. */}}
 {{- define "rocketmq.jobAnnotations" -}}
 {{- $annotations := dict }}
 {{- if .root.midships.serviceMesh }}
 {{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true"
     "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
 {{- end }}
-{{- with mergeOverwrite $annotations .annotations }}{{ toYaml . }}{{ end }}
+{{- mergeOverwrite (dict "karpenter.sh/do-not-disrupt" "true") $annotations .annotations | toYaml }}
 {{- end }}
 
 {{- define "rocketmq.serviceAccountAnnotations" -}}

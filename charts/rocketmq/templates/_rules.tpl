@@ -556,7 +556,8 @@ extraServices[{{ $index }}].role|{{ default "" $item.role | toString }}
 {{- if and $.Values.backup.enabled $.Values.backup.continuous.enabled
     (or (and (eq $key "enableDLegerCommitLog" "enableLmq" "forceVerifyPropCRC" "indexRocksDBEnable" "popConsumerKVServiceEnable"
           "rocksdbCQDoubleWriteEnable" "timerRocksDBEnable" "transRocksDBEnable") (eq (lower (toString $value)) "true"))
-      (and (eq $key "configManagerVersion" "storeType") (not (eq (lower (toString $value)) "v1" "default")))) }}
+      (and (eq $key "configManagerVersion" "storeType") (not (eq (lower (toString $value)) "v1" "default")))
+      (and (eq $key "messageStorePlugIn") (ne (lower (toString $value)) ""))) }}
 brokers.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}

@@ -30,7 +30,9 @@
 {{- $_ := set .Values.tls "secretName" (.Values.tls.secretName | default (print (include "rocketmq.fullName" .) "-tls")) }}
 {{- end }}
 {{- include "rocketmq.planFirstInstall" . }}
+{{- include "rocketmq.raiseVolumeSizes" . }}
 {{- include "rocketmq.splitValues" (list . $fields.manifest) }}
+{{- include "rocketmq.allowScaleDown" . }}
 {{- include "rocketmq.guardPlaceholder" . }}
 {{- end }}
 {{- end }}

@@ -84,6 +84,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/epoch.sh" | trimSuffix "\n") "    ${1}" }}
   java.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/java.sh" | trimSuffix "\n") "    ${1}" }}
+  memory.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/memory.sh" | trimSuffix "\n") "    ${1}" }}
   name-server.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/name-server.sh" | trimSuffix "\n") "    ${1}" }}
   namespace.sh: |

@@ -79,6 +79,19 @@ impl Bucket {
         Url::parse(&self.endpoint).is_ok_and(|url| url.domain().is_some_and(is_theirs))
     }
 
+    /// Whether the bucket goes into the host name. The regional endpoints of OSS and OBS accept nothing else.
+    fn uses_virtual_host(&self, endpoint: &Url) -> bool {
+        let labels: Vec<_> = endpoint.domain().unwrap_or_default().split('.').collect();
+        self.is_virtual_host
+            || match labels[..] {
+                ["obs", _, "myhuaweicloud", "com"] => true,
+                ["s3", region, "aliyuncs", "com"] | [region, "aliyuncs", "com"] => {
+                    region.starts_with("oss-")
+                }
+                _ => false,
+            }
+    }
+
     pub(crate) fn connect(&self, checksums: bool) -> Result<AmazonS3, Box<dyn Error>> {
         let is_word = |text: &str| {
             !text.is_empty()
@@ -93,7 +106,8 @@ impl Bucket {
             .ok()
             .filter(|url| matches!(url.scheme(), "http" | "https"));
         let mut url = url.ok_or("the endpoint is not an http:// or https:// URL")?;
-        if self.is_virtual_host {
+        let is_virtual_host = self.uses_virtual_host(&url);
+        if is_virtual_host {
             let host = url
                 .domain()
                 .ok_or("virtual-host addressing needs a host name")?;
@@ -118,7 +132,7 @@ impl Bucket {
             .with_credentials(self.credentials.provider(&connector.reads))
             .with_http_connector(connector)
             .with_endpoint(url.as_str().trim_end_matches('/'))
-            .with_virtual_hosted_style_request(self.is_virtual_host)
+            .with_virtual_hosted_style_request(is_virtual_host)
             .with_bucket_name(&self.name)
             .with_region(&self.region)
             .with_retry(retry)
@@ -176,6 +190,21 @@ mod tests {
         assert!(bucket(aws_endpoint("s3", "eu-central-1")).is_amazon());
         assert!(bucket(aws_endpoint("s3", "cn-north-1")).is_amazon());
         assert!(!bucket("https://s3.example".to_owned()).is_amazon());
+    }
+
+    #[test]
+    fn only_regional_endpoints_that_need_it_get_the_bucket_in_the_host_name() {
+        for (host, expected) in [
+            ("obs.cn-north-4.myhuaweicloud.com", true),
+            ("oss-cn-hangzhou-internal.aliyuncs.com", true),
+            ("s3.oss-cn-hangzhou.aliyuncs.com", true),
+            ("backups.oss-cn-hangzhou.aliyuncs.com", false),
+            ("s3.example", false),
+        ] {
+            let url = Url::parse(&format!("https://{host}")).unwrap();
+            let bucket = bucket(url.to_string());
+            assert_eq!(bucket.uses_virtual_host(&url), expected, "{host}");
+        }
     }
 
     #[tokio::test]

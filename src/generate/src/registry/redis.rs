@@ -22,7 +22,7 @@ macro_rules! family_sources {
         $crate::registry::entry::sources!(
             "shared":
             "scripts/namespace.sh",
-            "scripts/volume.sh";
+            "scripts/memory.sh", "scripts/volume.sh";
             "servers":
             "templates/applied.yaml",
             "templates/certificate-expiry.yaml",
@@ -115,7 +115,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": false,
         "scripts": [
-            "aof.sh", "cli.sh", "logs.sh", "modules.sh", "namespace.sh", "salvage.sh", "standby.sh", "users.sh", "volume.sh",
+            "aof.sh", "cli.sh", "logs.sh", "memory.sh", "modules.sh", "namespace.sh", "salvage.sh", "standby.sh", "users.sh", "volume.sh",
             "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
     })))

@@ -77,7 +77,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": true,
         "scripts": [
-            "aof.sh", "cli.sh", "logs.sh", "modules.sh", "namespace.sh", "salvage.sh", "standby.sh", "users.sh", "volume.sh",
+            "aof.sh", "cli.sh", "logs.sh", "memory.sh", "modules.sh", "namespace.sh", "salvage.sh", "standby.sh", "users.sh", "volume.sh",
             "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "join.sh", "leave.sh", "probe.sh", "repair.sh", "sentinel-probe.sh",
             "sentinel.sh", "sentinels.sh",
             "server-of-set.sh", "server.sh", "start.sh", "this-sentinel.sh", "watch.sh",

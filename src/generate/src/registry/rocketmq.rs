@@ -28,7 +28,7 @@ pub(super) const ENTRY: Entry = Entry {
     ],
     icon: include_str!("../templates/rocketmq/icon.svg"),
     sources: sources!(
-        "shared": "scripts/namespace.sh", "scripts/volume.sh";
+        "shared": "scripts/memory.sh", "scripts/namespace.sh", "scripts/volume.sh";
         "servers":
         "templates/applied.yaml",
         "templates/certificate-expiry.yaml",
@@ -148,6 +148,12 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
             "proxyCalls": rocketmq::PROXY_CALLS_SECONDS,
             "proxyStop": Proxy::stop_seconds(),
             "metricsPort": rocketmq::METRICS_PORT,
+            "overhead": {
+                "broker": rocketmq::BROKER_MEMORY_BESIDE_HEAP,
+                "controller": controllers::CONTROLLER_MEMORY_BESIDE_HEAP,
+                "nameServer": rocketmq::NAME_SERVER_MEMORY_BESIDE_HEAP,
+                "proxy": rocketmq::PROXY_MEMORY_BESIDE_HEAP,
+            },
             "mostProxies": rocketmq::MOST_PROXIES,
             "mostGroups": rocketmq::MOST_GROUPS,
             "mostReplicas": rocketmq::MOST_REPLICAS,

@@ -311,7 +311,7 @@ replica: 1
         brokers.image.tag: found 5.4 without quotes, which Helm reads as the number 5.4; allowed: a tag with an optional @sha256: digest; write it in quotes: "5.4"
         brokers.configuration.namesrvAddr: found namesrvAddr; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead
         brokers.configuration.brokerName: found {}, a mapping; allowed: a single-line string
-        replica: found an unknown field; allowed: imageRegistry, imagePullSecrets, clusterDomain, commonLabels, commonAnnotations, networkPolicy, nameServers, brokers, topics, consumerGroups, controllers, proxy, console, outside, accessControl, tls, metrics, alerts, grafanaDashboard, zones, selfHealing, backup, restore, hook, nameOverride, fullnameOverride, podSecurityContext, containerSecurityContext, extraManifests, serviceAccount, platform, checkReplacements, stopped, allowDataLossOnStop, nameLabel, extraServices, connectionSecret, podDisruptionBudget; remove the field
+        replica: found an unknown field; allowed: imageRegistry, imagePullSecrets, clusterDomain, commonLabels, commonAnnotations, networkPolicy, nameServers, brokers, topics, consumerGroups, controllers, proxy, console, outside, accessControl, tls, metrics, alerts, grafanaDashboard, zones, selfHealing, backup, restore, hook, nameOverride, fullnameOverride, podSecurityContext, containerSecurityContext, extraManifests, serviceAccount, platform, checkReplacements, stopped, allowDataLossOnStop, nameLabel, extraServices, connectionSecret, podDisruptionBudget, minimumVolumeSize, clusterAutoscaler; remove the field
         "#);
     }
 

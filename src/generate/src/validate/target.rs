@@ -4,6 +4,7 @@ use std::sync::OnceLock;
 
 use jsonschema::Validator;
 use midships_model::description::{Description, DescriptionError};
+use midships_model::manifest::{with_issued_secret, with_minimum_volume_size};
 use midships_model::rules::{Finding, Release};
 use serde_json::Value;
 use snafu::{OptionExt, ResultExt, Snafu};
@@ -111,7 +112,7 @@ impl<'a> Target<'a> {
 
     /// Values of the base chart, of values with their defaults.
     pub(crate) fn complete(&self, values: &Value) -> Value {
-        midships_model::manifest::with_issued_secret(self.completion.complete(values))
+        with_minimum_volume_size(with_issued_secret(self.completion.complete(values)))
     }
 
     /// What is known of the fields that can be set.

@@ -170,6 +170,60 @@ fn a_release_keeps_the_startup_period_of_its_install() {
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn a_new_release_suits_a_managed_cluster_and_an_old_one_keeps_its_pods() {
+    const KEY: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
+    let root = checkout_with_cluster();
+    for chart in [
+        "redis",
+        "redis-sentinel",
+        "redis-cluster",
+        "rabbitmq",
+        "rocketmq",
+    ] {
+        let mut values = all_workloads(models().find(|it| it.chart == chart).unwrap());
+        values["hook"]["image"]["pullPolicy"] = json!("Never");
+        values["minimumVolumeSize"] = json!("21Gi");
+        let deploy =
+            |installed: &[Value]| deploy(root.path(), chart, installed, values.clone()).unwrap();
+        let new = deploy(&[]);
+        for set in stateful_sets(&new) {
+            let claim = &set["spec"]["volumeClaimTemplates"][0]["spec"];
+            assert_eq!(claim["resources"]["requests"]["storage"], "21Gi", "{set}");
+            let pod = &set["spec"]["template"];
+            let listed = pod["metadata"]["annotations"][KEY]
+                .as_str()
+                .unwrap_or_default();
+            for volume in pod["spec"]["volumes"].as_array().unwrap() {
+                let is_listed = listed.split(',').any(|name| volume["name"] == name);
+                assert_eq!(
+                    is_listed,
+                    volume["emptyDir"].is_object() && chart != "redis",
+                    "{volume}"
+                );
+            }
+        }
+        for pod in pods(&new) {
+            let is_kept = pod["metadata"]["annotations"]["karpenter.sh/do-not-disrupt"] == "true";
+            assert_eq!(is_kept, pod["spec"]["restartPolicy"] == "Never", "{pod}");
+        }
+        let stored = new
+            .iter()
+            .find_map(|it| it["data"]["desired.json"].as_str());
+        assert!(stored.unwrap().contains(r#""size":"21Gi""#));
+        assert_eq!(
+            json!(deploy(&new)).to_string().contains(KEY),
+            chart != "redis"
+        );
+        let older = json!(new)
+            .to_string()
+            .replace(r#"\"allowsScaleDown\":true,"#, "");
+        let older: Vec<Value> = serde_json::from_str(&older).unwrap();
+        assert!(!json!(deploy(&older)).to_string().contains(KEY));
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn an_install_waits_for_the_password_only_if_something_may_need_it_first() {
     let root = checkout_with_cluster();
     let user_hook = json!([{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "own"}}]);

@@ -67,7 +67,7 @@ struct ServiceAccount {
 
 /// Whether an adaptation applies.
 #[derive(Default, Deserialize, JsonSchema, Serialize)]
-enum Adaptation {
+pub(super) enum Adaptation {
     /// Detect when rendering.
     #[default]
     #[schemars(extend("x-help-zh" = "渲染时自动检测"))]

@@ -18,6 +18,7 @@ mod operating;
 mod servers;
 mod services;
 pub mod values;
+mod volume_size;
 
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
@@ -40,6 +41,7 @@ use self::log_files::LogFilesRoot;
 use self::moving::ExtraNameServers;
 use self::operating::{HealingRestarts, LostGroups, Resize, Stop};
 use self::servers::{EnvironmentSources, Liveness, Readiness, ServerRoot};
+pub use self::volume_size::with_minimum_volume_size;
 use crate::fields::quantity::BYTES_OR_ZERO_PATTERN;
 
 /// Fields to add to a group.

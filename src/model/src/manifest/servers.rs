@@ -4,8 +4,10 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::fields::Adaptation;
 use super::kubernetes::env_from_schema;
 use super::services::ExtraService;
+use super::volume_size::MinimumSize;
 use crate::fields::{NAME_OR_EMPTY_PATTERN, Passed, annotations_schema};
 
 /// Top-level fields.
@@ -36,6 +38,15 @@ pub(super) struct ServerRoot {
     #[schemars(title = "Pod disruption budgets")]
     #[schemars(extend("x-title-zh" = "Pod 干扰预算", "x-help-zh" = "限制排空节点等操作引起的驱逐。"))]
     pod_disruption_budget: DisruptionBudget,
+    /// Raises the `size` of every PVC to the smallest disk that the `StorageClass` provisions, such as 20Gi on Alibaba Cloud.
+    #[schemars(title = "Minimum volume size")]
+    #[schemars(extend("x-title-zh" = "最小卷容量", "x-help-zh" = "将每个 PVC 的 size 提高到存储类能够创建的最小容量，例如阿里云为 20Gi。", "x-privileged" = true, "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.6.0"))]
+    minimum_volume_size: MinimumSize,
+    /// Let Cluster Autoscaler evict pods although they have temporary `emptyDir` volumes. Pods without persistent data stay. `Auto`
+    /// applies to releases that Helm or Flux has installed since version 0.6.0, except for standalone Redis.
+    #[schemars(title = "Cluster Autoscaler")]
+    #[schemars(extend("x-title-zh" = "Cluster Autoscaler", "x-help-zh" = "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于 0.6.0 起由 Helm 或 Flux 安装的 Release，单机 Redis 除外。", "x-since" = "0.6.0"))]
+    cluster_autoscaler: Adaptation,
 }
 
 #[derive(Default, JsonSchema, Serialize)]

@@ -17,6 +17,8 @@ const SWITCHES: [&str; 8] = [
 /// These must have one of the [`DEFAULTS`].
 const CHOICES: [&str; 2] = ["configManagerVersion", "storeType"];
 const DEFAULTS: [&str; 2] = ["v1", "default"];
+/// This must be empty. A plugin such as tiered storage keeps messages that the commit log no longer has.
+const PLUGIN: &str = "messageStorePlugIn";
 
 /// Whether a broker with this setting can be recorded, or restored into.
 #[must_use]
@@ -24,6 +26,8 @@ pub fn is_recordable(key: &str, value: &str) -> bool {
     let value = value.to_lowercase();
     if CHOICES.contains(&key) {
         DEFAULTS.contains(&&*value)
+    } else if key == PLUGIN {
+        value.is_empty()
     } else {
         !SWITCHES.contains(&key) || value != "true"
     }
@@ -33,7 +37,7 @@ const VALUE: Text = ENTRY_VALUE.lowercase();
 
 pub(crate) const STORE_IS_RECORDABLE: Spec = Spec {
     id: "store-is-recordable",
-    allowed: "the default store, without RocksDB or light queues, while backup.continuous.enabled is true",
+    allowed: "the default store, without RocksDB, light queues or tiered storage, while backup.continuous.enabled is true",
     hint: "set backup.continuous.enabled to false, or use a release without this key",
     check: each_entry(
         "brokers.configuration",
@@ -43,6 +47,7 @@ pub(crate) const STORE_IS_RECORDABLE: Spec = Spec {
             any(&[
                 all(&[KEY.is_in(&SWITCHES), VALUE.is("true")]),
                 all(&[KEY.is_in(&CHOICES), VALUE.is_in(&DEFAULTS).not()]),
+                all(&[KEY.is(PLUGIN), VALUE.is("").not()]),
             ]),
         ]),
     )
@@ -56,9 +61,10 @@ pub(crate) const STORE_IS_RECORDABLE: Spec = Spec {
         refused(
             with_destination!(
                 r#""continuous":{"enabled":true}"#,
-                r#","brokers":{"configuration":{"popConsumerKVServiceEnable":true,"storeType":"defaultRocksDB"}}"#
+                r#","brokers":{"configuration":{"messageStorePlugIn":"tiered","popConsumerKVServiceEnable":true,"storeType":"defaultRocksDB"}}"#
             ),
             &[
+                "brokers.configuration.messageStorePlugIn",
                 "brokers.configuration.popConsumerKVServiceEnable",
                 "brokers.configuration.storeType",
             ],

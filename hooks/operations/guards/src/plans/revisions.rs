@@ -4,13 +4,15 @@ use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec};
 use midships_model::input::Legacy;
 use serde_json::Value;
 
-use crate::objects::{DIGEST, Object, REVISION, is_ready};
+use crate::objects::{DIGEST, Object, REVISION, is_ready, template};
 use crate::rollout::Rollout;
 use crate::snapshot::Snapshot;
 use crate::steps::{Kind, Target};
 
 /// The pod annotation with the digest of a template that the pod is not restarted for.
 pub const SKIPPED_TEMPLATE: &str = "midships/skipped-template";
+/// The pod annotation that lets Cluster Autoscaler evict a pod with temporary volumes. A running pod can take it.
+const SCALE_DOWN: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
 /// The subcommands with which server pods run the hook image.
 const HOOK_COMMANDS: [&str; 3] = ["place", "rabbitmq-agent", "service-address"];
 
@@ -85,6 +87,13 @@ fn ignore_new_defaults(spec: &mut PodSpec, legacy: &Legacy, values: &Value) {
     }
 }
 
+/// Removes the [`SCALE_DOWN`] annotation from a template, and returns it.
+fn take_scale_down(template: &mut PodTemplateSpec) -> Option<String> {
+    let metadata = template.metadata.get_or_insert_default();
+    let annotations = metadata.annotations.get_or_insert_default();
+    annotations.remove(SCALE_DOWN)
+}
+
 fn is_equivalent(mut templates: [PodTemplateSpec; 2], rollout: &Rollout) -> bool {
     // Two revisions that look equal differ in a field that this program does not know.
     let differs = templates[0] != templates[1];
@@ -96,6 +105,9 @@ fn is_equivalent(mut templates: [PodTemplateSpec; 2], rollout: &Rollout) -> bool
             .as_ref()?
             .run_as_user
     });
+    for template in &mut templates {
+        take_scale_down(template);
+    }
     for spec in templates
         .iter_mut()
         .filter_map(|template| template.spec.as_mut())
@@ -134,9 +146,14 @@ pub fn relabel(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
                 || templates
                     .is_some_and(|(old, new)| is_equivalent([old.clone(), new.clone()], rollout)))
     });
-    let targets = kept.map(|(_, pod, next)| Target {
-        labels: [(REVISION.to_owned(), next.to_owned())].into(),
-        ..Target::new(Kind::Pod, pod)
+    let targets = kept.map(|(set, pod, next)| {
+        let mut target = Target::new(Kind::Pod, pod);
+        target.labels.insert(REVISION.to_owned(), next.to_owned());
+        let wanted = template(set);
+        match wanted.annotation(SCALE_DOWN) {
+            value if value == pod.annotation(SCALE_DOWN) => target,
+            value => target.annotated(SCALE_DOWN, Some(value).filter(|it| !it.is_empty())),
+        }
     });
     targets.collect()
 }
@@ -197,6 +214,15 @@ mod tests {
         assert!(same(pod(5, 60), pod(1, 300), &rollout));
         assert!(same(pod(1, 300), pod(5, 60), &rollout));
         assert!(!same(pod(5, 60), pod(1, 600), &rollout));
+    }
+
+    #[test]
+    fn only_the_autoscaler_annotation_may_differ() {
+        let rollout = example(1, &Value::Null);
+        for (key, expected) in [(SCALE_DOWN, true), ("other", false)] {
+            let new = json!({"metadata": {"annotations": {key: "tmp"}}});
+            assert_eq!(same(json!({}), new, &rollout), expected);
+        }
     }
 
     #[test]

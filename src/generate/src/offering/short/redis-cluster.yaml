@@ -27,6 +27,10 @@ exposed:
   - path: persistence.storage.className
     help: Leave empty to use the cluster's default StorageClass.
     helpZh: 留空则使用集群默认的 StorageClass。
+  - path: minimumVolumeSize
+    help: The smallest disk of your cloud. Alibaba Cloud needs 20Gi, and Google Hyperdisk 4Gi.
+    helpZh: 云平台允许的最小磁盘容量。阿里云为 20Gi，Google Hyperdisk 为 4Gi。
+    choices: [0Gi, 4Gi, 10Gi, 20Gi]
   - path: server.resources.limits.memory
     title: Memory per server
     titleZh: 每个节点的内存

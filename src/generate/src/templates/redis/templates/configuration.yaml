@@ -97,6 +97,7 @@ cluster-require-full-coverage {{ ternary "yes" "no" .Values.shards.requireFullCo
 cluster-preferred-endpoint-type {{ ternary "hostname" "ip" (or .Values.outside.loadBalancers (not (or (empty .Values.tls.secretName) .Values.outside.nodePorts))) }}
 {{- end }}
 <% endif %>
+# memory-limit {{ include "<< chart >>.mebibytes" .Values.server.resources.limits.memory }}
 maxmemory {{ include "<< chart >>.dataMegabytes" . }}mb
 maxmemory-policy {{ .Values.memory.policy }}
 timeout {{ int .Values.tuning.timeoutSeconds }}

@@ -101,8 +101,38 @@ configure_logging() {
   fi
 }
 
+# Reduces the heap and the direct memory of the part $1 if a lowered memory limit cannot hold them.
+fit_memory() {
+  case "$1" in
+    namesrv) overhead=<< overhead.nameServer >> ;;
+    controller) overhead=<< overhead.controller >> ;;
+    proxy) overhead=<< overhead.proxy >> ;;
+    *) overhead=<< overhead.broker >> ;;
+  esac
+  needed=$((MIDSHIPS_HEAP_MEGABYTES + ${MIDSHIPS_DIRECT_MEMORY_MEGABYTES:-0}))
+  real="$(lowered_memory_limit $((needed + overhead)))" || return 0
+  # The rest stays free for threads and the page cache, as with the default sizes.
+  room=$((real * 65 / 100 < real - overhead ? real * 65 / 100 : real - overhead))
+  [ "$room" -ge 64 ] || room=64
+  [ "$room" -lt "$needed" ] || return 0
+  MIDSHIPS_HEAP_MEGABYTES=$((MIDSHIPS_HEAP_MEGABYTES * room / needed))
+  [ -z "${MIDSHIPS_DIRECT_MEMORY_MEGABYTES:-}" ] || MIDSHIPS_DIRECT_MEMORY_MEGABYTES=$((room - MIDSHIPS_HEAP_MEGABYTES))
+}
+
+# Above 512 MiB, deletes the archived logs and keeps only the end of large ones. The product's own limits allow tens of GiB, and some
+# clusters evict a pod at 1 GiB. A volume that the user mounts for the logs is left alone.
+trim_logs() {
+  ! grep -q -s ' /var/rocketmq/logs[ /]' /proc/self/mountinfo || return 0
+  [ "$(du -s -x -k . | cut -f 1)" -gt 524288 ] || return 0
+  find . -xdev -type f -path './logs/*' \( -name '*.gz' -o -path '*/otherdays/*' \) -exec rm -f {} +
+  find . -xdev -type f -path './logs/*' -name '*.log' -size +8192k -exec sh -c 'tail -c 4194304 "$1" >"$1.1"; : >"$1"' sh {} \;
+}
+
 # Becomes the server, so that signals reach it. What is grave in its files is in the container's log too.
 become() {
+  part="${1#org.apache.rocketmq.}"
+  . /scripts/memory.sh
+  fit_memory "${part%%.*}"
   memory="-Xms${MIDSHIPS_HEAP_MEGABYTES}m -Xmx${MIDSHIPS_HEAP_MEGABYTES}m"
   if [ -n "${MIDSHIPS_DIRECT_MEMORY_MEGABYTES:-}" ]; then
     memory="$memory -XX:MaxDirectMemorySize=${MIDSHIPS_DIRECT_MEMORY_MEGABYTES}m"
@@ -122,9 +152,9 @@ become() {
   echo "starting $1 with Java ${version:-8}: $memory"
   cd /var/rocketmq
   # Its own file is named as the part of RocketMQ that it is; the others only brokers have.
-  part="${1#org.apache.rocketmq.}"
   configure_logging "${part%%.*}"
   tail -q -n 0 -F "logs/rocketmqlogs/${part%%.*}.log" logs/rocketmqlogs/store.log logs/rocketmqlogs/storeerror.log 2>/dev/null | grave &
+  while sleep 60 && kill -0 "$$"; do trim_logs || true; done </dev/null >/dev/null 2>&1 &
   # The flags are words without blanks, and a * in one of them is no file pattern.
   set -f
   # shellcheck disable=SC2086
