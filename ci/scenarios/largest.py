@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 
 from .bed import output
+from .member_operations import act
 from .metadata_backup import backing_up
 from .object_store import ObjectStore, backup_command
 from .rabbitmq_large import peak_megabytes
@@ -36,7 +37,7 @@ def redis_large(trial: Trial) -> None:
 
 @scenario("rocketmq-large", needs_power=True)
 def rocketmq_large(trial: Trial) -> None:
-    """With 10,000 topics, a scale-out and a backup work with the default resources of the Jobs."""
+    """With 10,000 topics, a scale-out, a backup and the copy and comparison of a replica work with the default resources of the Jobs."""
     with trial.bed.namespace("accept-rocketmq-large") as namespace:
         names = {"heapMegabytes": 256, "resources": {"limits": {"memory": "640Mi"}}}
         values = {"brokers": SINGLE, "nameServers": names, **backing_up(ObjectStore(trial, namespace))}
@@ -51,3 +52,6 @@ def rocketmq_large(trial: Trial) -> None:
         count = ["exec", "-n", namespace, f"{release.full_name}-broker-1-master-0", "--", "grep", "-c", '"meter-[0-9]*":']
         trial.equal(int(output([*trial.bed.kubectl, *count, "/data/store/config/topics.json"])), TOPICS, "topics of the new group")
         trial.figure("peak MB of the backup Job", peak_megabytes(release, lambda: backup_command(release, "create")))
+        release.change({"brokers": {"replicasPerGroup": 1}})
+        trial.figure("peak MB of the Jobs that add replicas", peak_megabytes(release, lambda: release.succeed("upgrade")))
+        trial.figure("peak MB of a rebuild Job", peak_megabytes(release, lambda: act(release, "rebuild", "broker-0-replica-1-0")))
