@@ -6,7 +6,7 @@ import tempfile
 from pathlib import Path
 
 from scenarios.bed import output
-from scenarios.programs import conda_program
+from scenarios.programs import oras
 from scenarios.trial import Failed
 
 from .assets import archives
@@ -18,11 +18,6 @@ METADATA = [
     "--annotation=org.opencontainers.image.created=1970-01-01T00:00:00Z",
     "artifacthub-repo.yml:application/vnd.cncf.artifacthub.repository-metadata.layer.v1.yaml",
 ]
-
-
-def oras() -> Path:
-    """The client that pushes the Artifact Hub metadata."""
-    return conda_program("oras", "oras=1.2.3")
 
 
 def push(repository: Repository, dist: Path, is_plain: bool) -> None:

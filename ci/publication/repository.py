@@ -1,15 +1,13 @@
 """The names and addresses of a release, all taken from the repository."""
 
 import re
-import tomllib
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from scenarios.bed import ROOT, command_result
+from scenarios.bed import ROOT, VERSION, command_result
 from scenarios.trial import Failed
 
-VERSION: str = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["package"]["version"]
 CHARTS = sorted(path.parent.name for path in ROOT.glob("charts/*/Chart.yaml"))
 REMOTE = re.compile(r"(?:\w+://)?(?:[^@/]+@)?(?P<host>[\w.-]+)(?::\d+)?[:/](?P<name>[\w.-]+/[\w.-]+?)(?:\.git)?/?")
 

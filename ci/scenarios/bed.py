@@ -12,16 +12,18 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import tomllib
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+from .failure import Failed, until
 from .kubernetes import Kubernetes, Refusal
-from .trial import Failed, until
 
 ROOT = Path(__file__).resolve().parents[2]
 CI = ROOT / "ci"
+VERSION: str = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["package"]["version"]
 TESTBED = CI / "testbed"
 BED_REGISTRY = "registry.local:5000"
 CACHE = Path(os.environ.get("MIDSHIPS_CACHE") or Path.home() / ".cache/midships")

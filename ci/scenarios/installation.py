@@ -12,12 +12,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from publication.registry import oras
-from publication.repository import VERSION
-
-from .bed import CI, ROOT, command_result, output
+from .bed import CI, ROOT, VERSION, command_result, output
 from .install_command import NewUser, install_twice, new_user
-from .programs import go_program
+from .programs import go_program, oras
 from .thorough import ends_well
 from .trial import Trial, scenario, until
 

@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from urllib.parse import quote, urlencode
 
-from .trial import Failed
+from .failure import Failed
 
 CORE = "/api/v1"
 PATHS = {

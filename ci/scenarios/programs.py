@@ -66,3 +66,8 @@ def conda_program(name: str, *packages: str) -> Path:
     if found := shutil.which(program) or shutil.which(name):
         return Path(found)
     raise Failed(f"{name} is not available ({why}); install micromamba, or {' and '.join(packages)}")
+
+
+def oras() -> Path:
+    """The client that pushes the Artifact Hub metadata."""
+    return conda_program("oras", "oras=1.2.3")

@@ -5,16 +5,12 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    from .bed import Bed
+from .bed import Bed
+from .failure import Failed as Failed
+from .failure import until as until
 
 TABLE: dict[str, Scenario] = {}
-
-
-class Failed(Exception):
-    """A scenario has found something that must not be; its text says what, and what was expected."""
 
 
 @dataclass(frozen=True)
@@ -85,15 +81,3 @@ def scenario(
         return run
 
     return add
-
-
-def until(what: str, condition: Callable[[], object], seconds: float, every: float = 0.25) -> object:
-    """Waits until a condition is true and returns what it returned; past the deadline the scenario fails."""
-    deadline = time.monotonic() + seconds
-    while True:
-        result = condition()
-        if result:
-            return result
-        if time.monotonic() > deadline:
-            raise Failed(f"{what}: not within {seconds:.0f} s; last seen: {result!r}")
-        time.sleep(every)
