@@ -1,0 +1,93 @@
+"""Draws changes of values from a chart's model, so that a new field joins a campaign by itself."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from fnmatch import fnmatchcase
+from pathlib import Path
+from random import Random
+from typing import Any
+
+from .steps import Values
+
+# Fields that give up data on request. A loss would be their purpose.
+CONSENT = ("*discard*", "*allowDataLoss*", "*force*", "*.onScaleIn", "*.onUninstall", "*.keptVolumes")
+# Fields that need another system, or an image that the test bed builds only on demand.
+EXTERNAL = ["alerts.*", "grafana*", "metrics.*", "*.metrics", "haproxy.*", "console.*", "proxy.*", "ingress.*", "outside.*", "zones.*"]
+EXTERNAL += ["replication.*", "takeover.*", "migration.*", "restore.*", "backup.destination.*", "backup.enabled", "*.source"]
+# Fields that change how the campaign itself reaches or observes the release, or that another kind of step sets.
+OWN = ("hook.*", "platform.*", "*.pod.*", "*.pullPolicy", "tls.*", "accessControl.*", "stopped", "enabled", "checkReplacements")
+# The most that a small machine runs of anything that the model counts.
+MOST_MEMBERS = 4
+
+
+@dataclass(frozen=True)
+class Field:
+    """One field of the model."""
+
+    path: str
+    schema: dict[str, Any]
+
+    @property
+    def effect(self) -> str:
+        """What a change takes: `online`, `restart`, `create-only` or the name of an operation."""
+        return str(self.schema["x-mutability"])
+
+    def current(self, values: Values) -> Any:  # noqa: ANN401 (arbitrary JSON)
+        """Its value, which may be the default."""
+        found: Any = values
+        for key in self.path.split("."):
+            if not isinstance(found, dict) or key not in found:
+                return self.schema.get("default")
+            found = found[key]
+        return found
+
+    def others(self, values: Values, versions: list[str], classes: list[str]) -> list[object]:
+        """Values near the current one. Free text has none, except for a StorageClass."""
+        schema, now = self.schema, self.current(values)
+        found: list[object] = []
+        if self.path == "version":
+            found = [*versions]
+        elif schema.get("x-widget") == "storage-class":
+            found = [name for name in classes if name != (now or classes[0])]
+        elif "enum" in schema:
+            found = schema["enum"]
+        elif isinstance(now, bool):
+            found = [not now]
+        elif isinstance(now, int):
+            is_count = self.effect not in ("online", "restart", "rollout") or "replicas" in self.path.lower()
+            near = (now - 1, now + 1) if is_count else (now // 2, now * 2, schema.get("default"), schema.get("minimum", 0) + 1)
+            most = MOST_MEMBERS if is_count else schema.get("maximum", now * 2)
+            found = [number for number in near if isinstance(number, int) and schema.get("minimum", 0) <= number <= most]
+        elif match := re.fullmatch(r"(\d+)([MG])i", str(now)):
+            mebibytes = int(match[1]) * (1024 if match[2] == "G" else 1)
+            found = [f"{mebibytes * 3 // 4}Mi", f"{mebibytes * 5 // 4}Mi"] if mebibytes else ["128Mi"]
+        return [value for value in found if value != now]
+
+    def change(self, value: object, random: Random) -> Values:
+        """The values that set it. A new class or size often comes with the permission to replace volumes."""
+        *groups, key = self.path.split(".")
+        change: Values = {key: value}
+        if groups[-1:] == ["storage"] and key in ("className", "size") and random.random() < 0.8:
+            change["replaceVolumes"] = True
+        for group in reversed(groups):
+            change = {group: change}
+        return change
+
+
+def leaves(schema: dict[str, Any], prefix: str = "") -> Iterator[Field]:
+    """All fields of a group."""
+    for name, child in schema.get("properties", {}).items():
+        if "x-mutability" in child:
+            yield Field(prefix + name, child)
+        else:
+            yield from leaves(child, f"{prefix}{name}.")
+
+
+def drawable(checkout: Path, chart: str) -> list[Field]:
+    """The fields of a checkout's chart that a campaign changes."""
+    schema = json.loads((checkout / "schemas" / f"{chart}.model.json").read_text())
+    return [one for one in leaves(schema) if not any(fnmatchcase(one.path, pattern) for pattern in (*CONSENT, *EXTERNAL, *OWN))]

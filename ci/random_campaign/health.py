@@ -1,0 +1,56 @@
+"""Waits for a healthy release, and follows `doctor` where an operator would have to."""
+
+from __future__ import annotations
+
+import shlex
+import time
+from typing import Any
+
+from scenarios.bed import command_result
+from scenarios.kubernetes import ready
+from scenarios.trial import Failed
+
+from .subject import Subject
+
+# The judge's idle data and a small cluster cause these. Accidents and stops leave the last two for a while.
+HARMLESS = {"single-node", "consumers-missing", "backlog", "dead-letters", "backup-old", "pod-crashed", "recording-gap"}
+# How long a release may take to settle by itself, before each command.
+PATIENCE_SECONDS = 45
+MOST_COMMANDS = 4
+
+
+def complaints(subject: Subject) -> list[dict[str, Any]]:
+    """The findings that remain after a while. A pod that is not ready counts even if `doctor` does not report it."""
+    deadline = time.monotonic() + PATIENCE_SECONDS
+    while True:
+        found = [finding for finding in subject.findings() if finding["id"] not in HARMLESS]
+        found += [{"id": "unreported", "evidence": pod["metadata"]["name"]} for pod in subject.release.pods() if not ready(pod)]
+        if not found or time.monotonic() > deadline:
+            return found
+        time.sleep(3)
+
+
+def follow(subject: Subject, finding: dict[str, Any]) -> None:
+    """Runs a finding's command. One that gives up data is a failure, since the campaign destroys no last copy."""
+    name, *words = shlex.split(finding["command"])
+    subject.release.trial.note(f"{finding['id']}: {finding['command']}")
+    if "--accept-data-loss" in words or "discard" in finding["command"]:
+        raise Failed(f"doctor advises giving up data: {finding}")
+    if name == "helm":
+        # The printed command names the operator's own chart repository.
+        subject.deploy(subject.release.values)
+    elif name == "kubectl":
+        command_result([*subject.release.bed.kubectl, *words])
+    else:
+        subject.run(*words)
+
+
+def await_health(subject: Subject, *, may_repair: bool) -> None:
+    """Expects no finding. After a failure or an accident, the commands of `doctor` must lead there."""
+    for attempt in range(MOST_COMMANDS + 1):
+        if not (found := complaints(subject)):
+            return
+        fixes = [finding for finding in found if finding.get("isFix")]
+        if fixes and may_repair and attempt < MOST_COMMANDS:
+            follow(subject, fixes[0])
+    raise Failed(f"the release {'has not recovered' if may_repair else 'is not healthy after a success'}: {found}")

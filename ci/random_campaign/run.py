@@ -1,0 +1,172 @@
+"""Performs steps, and makes the same checks after each."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager, nullcontext
+from dataclasses import dataclass, replace
+from typing import Any
+
+from judges.comparison import Observation
+from judges.judge import Judge, Part
+from scenarios.bed import merged
+from scenarios.judging import LOAD_NAMES, UNREPLICATED, Baseline, expect_none, judge_of
+from scenarios.trial import Failed
+
+from . import settings
+from .accidents import ACCIDENTS
+from .draw import OF_SERVERS
+from .health import await_health
+from .shapes import QUEUES
+from .steps import Step, Values
+from .subject import Outcome, Subject, release_of
+from .surroundings import SURROUNDINGS
+from .writes import writing
+
+IGNORED = (*LOAD_NAMES, *QUEUES)
+# Scheduled messages come due during a campaign, and RabbitMQ refuses to replace a volume with the others.
+WITHOUT: tuple[Part, ...] = (*UNREPLICATED, "scheduled messages")
+
+
+@dataclass
+class Campaign:
+    """A filled release, and what its clients have seen."""
+
+    subject: Subject
+    baseline: Baseline
+
+    def is_useful(self, change: Values) -> bool:
+        """Whether a change is valid, has an effect, and is not announced as a risk to data."""
+        preview = self.subject.preview(change)
+        if preview is None or any(risk["kind"] == "data-loss" for risk in preview["risks"]):
+            return False
+        return any(one["effect"] != "nothing" for one in preview["changes"])
+
+    def perform(self, step: Step) -> None:
+        """Runs a step, recovers as an operator would, and checks what clients see."""
+        subject, release = self.subject, self.subject.release
+        before, preview = subject.identities(), subject.preview(step.values) if step.values else None
+        with writing(release, may_fail_over=step.accident in OF_SERVERS) if step.is_loaded else nullcontext():
+            with SURROUNDINGS[step.surrounding](release), self.accident(step):
+                outcome = self.operate(step)
+            release.trial.note("done" if outcome.code == 0 else f"exit code {outcome.code}: {' '.join(outcome.text.split())[-400:]}")
+            if step.accident not in OF_SERVERS and outcome.is_refusal and step.kind != "stop-and-start":
+                release.trial.equal(subject.identities(), before, "pods and PVCs after a refusal")
+            if outcome.code == 0 and preview and not step.accident:
+                self.check_prediction(preview, before)
+            if outcome.code != 0:
+                self.recover(step, outcome)
+            await_health(subject, may_repair=outcome.code != 0 or bool(step.accident))
+        self.baseline.check("after the step")
+
+    @contextmanager
+    def accident(self, step: Step) -> Iterator[None]:
+        """Lets the step's accident happen while the block runs, or right after it."""
+        if not step.accident:
+            yield
+            return
+        name, release = self.subject.server(step.victim)["metadata"]["name"], self.subject.release
+
+        def strike() -> None:
+            time.sleep(step.delay)
+            if pod := release.bed.api.get("pods", release.namespace, name):
+                ACCIDENTS[step.accident](self.subject, pod)
+
+        with ThreadPoolExecutor(1) as pool:
+            accident = pool.submit(strike)
+            yield
+            accident.result()
+
+    def operate(self, step: Step) -> Outcome:
+        """Runs a step's command."""
+        subject, values = self.subject, self.subject.release.values
+        match step.kind.partition(":")[0]:
+            case "change":
+                return subject.deploy(merged(values, step.values))
+            case "rollback":
+                earlier = [entry for entry in subject.history[:-1] if not entry[1].get("stopped")][-3:] or subject.history[:1]
+                return subject.roll_back(*earlier[step.target % len(earlier)])
+            case "stop-and-start":
+                stop = subject.deploy({**values, "stopped": True})
+                return stop if stop.code else subject.deploy({**values, "stopped": False})
+            case "restore":
+                return self.restore()
+            case "wait":
+                return Outcome(0, "")
+            case "restart-one" | "rebuild" as kind:
+                return subject.command(kind.removesuffix("-one"), subject.server(step.target)["metadata"]["name"])
+            case kind:
+                return subject.command(kind)
+
+    def recover(self, step: Step, outcome: Outcome) -> None:
+        """After a failed deployment, deploys the same values again, and otherwise the last good ones. `doctor` may be needed first."""
+        subject = self.subject
+        if not step.values and step.kind not in ("rollback", "stop-and-start"):
+            return
+        good = {**subject.release.values, "stopped": False}
+        if step.values and not outcome.is_refusal and subject.deploy(merged(good, step.values)).code == 0:
+            return
+        if subject.deploy(good).code != 0:
+            await_health(subject, may_repair=True)
+            last = subject.deploy(good)
+            subject.release.trial.equal(last.code, 0, f"exit code of the return to the last good values: {last.text[-3000:]}")
+
+    def check_prediction(self, preview: dict[str, Any], before: dict[str, object]) -> None:
+        """Expects that servers restarted exactly if `midships change` said so. Other operations than a volume's growth may do either."""
+        after = self.subject.identities()
+        restarted = sorted(name for name in before.keys() & after.keys() if before[name] != after[name])
+        effects = {one["effect"] for one in preview["changes"]}
+        if "refused" in effects:
+            raise Failed(f"a change succeeded that `midships change` calls refused: {preview['changes']}")
+        if set(preview["operations"]) - {"grow_volumes"}:
+            return
+        is_resized = self.subject.release.values.get("server", {}).get("resizeInPlace")
+        if bool(restarted) != bool(effects & {"restart", "rollout"}) and (restarted or not is_resized):
+            raise Failed(f"`midships change` predicted {sorted(effects)}, but the restarted pods are {restarted}")
+
+    @contextmanager
+    def second(self) -> Iterator[Subject]:
+        """A fresh install of the current values, in another namespace."""
+        first, release = self.subject, self.subject.release
+        trial = replace(release.trial, bed=release.bed.lane())
+        with trial.bed.namespace(f"{release.namespace}-second") as namespace:
+            shape = replace(first.shape, version=release.version, values=release.values)
+            second = Subject(release_of(trial, namespace, shape), shape, first.against, first.store)
+            second.install()
+            yield second
+
+    def restore(self) -> Outcome:
+        """Takes a backup, and expects the same data from its restore into a second release."""
+        release = self.subject.release
+        if (backup := self.subject.command("backup create")).code:
+            return backup
+        with self.second() as second:
+            outcome = second.command("backup restore", "--from", f"{release.namespace}/{release.full_name}")
+            release.trial.equal(outcome.code, 0, f"exit code of the restore: {outcome.text[-3000:]}")
+            with judge_of(second.release, IGNORED) as judge:
+                expect_none(judge.compare(self.baseline.before, judge.observe()), "in the restored release")
+        return outcome
+
+    def finish(self) -> None:
+        """Expects that clients can continue, and that the servers are configured like those of a fresh install."""
+        expect_none(self.baseline.judge.finish(self.baseline.before), "when they continue")
+        own = settings.of_release(self.subject.release)
+        with self.second() as second:
+            self.subject.release.trial.equal(own, settings.of_release(second.release), "settings, compared with a fresh install")
+
+
+def fill(subject: Subject, judge: Judge) -> Observation:
+    """Fills the release, and repairs what the fill itself is known to leave, such as a replica's deleted topics."""
+    judge.fill(WITHOUT)
+    await_health(subject, may_repair=True)
+    return judge.observe()
+
+
+@contextmanager
+def started(subject: Subject) -> Iterator[Campaign]:
+    """Installs and fills a release."""
+    subject.install()
+    with judge_of(subject.release, IGNORED) as judge:
+        yield Campaign(subject, Baseline(judge, fill(subject, judge)))

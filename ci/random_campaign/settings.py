@@ -1,0 +1,40 @@
+"""Reads the settings of running servers, to compare a release that has a history with a fresh install."""
+
+from __future__ import annotations
+
+import re
+
+from scenarios.bed import command_result
+from scenarios.chart_release import ChartRelease
+from scenarios.rabbitmq_release import RabbitMQ
+from scenarios.redis_release import RedisRelease
+
+# These follow from a server's role, address or password, which two installs do not share.
+INDIVIDUAL = re.compile(
+    r"replicaof|slaveof|.*auth|requirepass|.*announce-.*|default_pass|broker(Id|Role|IP.)|haMasterAddress|.*[sS]ecretKey"
+)
+
+
+def of_pod(release: ChartRelease, pod: str) -> dict[str, str]:
+    """The settings of one server."""
+    if isinstance(release, RedisRelease):
+        lines = release.cli(pod, "CONFIG", "GET", "*").split("\n")
+        return dict(zip(lines[::2], lines[1::2], strict=False))
+    if isinstance(release, RabbitMQ):
+        script = '[io:format("~p=~0p~n", [K, V]) || {K, V} <- application:get_all_env(rabbit)], ok.'
+        text = release.run(int(pod.rpartition("-")[2]), "rabbitmqctl", "eval", script)
+    else:
+        ask = ["exec", "-n", release.namespace, pod, "-c", "broker", "--", "bash", "/scripts/remoting.bash", "127.0.0.1", "26", ""]
+        text = command_result([*release.bed.kubectl, *ask], errors="replace").stdout
+    return dict(re.findall(r"^(\w+)=(.*)$", text, re.MULTILINE))
+
+
+def of_release(release: ChartRelease) -> dict[str, str]:
+    """The settings of each server, by pod and name, without the namespace."""
+    found: dict[str, str] = {}
+    for pod in release.pods("broker" if "broker" in release.components else "server"):
+        name = pod["metadata"]["name"]
+        settings = of_pod(release, name)
+        release.trial.check(settings, f"pod {name} reports no settings")
+        found |= {f"{name} {key}": text.replace(release.namespace, "") for key, text in settings.items() if not INDIVIDUAL.fullmatch(key)}
+    return found

@@ -1,0 +1,59 @@
+"""Draws the release that a campaign starts with, and says which accidents its values survive."""
+
+from __future__ import annotations
+
+from random import Random
+
+from scenarios.bed import merged
+from scenarios.judging import JUDGED_BROKERS, JUDGED_ELECTED, RABBITMQ_PLUGINS
+from scenarios.rabbitmq_release import declared
+
+from .steps import Shape, Values
+
+REDIS_VERSIONS = ["Redis 7.0", "Redis 8.8"]
+VERSIONS = {
+    "redis": REDIS_VERSIONS,
+    "redis-sentinel": REDIS_VERSIONS,
+    "redis-cluster": REDIS_VERSIONS,
+    "rabbitmq": ["4.2", "4.3"],
+    "rocketmq": ["4.9.7", "5.4.0"],
+}
+QUEUES = ["orders", "payments"]
+# The campaign adds the destination, whose address differs in each run.
+RECORDED = {"backup": {"enabled": True, "schedule": "", "continuous": {"enabled": True}}}
+
+
+def draw_shape(chart: str, versions: list[str], deployers: list[str], random: Random) -> Shape:
+    """A version, a number of copies, persistence, controllers and a recorder."""
+    version, values = random.choice(versions), Values()
+    if chart == "rabbitmq":
+        values = {**declared(QUEUES), "plugins": RABBITMQ_PLUGINS, "replicas": random.choice([1, 3, 3])}
+    elif chart == "rocketmq" and version.startswith("4."):
+        values = {"brokers": {"groups": 1, "replication": random.choice(["Asynchronous", "Synchronous"])}}
+    elif chart == "rocketmq":
+        values = merged({}, random.choice([JUDGED_BROKERS, JUDGED_ELECTED]))
+    else:
+        values = {"persistence": {"mode": random.choice(["AppendOnly", "AppendOnly", "Both", "Snapshots"])}}
+        if chart == "redis-sentinel":
+            values["servers"] = {"replicas": 2}
+        if chart == "redis-cluster":
+            values["shards"] = {"count": 3, "replicasPerShard": random.choice([0, 1, 1])}
+        if random.random() < 0.5:
+            values |= RECORDED
+    return Shape(chart, version, values, random.choice(deployers))
+
+
+def has_copies(chart: str, values: Values) -> bool:
+    """Whether another server has all the data of each server."""
+    copies = {
+        "redis-sentinel": values.get("servers", {}).get("replicas", 2),
+        "redis-cluster": values.get("shards", {}).get("replicasPerShard", 1),
+        "rabbitmq": min(values.get("replicas", 3), values.get("queues", {}).get("replicas") or 3) - 2,
+        "rocketmq": values.get("brokers", {}).get("replicasPerGroup", 1),
+    }
+    return bool(copies.get(chart, 0) > 0)
+
+
+def survives_kill(values: Values) -> bool:
+    """Whether a killed server has every write in its files."""
+    return values.get("persistence", {}).get("mode") not in ("Snapshots", "None")

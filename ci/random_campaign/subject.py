@@ -1,0 +1,175 @@
+"""The release of a campaign, and the commands that its operator runs."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from scenarios.application import Application
+from scenarios.bed import ROOT, command_result, merged, program, values_file
+from scenarios.chart_release import ChartRelease, Helm
+from scenarios.compatibility import released_chart, released_checkout
+from scenarios.kubernetes import lives
+from scenarios.object_store import ObjectStore
+from scenarios.rabbitmq_release import RabbitMQ
+from scenarios.redis_release import RedisRelease
+from scenarios.release import Release
+from scenarios.trial import Failed, Trial
+
+from .steps import Shape, Values
+
+TIMEOUT = "10m"
+COMMAND_SECONDS = 900
+INTERNAL_ERROR = 70
+REFUSALS = ("Refused", "execution error", "values don't meet")
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """How a command ended."""
+
+    code: int
+    text: str
+
+    @property
+    def is_refusal(self) -> bool:
+        """Whether the command says that it did not start."""
+        return self.code != 0 and any(phrase in self.text for phrase in REFUSALS)
+
+
+def checked(code: int, text: str) -> Outcome:
+    """The outcome, unless it is an internal error."""
+    if code == INTERNAL_ERROR or "midships bug" in text or "panicked" in text:
+        raise Failed(f"a command ended in an internal error: {text[-3000:]}")
+    return Outcome(code, text)
+
+
+def release_of(trial: Trial, namespace: str, shape: Shape) -> ChartRelease:
+    """A release with small servers that is not installed yet."""
+    if shape.chart == "rabbitmq":
+        return RabbitMQ(trial, namespace, shape.version, values=shape.values)
+    if shape.chart == "rocketmq":
+        return Release(trial, namespace, shape.version, values=shape.values)
+    return RedisRelease(trial, namespace, shape.version, values=shape.values, chart_name=shape.chart)
+
+
+@dataclass
+class Subject:
+    """A release of the working tree, or of the released commit `against`."""
+
+    release: ChartRelease
+    shape: Shape
+    against: str = ""
+    store: ObjectStore | None = None
+    history: list[tuple[int, Values]] = field(default_factory=list)  # the successful revisions
+    interrupt: Callable[[], None] = lambda: None  # kills the deployment tool, while it runs
+
+    @property
+    def checkout(self) -> Path:
+        """The sources of the charts."""
+        return released_checkout(self.release.trial, self.against) if self.against else ROOT
+
+    @property
+    def hook(self) -> Path:
+        """The operator's copy of the hook program."""
+        return self.checkout / "midships-hook" if self.against else program("midships-hook")
+
+    def install(self) -> None:
+        """Installs the release, with a bucket if it has backups."""
+        release = self.release
+        release.bed.images(release.image)
+        if "backup" in release.values:
+            if self.store:
+                self.store.share(release.namespace)
+            self.store = self.store or ObjectStore(release.trial, release.namespace)
+            release.change({"backup": {"destination": self.store.location}})
+        outcome = self.deploy(release.values)
+        release.trial.equal(outcome.code, 0, f"exit code of the install: {outcome.text[-3000:]}")
+        release.await_ready(300)
+
+    def deploy(self, values: Values) -> Outcome:
+        """Installs or upgrades. The release keeps its previous values if that fails."""
+        release, previous = self.release, self.release.values
+        release.values = merged({}, values)
+        if "version" in values:
+            release.version = values["version"]
+            release.bed.images(release.image)
+        chart = released_chart(release, self.against) if self.against else None
+        if self.shape.deployer == "argo":
+            application, killed = Application(release, chart=chart), list[bool]()
+            self.interrupt = lambda: killed.append(True)
+            application.run("sync", terminate=lambda: killed)
+            outcome = checked(int(application.status["Phase"] != "Succeeded"), application.failures)
+        else:
+            outcome = self._await(release.begin("upgrade" if self.history else "install", chart=chart, timeout=TIMEOUT))
+        return self._record(outcome, previous)
+
+    def roll_back(self, revision: int, values: Values) -> Outcome:
+        """Returns to an earlier revision. Under Argo CD, that is a Git revert."""
+        if self.shape.deployer == "argo":
+            return self.deploy(values)
+        previous, self.release.values = self.release.values, values
+        return self._record(self._await(Helm(self.release, ["rollback", self.release.name, str(revision)], 4, None, TIMEOUT)), previous)
+
+    def _await(self, helm: Helm) -> Outcome:
+        self.interrupt = helm.kill
+        result = helm.finish()
+        self.interrupt = lambda: None
+        if result.returncode < 0:
+            self._unlock()
+        return checked(result.returncode, result.stdout + result.stderr)
+
+    def _unlock(self) -> None:
+        """Helm may have been killed before it stored the revision, or after it had finished."""
+        status = self.release.helm("status", "--output", "json").stdout
+        if json.loads(status)["info"]["status"].startswith("pending"):
+            self.release.unlock()
+
+    def _record(self, outcome: Outcome, previous: Values) -> Outcome:
+        if outcome.code == 0:
+            revision = self.release.last_deployed() if self.shape.deployer == "helm" else len(self.history) + 1
+            self.history.append((revision, self.release.values))
+        else:
+            self.release.values = previous
+        return outcome
+
+    def run(self, *words: object) -> Outcome:
+        """Runs the hook program with these words."""
+        try:
+            result = command_result([*self.release.bed.net(self.hook, *words)], timeout=COMMAND_SECONDS)
+        except subprocess.TimeoutExpired as late:
+            raise Failed(f"{words} has not ended within {COMMAND_SECONDS} s") from late
+        return checked(result.returncode, result.stdout + result.stderr)
+
+    def command(self, verb: str, *words: str) -> Outcome:
+        """Runs a command for the release."""
+        return self.run(*verb.split(), self.release.name, *words, "-n", self.release.namespace)
+
+    def findings(self) -> list[dict[str, Any]]:
+        """The warnings and critical findings of `doctor`, worst first."""
+        text = self.command("doctor", "--output", "json").text
+        found = json.JSONDecoder().raw_decode(text)[0]["findings"]
+        return [finding for finding in found if finding["severity"] != "notice"]
+
+    def preview(self, change: Values) -> dict[str, Any] | None:
+        """What `midships change` predicts, unless the new values are invalid."""
+        with values_file(self.release.values) as old, values_file(merged(self.release.values, change)) as new:
+            result = command_result([program("midships"), "change", "--chart", self.shape.chart, "-o", "json", old, new])
+        checked(result.returncode, result.stderr)
+        answer = json.loads(result.stdout or "{}")
+        return answer if isinstance(answer, dict) and "changes" in answer else None
+
+    def server(self, choice: int) -> dict[str, Any]:
+        """One of the pods that hold messages or keys."""
+        pods = self.release.pods("broker" if self.shape.chart == "rocketmq" else "server")
+        return pods[choice % len(pods)]
+
+    def identities(self) -> dict[str, object]:
+        """The UID and the restarts of each server, and the UID of each PVC."""
+        release = self.release
+        claims = release.bed.api.list("persistentvolumeclaims", release.namespace, f"midships/cluster={release.full_name}")
+        return {**lives(release.pods()), **{claim["metadata"]["name"]: claim["metadata"]["uid"] for claim in claims}}

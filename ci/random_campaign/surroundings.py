@@ -1,0 +1,92 @@
+"""What a company cluster puts around a namespace. Each lasts for one operation."""
+
+from __future__ import annotations
+
+import base64
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from scenarios.bed import output
+from scenarios.chart_release import ChartRelease
+from scenarios.trial import until
+
+NAME = "campaign"
+
+
+@contextmanager
+def existing(release: ChartRelease, manifest: dict[str, object]) -> Iterator[None]:
+    """An object that exists during the block."""
+    kubectl = [*release.bed.kubectl, "--namespace", release.namespace]
+    output([*kubectl, "create", "-f-"], input=json.dumps(manifest))
+    try:
+        yield
+    finally:
+        output([*kubectl, "delete", "-f-"], input=json.dumps(manifest))
+
+
+@contextmanager
+def full_quota(release: ChartRelease) -> Iterator[None]:
+    """A quota with no room for another PVC, and room only for the pods of two Jobs."""
+    api, namespace = release.bed.api, release.namespace
+    running = [pod for pod in api.list("pods", namespace) if pod["status"].get("phase") not in ("Succeeded", "Failed")]
+    hard = {"pods": len(running) + 2, "persistentvolumeclaims": len(api.list("persistentvolumeclaims", namespace))}
+    with existing(release, {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": NAME}, "spec": {"hard": hard}}):
+        until("the quota is counted", lambda: (api.get("resourcequotas", namespace, NAME) or {}).get("status", {}).get("used"), 60)
+        yield
+
+
+def limit_range(release: ChartRelease) -> AbstractContextManager[None]:
+    """A LimitRange that admits the Jobs and denies every server."""
+    limits = [{"type": "Container", "max": {"memory": "200Mi"}}]
+    return existing(release, {"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": NAME}, "spec": {"limits": limits}})
+
+
+@contextmanager
+def sidecar(release: ChartRelease) -> Iterator[None]:
+    """A webhook that injects a first container. Pods keep theirs after the block."""
+    with TemporaryDirectory(prefix="midships-webhook-") as directory:
+        certificate, key = Path(directory, "tls.crt"), Path(directory, "tls.key")
+        names = ["-subj", "/CN=campaign", "-addext", "subjectAltName=IP:127.0.0.1"]
+        output(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", *names, "-keyout", key, "-out", certificate])
+        command = release.bed.net(sys.executable, "-B", Path(__file__).with_name("webhook.py"), certificate, key)
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as server:
+            port = int(next(iter(server.stdout or ())))
+            webhook = {
+                "name": "sidecar.campaign.example",
+                "admissionReviewVersions": ["v1"],
+                "sideEffects": "None",
+                "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": release.namespace}},
+                "rules": [{"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["pods"]}],
+                "clientConfig": {"url": f"https://127.0.0.1:{port}", "caBundle": base64.b64encode(certificate.read_bytes()).decode()},
+            }
+            kind = {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "MutatingWebhookConfiguration"}
+            with existing(release, {**kind, "metadata": {"name": release.namespace}, "webhooks": [webhook]}):
+                yield
+
+
+@contextmanager
+def busy_cpu(release: ChartRelease) -> Iterator[None]:
+    """One busy process for each core, beside the nodes."""
+    # It ends with its standard input, also if the campaign is killed.
+    spin = "import select, sys\nwhile not select.select([sys.stdin], [], [], 0)[0]: sum(range(1_000_000))"
+    with ExitStack() as stack:
+        for _ in range(os.cpu_count() or 1):
+            stack.enter_context(subprocess.Popen(release.bed.net(sys.executable, "-c", spin), stdin=subprocess.PIPE))
+        yield
+
+
+SURROUNDINGS: dict[str, Callable[[ChartRelease], AbstractContextManager[None]]] = {
+    "": lambda _: nullcontext(),
+    "full-quota": full_quota,
+    "limit-range": limit_range,
+    "sidecar": sidecar,
+    "busy-cpu": busy_cpu,
+}
+# These need the machine of the API server or of the nodes.
+NEED_POWER = {"sidecar", "busy-cpu"}
