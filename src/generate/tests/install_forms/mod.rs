@@ -40,7 +40,7 @@ fn errors(chart: &str, values: &Value, before: Option<&str>) -> Vec<String> {
 }
 
 #[test]
-fn a_short_form_is_a_valid_offering_that_opens_with_at_most_ten_inputs_and_its_storage_classes() {
+fn a_short_form_is_a_valid_offering_that_opens_with_at_most_ten_inputs_and_those_about_the_disks() {
     for chart in SERVERS {
         if let Reading::Refused(findings) =
             Offering::read(text(chart, "short.offering.yaml"), None, &[]).unwrap()
@@ -54,6 +54,8 @@ fn a_short_form_is_a_valid_offering_that_opens_with_at_most_ten_inputs_and_its_s
             assert_eq!(questions.matches("- variable:").count(), fields.len());
         }
         fields.retain(|field| field.visible.holds(form.defaults()));
+        assert!(form.schema_at("minimumVolumeSize").is_some(), "{chart}");
+        fields.retain(|field| field.path != "minimumVolumeSize");
         let classes = fields
             .iter()
             .filter(|field| field.schema["x-widget"] == "storage-class")
