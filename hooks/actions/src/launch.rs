@@ -118,8 +118,8 @@ async fn launch(
         (Action::Restart, _) => {
             restart::check(&client, place, &pods).await?;
             pods.retain(|pod| targets.is_empty() || targets.contains(&pod.name_any()));
-            let named = |pod: &str| targets.is_empty() || targets.contains(pod);
-            restart::check_admission(api, place, &named).await?;
+            let is_target = |pod: &str| targets.is_empty() || targets.contains(pod);
+            restart::check_admission(api, place, &is_target).await?;
             restart::request(&client, &release, &pods).await?;
             arguments = Vec::from_iter(takes_turns.then(|| format!("{FLAG}restart")));
         }
@@ -145,19 +145,29 @@ async fn launch(
                 .map(|started| format!("--failed-upgrade={started}")),
         );
     }
-    let Some((need, rules)) = rules else {
-        return Ok(create_job(&client, place, arguments).await?.name_any());
-    };
+    match rules {
+        None => Ok(create_job(&client, place, arguments).await?.name_any()),
+        Some(rules) => create_job_with(&client, place, arguments, rules).await,
+    }
+}
+
+/// Creates a Job whose account has more rules for as long as it exists.
+async fn create_job_with(
+    client: &Client,
+    place: &Place,
+    arguments: Vec<String>,
+    (need, rules): Rules,
+) -> Result<String> {
     let explain = |refusal: Refusal| Refusal {
         detail: format!("{need} and to create Roles and RoleBindings: {refusal}"),
         ..refusal
     };
     // The Job starts before its Role exists, and could do the first steps without it.
     let account = format!("{}-after", place.full_name);
-    let rules = lendable(&client, &account, rules).await.map_err(explain)?;
-    let job = create_job(&client, place, arguments).await?;
+    let rules = lendable(client, &account, rules).await.map_err(explain)?;
+    let job = create_job(client, place, arguments).await?;
     let metadata = json!({"name": job.name_any(), "ownerReferences": [job.owner_ref(&())]});
-    if let Err(refusal) = lend(&client, &metadata, &account, &rules).await {
+    if let Err(refusal) = lend(client, &metadata, &account, &rules).await {
         client.delete_job(&job.name_any()).await?;
         return Err(explain(refusal));
     }
