@@ -160,8 +160,8 @@ class Subject:
         with values_file(self.release.values) as old, values_file(merged(self.release.values, change)) as new:
             result = command_result([program("midships"), "change", "--chart", self.shape.chart, "-o", "json", old, new])
         checked(result.returncode, result.stderr)
-        answer = json.loads(result.stdout or "{}")
-        return answer if isinstance(answer, dict) and "changes" in answer else None
+        # Invalid values are reported as text.
+        return dict(json.loads(result.stdout)) if result.stdout.startswith("{") else None
 
     def server(self, choice: int) -> dict[str, Any]:
         """One of the pods that hold messages or keys."""
