@@ -9,9 +9,9 @@ from scenarios.chart_release import ChartRelease
 from scenarios.rabbitmq_release import RabbitMQ
 from scenarios.redis_release import RedisRelease
 
-# These follow from a server's role, address or password, which two installs do not share.
+# These follow from a server's role, address, password or history, which two installs do not share.
 INDIVIDUAL = re.compile(
-    r"replicaof|slaveof|.*auth|requirepass|.*announce-.*|default_pass|broker(Id|Role|IP.)|haMasterAddress|.*[sS]ecretKey"
+    r"pidfile|replicaof|slaveof|.*auth|requirepass|.*announce-.*|default_pass|broker(Id|Role|IP.)|haMasterAddress|.*[sS]ecretKey"
 )
 
 
