@@ -117,8 +117,8 @@ async fn launch(
         }
         (Action::Restart, _) => {
             restart::check(&client, place, &pods).await?;
-            pods.retain(|pod| targets.is_empty() || targets.contains(&pod.name_any()));
             let is_target = |pod: &str| targets.is_empty() || targets.contains(pod);
+            pods.retain(|pod| is_target(&pod.name_any()));
             restart::check_admission(api, place, &is_target).await?;
             restart::request(&client, &release, &pods).await?;
             arguments = Vec::from_iter(takes_turns.then(|| format!("{FLAG}restart")));

@@ -165,7 +165,7 @@ pub trait Environment: Kubernetes {
     /// Sets such a key, if the run holds the lease.
     fn set_mark(&self, key: &str, value: &str);
 
-    /// The same, also while nobody holds it.
+    /// The same, also while the lease is free.
     fn leave_mark(&self, key: &str, value: &str);
 
     /// Validates the values, and returns the family's access to their servers.

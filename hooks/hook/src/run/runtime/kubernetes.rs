@@ -38,7 +38,7 @@ pub struct JobRuntime {
 }
 
 impl JobRuntime {
-    /// Connects anew, because an operation in between may have left a connection idle for hours.
+    /// Opens a new connection, because an operation in between may have left a connection idle for hours.
     pub(super) fn request<T>(
         &self,
         work: impl AsyncFnOnce(&Client) -> Result<T, Error>,

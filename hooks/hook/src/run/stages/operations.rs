@@ -90,7 +90,7 @@ fn scope(run: &Run<'_, impl Environment>) -> Scope {
         let desired = &rollout.desired;
         run.is_scheduled()
             && rollout.rendering.heals_restarts()
-            // Nobody has asked for this restart, so it must not lose data.
+            // This restart is unattended, so it must not lose data.
             && midships_actions::restart::refusal(&desired.chart, &desired.values).is_none()
             // Pods that are outdated because of values whose hooks were skipped have passed none of the checks.
             && run.env.mark(degradation::RECONCILED).as_ref() == Some(&run.file.digest)

@@ -140,7 +140,7 @@ pub fn discard_requested(
     })
 }
 
-/// Discards the dispensable volumes of a lost node, if the values allow that. Nobody confirms it, so it never accepts a loss.
+/// Discards the dispensable volumes of a lost node, if the values allow that. It is unattended, so it never accepts a loss.
 pub fn discard_stranded(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let healing = &run.file.rendering.values.self_healing;
     if !healing.rebuild_after_node_loss {
