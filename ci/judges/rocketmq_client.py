@@ -156,6 +156,13 @@ class RocketMQ:
                 every=2,
             )
 
+    def age(self) -> None:
+        """After `fill`, expires all messages so far and sends some new ones."""
+        self.create(FILLER)
+        self._expire(max(int(master.configuration()["mappedFileSizeCommitLog"]) for master in self.masters.values()))
+        self.delete(FILLER)
+        self.send(*self.drafts(ORDERS, f"aged{int(time.time())}", 6, USED_QUEUES))
+
     def _recreate(self, topic: str, without: Collection[Part]) -> None:
         if "recreated topics" not in without:
             self.send(*self.drafts(topic, "deleted", 20))

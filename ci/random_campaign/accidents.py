@@ -71,4 +71,4 @@ ACCIDENTS: dict[str, Callable[[Subject, Pod], None]] = {
     "lost-volume": lose_volume,
 }
 # These control processes or nodes, which only the test bed allows.
-NEED_POWER = {"killed-job", "killed-server", "hung-server", "partition"}
+NEED_POWER = {"killed-job", "killed-server", "hung-server", "partition", "lost-volume"}

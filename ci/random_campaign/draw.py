@@ -3,24 +3,30 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from random import Random
 
+from .access import other_tls, other_users
 from .fields import Field
-from .shapes import has_copies, survives_kill
+from .shapes import applies, has_copies, survives_kill
 from .steps import Pair, Step, Values
 
 ACTIONS = ["reconcile", "restart", "restart-one", "switchover", "rebuild"]
 # Nothing runs in "wait", so its accident happens between two operations.
-KINDS = ["rollback", "stop-and-start", "restore", "wait", *ACTIONS]
+KINDS = ["rollback", "stop-and-start", "tls", "restore", "wait", *ACTIONS]
+OWN_KINDS = {"rabbitmq": ["rebalance"], "rocketmq": ["users", "transfer"]}
+# These have a second release, and check it themselves.
+UNDISTURBED = ("restore", "transfer")
 OF_OPERATIONS = ["killed-job", "killed-helm"]
 OF_SERVERS = ["killed-server", "deleted-pod", "hung-server", "partition", "lost-volume"]
-ACCIDENTS = [*OF_OPERATIONS, *OF_SERVERS]
+EXPIRY = "expired-files"
+ACCIDENTS = [*OF_OPERATIONS, *OF_SERVERS, EXPIRY]
 SURROUNDINGS = ["full-quota", "limit-range", "sidecar", "busy-cpu"]
 CANDIDATES = 8
 # Changes that run an operation move data, and have the most faults.
 WEIGHTS = {"change:online": 1, "change:create-only": 0.3, "change:restart": 2, "change:rollout": 0.5}
 OPERATION_WEIGHT = 3
+FAVORED_WEIGHT = 30
 
 
 @dataclass
@@ -33,6 +39,7 @@ class Draw:
     versions: list[str]
     classes: list[str]  # StorageClasses, the default first
     excluded: set[str]  # kinds, accidents and surroundings
+    favored: set[str] = field(default_factory=set)  # kinds
 
     def allowed(self, names: list[str]) -> list[str]:
         """The names that are not excluded."""
@@ -42,21 +49,23 @@ class Draw:
     def kinds(self) -> list[str]:
         """The kinds of steps for this chart."""
         changes = sorted({f"change:{one.effect}" for one in self.fields})
-        own = [kind for kind in KINDS if kind != "restore" or self.chart.startswith("redis")]
-        return self.allowed([*changes, *own, *["rebalance"] * (self.chart == "rabbitmq")])
+        return self.allowed([*changes, *KINDS, *OWN_KINDS.get(self.chart, [])])
 
     def next(self, values: Values, previous: Step | None, met: set[Pair], is_useful: Callable[[Values], bool]) -> Step:
         """Of a few valid steps, the one with the most new pairs. `is_useful` judges a change of values."""
         while True:
             candidates = [step for _ in range(CANDIDATES) if (step := self.candidate(values))]
             for step in sorted(candidates, key=lambda step: -min(len(step.pairs(previous) - met), 2)):
-                if not step.values or is_useful(step.values):
+                if not step.values or step.kind == "tls" or is_useful(step.values):
                     return step
 
     def candidate(self, values: Values) -> Step | None:
         """Any step, or none if the drawn one does not fit the values."""
         random, kinds, change = self.random, self.kinds, Values()
-        [kind] = random.choices(kinds, [WEIGHTS.get(kind, OPERATION_WEIGHT if ":" in kind else 1) for kind in kinds])
+        weights = WEIGHTS | dict.fromkeys(self.favored, FAVORED_WEIGHT)
+        [kind] = random.choices(kinds, [weights.get(kind, OPERATION_WEIGHT if ":" in kind else 1) for kind in kinds])
+        if kind in ("tls", "users"):
+            change = other_tls(self.chart, values, random) if kind == "tls" else other_users(random)
         if kind.startswith("change:"):
             one = random.choice([one for one in self.fields if kind == f"change:{one.effect}"])
             if not (others := one.others(values, self.versions, self.classes)):
@@ -64,7 +73,7 @@ class Draw:
             change = one.change(random.choice(others), random)
         accidents = self.allowed(self.accidents(kind, values))
         accident = random.choice(accidents) if accidents and (kind == "wait" or random.random() < 0.4) else ""
-        if (kind == "wait" and not accident) or (kind == "restore" and "backup" not in values):
+        if (kind == "wait" and not accident) or not applies(kind, self.chart, values):
             return None
         surroundings = self.allowed(SURROUNDINGS)
         return Step(
@@ -74,16 +83,16 @@ class Draw:
             accident=accident,
             victim=random.randrange(100) if accident in OF_SERVERS else 0,
             delay=round(random.uniform(1, 20), 1) if accident and kind != "wait" else 0,
-            surrounding=random.choice(surroundings) if surroundings and kind != "restore" and random.random() < 0.3 else "",
-            is_loaded=kind != "restore" and random.random() < 0.5,
+            surrounding=random.choice(surroundings) if surroundings and kind not in UNDISTURBED and random.random() < 0.3 else "",
+            is_loaded=kind not in (*UNDISTURBED, "tls") and accident != EXPIRY and random.random() < 0.5,
         )
 
     def accidents(self, kind: str, values: Values) -> list[str]:
         """The accidents after which the manual still promises all data."""
-        if kind == "restore":
+        if kind in UNDISTURBED:
             return []
         found = ["deleted-pod", "hung-server", "partition", *["killed-server"] * survives_kill(values)]
         if kind == "wait":
             # During an operation, the other copy may be the one that is being replaced.
-            return [*found, *["lost-volume"] * has_copies(self.chart, values)]
+            return [*found, *["lost-volume"] * has_copies(self.chart, values), *[EXPIRY] * (self.chart == "rocketmq")]
         return [*found, "killed-job", *["killed-helm"] * (kind not in [*ACTIONS, "rebalance"])]

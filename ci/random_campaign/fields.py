@@ -75,6 +75,8 @@ class Field:
             change["replaceVolumes"] = True
         for group in reversed(groups):
             change = {group: change}
+        if self.effect == "enable_controllers" and value:
+            change["brokers"] = {"naming": "Roles", "replication": "Synchronous"}
         return change
 
 

@@ -11,18 +11,22 @@ from typing import Any
 
 from judges.comparison import Observation
 from judges.judge import Judge, Part
+from judges.rocketmq_client import RocketMQ
 from scenarios.bed import merged
 from scenarios.judging import LOAD_NAMES, UNREPLICATED, Baseline, expect_none, judge_of
+from scenarios.release import Release
+from scenarios.rocketmq_transfer import Transfer, beside
 from scenarios.trial import Failed
 
 from . import settings
+from .access import check_users
 from .accidents import ACCIDENTS
-from .draw import OF_SERVERS
+from .draw import EXPIRY, OF_SERVERS
 from .health import await_health
 from .shapes import QUEUES
 from .steps import Step, Values
 from .subject import Outcome, Subject, release_of
-from .surroundings import SURROUNDINGS
+from .surroundings import surrounded
 from .writes import writing
 
 IGNORED = (*LOAD_NAMES, *QUEUES)
@@ -47,12 +51,12 @@ class Campaign:
     def perform(self, step: Step) -> None:
         """Runs a step, recovers as an operator would, and checks what clients see."""
         subject, release = self.subject, self.subject.release
-        before, preview = subject.identities(), subject.preview(step.values) if step.values else None
+        before, preview = subject.identities(), subject.preview(step.values) if step.values and step.kind != "tls" else None
         with writing(release, may_fail_over=step.accident in OF_SERVERS) if step.is_loaded else nullcontext():
-            with SURROUNDINGS[step.surrounding](release), self.accident(step):
+            with surrounded(release, step.surrounding), self.accident(step):
                 outcome = self.operate(step)
-            release.trial.note("done" if outcome.code == 0 else f"exit code {outcome.code}: {' '.join(outcome.text.split())[-400:]}")
-            if step.accident not in OF_SERVERS and outcome.is_refusal and step.kind != "stop-and-start":
+            release.trial.note(outcome.summary)
+            if step.accident not in OF_SERVERS and outcome.is_refusal and step.kind not in ("stop-and-start", "tls"):
                 release.trial.equal(subject.identities(), before, "pods and PVCs after a refusal")
             if outcome.code == 0 and preview and not step.accident:
                 self.check_prediction(preview, before)
@@ -60,11 +64,14 @@ class Campaign:
                 self.recover(step, outcome)
             await_health(subject, may_repair=outcome.code != 0 or bool(step.accident))
         self.baseline.check("after the step")
+        check_users(release)
 
     @contextmanager
     def accident(self, step: Step) -> Iterator[None]:
         """Lets the step's accident happen while the block runs, or right after it."""
-        if not step.accident:
+        if step.accident == EXPIRY:
+            self.expire()
+        if step.accident in ("", EXPIRY):
             yield
             return
         name, release = self.subject.server(step.victim)["metadata"]["name"], self.subject.release
@@ -79,20 +86,27 @@ class Campaign:
             yield
             accident.result()
 
+    def expire(self) -> None:
+        """Lets RocketMQ's older files expire. The newer messages are the baseline from then on."""
+        client = self.baseline.judge.connect()
+        if isinstance(client, RocketMQ):
+            client.age()
+        await_health(self.subject, may_repair=True)
+        self.baseline.before = self.baseline.judge.observe()
+
     def operate(self, step: Step) -> Outcome:
         """Runs a step's command."""
         subject, values = self.subject, self.subject.release.values
         match step.kind.partition(":")[0]:
-            case "change":
+            case "change" | "users":
                 return subject.deploy(merged(values, step.values))
             case "rollback":
                 earlier = [entry for entry in subject.history[:-1] if not entry[1].get("stopped")][-3:] or subject.history[:1]
                 return subject.roll_back(*earlier[step.target % len(earlier)])
-            case "stop-and-start":
-                stop = subject.deploy({**values, "stopped": True})
-                return stop if stop.code else subject.deploy({**values, "stopped": False})
-            case "restore":
-                return self.restore()
+            case "stop-and-start" | "tls":
+                return self.stop_and_start(step.values)
+            case "restore" | "transfer" as kind:
+                return self.restore() if kind == "restore" else self.transfer()
             case "wait":
                 return Outcome(0, "")
             case "restart-one" | "rebuild" as kind:
@@ -100,12 +114,40 @@ class Campaign:
             case kind:
                 return subject.command(kind)
 
+    def stop_and_start(self, change: Values) -> Outcome:
+        """Makes a change across a stop. With controllers, the stop comes first."""
+        subject, values = self.subject, self.subject.release.values
+        stages = [values] * bool(change and values.get("controllers", {}).get("enabled")) + [merged(values, change)]
+        for stage in stages:
+            if (stop := subject.deploy({**stage, "stopped": True})).code:
+                return stop
+        return subject.deploy({**stages[-1], "stopped": False})
+
+    def transfer(self) -> Outcome:
+        """Moves a busy topic to a second release, and expects each of its messages."""
+        source = self.subject.release
+        if not isinstance(source, Release):
+            raise Failed("only RocketMQ has topic transfers")
+        trial = replace(source.trial, bed=source.bed.lane())
+        with trial.bed.namespace(f"{source.namespace}-second") as namespace:
+            with writing(source, may_fail_over=False):
+                transfer = Transfer(source, beside(source, namespace, {"groups": 1, "replicasPerGroup": 0}))
+                result = transfer.apply("install")
+            trial.equal(result.returncode, 0, f"exit code of the transfer: {result.stderr[-3000:]}")
+            trial.equal(transfer.uninstall().finish().returncode, 0, "exit code of the transfer's uninstall")
+        return Outcome(0, "")
+
     def recover(self, step: Step, outcome: Outcome) -> None:
         """After a failed deployment, deploys the same values again, and otherwise the last good ones. `doctor` may be needed first."""
         subject = self.subject
         if not step.values and step.kind not in ("rollback", "stop-and-start"):
             return
         good = {**subject.release.values, "stopped": False}
+        if step.kind == "tls" and not outcome.is_refusal:
+            # The new settings may be applied already, and only a stop allows another change.
+            outcome = self.stop_and_start(step.values)
+            subject.release.trial.equal(outcome.code, 0, f"exit code of the repeated change: {outcome.text[-3000:]}")
+            return
         if step.values and not outcome.is_refusal and subject.deploy(merged(good, step.values)).code == 0:
             return
         if subject.deploy(good).code != 0:
@@ -143,10 +185,14 @@ class Campaign:
         if (backup := self.subject.command("backup create")).code:
             return backup
         with self.second() as second:
-            outcome = second.command("backup restore", "--from", f"{release.namespace}/{release.full_name}")
+            moment = ["--to", "latest"] * (release.chart_name == "rocketmq")
+            outcome = second.command("backup restore", "--from", f"{release.namespace}/{release.full_name}", *moment)
             release.trial.equal(outcome.code, 0, f"exit code of the restore: {outcome.text[-3000:]}")
             with judge_of(second.release, IGNORED) as judge:
-                expect_none(judge.compare(self.baseline.before, judge.observe()), "in the restored release")
+                found = judge.compare(self.baseline.before, judge.observe())
+            # A RabbitMQ backup holds only definitions.
+            omitted = ("message", "offset") if release.chart_name == "rabbitmq" else ()
+            expect_none([it for it in found if not it.subject.kind.endswith(omitted)], "in the restored release")
         return outcome
 
     def finish(self) -> None:

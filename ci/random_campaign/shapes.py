@@ -8,6 +8,7 @@ from scenarios.bed import merged
 from scenarios.judging import JUDGED_BROKERS, JUDGED_ELECTED, RABBITMQ_PLUGINS
 from scenarios.rabbitmq_release import declared
 
+from .access import ADMINISTRATOR, other_tls
 from .steps import Shape, Values
 
 REDIS_VERSIONS = ["Redis 7.0", "Redis 8.8"]
@@ -19,12 +20,10 @@ VERSIONS = {
     "rocketmq": ["4.9.7", "5.4.0"],
 }
 QUEUES = ["orders", "payments"]
-# The campaign adds the destination, whose address differs in each run.
-RECORDED = {"backup": {"enabled": True, "schedule": "", "continuous": {"enabled": True}}}
 
 
 def draw_shape(chart: str, versions: list[str], deployers: list[str], random: Random) -> Shape:
-    """A version, a number of copies, persistence, controllers and a recorder."""
+    """A version, a number of copies, persistence, controllers, ACL, TLS and backups."""
     version, values = random.choice(versions), Values()
     if chart == "rabbitmq":
         values = {**declared(QUEUES), "plugins": RABBITMQ_PLUGINS, "replicas": random.choice([1, 3, 3])}
@@ -32,14 +31,20 @@ def draw_shape(chart: str, versions: list[str], deployers: list[str], random: Ra
         values = {"brokers": {"groups": 1, "replication": random.choice(["Asynchronous", "Synchronous"])}}
     elif chart == "rocketmq":
         values = merged({}, random.choice([JUDGED_BROKERS, JUDGED_ELECTED]))
+        # Enabling them later keeps this number.
+        values = merged(values, {"controllers": {"count": 1}})
+        if random.random() < 0.5:
+            values["accessControl"] = {"secretName": ADMINISTRATOR}
     else:
         values = {"persistence": {"mode": random.choice(["AppendOnly", "AppendOnly", "Both", "Snapshots"])}}
         if chart == "redis-sentinel":
             values["servers"] = {"replicas": 2}
         if chart == "redis-cluster":
             values["shards"] = {"count": 3, "replicasPerShard": random.choice([0, 1, 1])}
-        if random.random() < 0.5:
-            values |= RECORDED
+    if random.random() < 0.5:
+        values["backup"] = {"enabled": True, "schedule": ""} | ({} if chart == "rabbitmq" else {"continuous": {"enabled": True}})
+    if random.random() < 0.2:
+        values = merged(values, other_tls(chart, values, random))
     return Shape(chart, version, values, random.choice(deployers))
 
 
@@ -57,3 +62,15 @@ def has_copies(chart: str, values: Values) -> bool:
 def survives_kill(values: Values) -> bool:
     """Whether a killed server has every write in its files."""
     return values.get("persistence", {}).get("mode") not in ("Snapshots", "None")
+
+
+def applies(kind: str, chart: str, values: Values) -> bool:
+    """Whether a release has what a kind of step needs."""
+    needs = {
+        "restore": "backup" in values,
+        "users": "accessControl" in values,
+        "switchover": values.get("controllers", {}).get("enabled") or (chart.startswith("redis") and has_copies(chart, values)),
+        # The second release has neither Secret.
+        "transfer": "accessControl" not in values and not values.get("tls", {}).get("secretName"),
+    }
+    return bool(needs.get(kind, True))

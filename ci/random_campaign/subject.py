@@ -20,6 +20,7 @@ from scenarios.redis_release import RedisRelease
 from scenarios.release import Release
 from scenarios.trial import Failed, Trial
 
+from .access import create_secrets
 from .steps import Shape, Values
 
 TIMEOUT = "10m"
@@ -34,6 +35,12 @@ class Outcome:
 
     code: int
     text: str
+
+    @property
+    def summary(self) -> str:
+        """The reason for a failure, in one line."""
+        text = " ".join(self.text.split())
+        return text.partition(">>> REASON: ")[2][:400] or text[-400:] if self.code else "done"
 
     @property
     def is_refusal(self) -> bool:
@@ -82,6 +89,7 @@ class Subject:
         """Installs the release, with a bucket if it has backups."""
         release = self.release
         release.bed.images(release.image)
+        create_secrets(release)
         if "backup" in release.values:
             if self.store:
                 self.store.share(release.namespace)

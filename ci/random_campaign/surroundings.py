@@ -1,4 +1,4 @@
-"""What a company cluster puts around a namespace. Each lasts for one operation."""
+"""What a company cluster puts around a namespace. Each lasts for one operation, or until an administrator removes it."""
 
 from __future__ import annotations
 
@@ -11,12 +11,15 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from threading import Timer
 
 from scenarios.bed import output
 from scenarios.chart_release import ChartRelease
 from scenarios.trial import until
 
 NAME = "campaign"
+# An operation that has started before it met the obstacle would otherwise wait until its timeout.
+LONGEST_SECONDS = 120
 
 
 @contextmanager
@@ -90,3 +93,17 @@ SURROUNDINGS: dict[str, Callable[[ChartRelease], AbstractContextManager[None]]] 
 }
 # These need the machine of the API server or of the nodes.
 NEED_POWER = {"sidecar", "busy-cpu"}
+
+
+@contextmanager
+def surrounded(release: ChartRelease, name: str) -> Iterator[None]:
+    """Runs the block in the named surroundings."""
+    with ExitStack() as stack:
+        stack.enter_context(SURROUNDINGS[name](release))
+        timer = Timer(LONGEST_SECONDS, stack.close)
+        timer.start()
+        try:
+            yield
+        finally:
+            timer.cancel()
+            timer.join()

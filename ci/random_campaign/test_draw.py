@@ -8,7 +8,7 @@ from random import Random
 from scenarios.bed import ROOT
 
 from . import accidents, surroundings
-from .draw import ACCIDENTS, SURROUNDINGS, Draw
+from .draw import ACCIDENTS, EXPIRY, SURROUNDINGS, Draw
 from .fields import Field, drawable
 from .shapes import VERSIONS, draw_shape
 from .steps import Coverage, read_replay, write_replay
@@ -36,11 +36,11 @@ class Draws(unittest.TestCase):
     def test_no_step_gives_up_data(self):
         for chart in VERSIONS:
             for step in sequence(chart, 2, 500)[1]:
-                self.assertNotRegex(str(step), "discard|allowDataLoss|force|Delete")
+                self.assertNotRegex(str(step), r"discard|allowDataLoss|\bforce|Delete")
 
     def test_an_only_copy_is_neither_lost_nor_killed_without_its_log(self):
         _, steps, _ = sequence("redis", 3, 500, {"persistence": {"mode": "Snapshots"}})
-        self.assertEqual({step.accident for step in steps}, {"", *ACCIDENTS} - {"lost-volume", "killed-server"})
+        self.assertEqual({step.accident for step in steps}, {"", *ACCIDENTS} - {"lost-volume", "killed-server", EXPIRY})
 
     def test_new_pairs_are_preferred(self):
         met = [len(sequence("redis-cluster", 4, 150, prefers=prefers)[2]) for prefers in (True, False)]
@@ -51,7 +51,7 @@ class Draws(unittest.TestCase):
         self.assertEqual(field.others({}, [], []), [4, 3])
 
     def test_every_drawn_name_can_be_performed(self):
-        self.assertEqual(set(ACCIDENTS), accidents.ACCIDENTS.keys())
+        self.assertEqual(set(ACCIDENTS) - {EXPIRY}, accidents.ACCIDENTS.keys())
         self.assertEqual({"", *SURROUNDINGS}, surroundings.SURROUNDINGS.keys())
 
     def test_pairs_outlast_a_run(self):

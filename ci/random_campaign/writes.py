@@ -4,22 +4,34 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 
 from scenarios.chart_release import ChartRelease
 from scenarios.load import Load
 from scenarios.rabbitmq_release import RabbitMQ
-from scenarios.redis_load import RedisLoad
-from scenarios.redis_release import RedisRelease
+from scenarios.redis_load import RedisLoad, Target
+from scenarios.redis_release import SENTINEL_TLS_PORT, TLS_PORT, RedisRelease
 from scenarios.release import Release
 
+from .access import secret
 from .shapes import QUEUES
+
+
+def redis_target(release: RedisRelease) -> Target:
+    """Where the writer finds the servers, with TLS if they have it."""
+    target = release.target()
+    if not (name := release.values.get("tls", {}).get("secretName")):
+        return target
+    port = SENTINEL_TLS_PORT if target.mode == "sentinel" else TLS_PORT
+    servers = [f"{server.rpartition(':')[0]}:{port}" for server in target.servers]
+    return replace(target, servers=servers, authority=secret(release, name)["ca.crt"])
 
 
 @contextmanager
 def writing(release: ChartRelease, *, may_fail_over: bool) -> Iterator[None]:
     """Writes during the block. An unplanned failover of Redis may lose the newest writes, because it replicates asynchronously."""
     if isinstance(release, RedisRelease):
-        keys = RedisLoad(release.trial, release.target(), rate=100, keys=1_000)
+        keys = RedisLoad(release.trial, redis_target(release), rate=100, keys=1_000)
         yield
         keys.go_on(100, 120)
         summary = keys.stop()
@@ -31,7 +43,7 @@ def writing(release: ChartRelease, *, may_fail_over: bool) -> Iterator[None]:
         messages.await_progress()
         messages.verify()
     elif isinstance(release, Release):
-        load = Load(release, watched=1)
+        load = Load(release, watched=1, rate=50)
         yield
         load.finish(send_errors=None)
         load.remove()
