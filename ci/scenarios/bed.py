@@ -48,6 +48,7 @@ def output(command: list[object], **options: object) -> str:
     return result.stdout
 
 
+@functools.cache
 def commit_seed() -> str:
     """The seed of a scenario's random choices: MIDSHIPS_SEED, or else the commit."""
     return os.environ.get("MIDSHIPS_SEED") or output(["git", "rev-parse", "--short=12", "HEAD"], cwd=ROOT).strip()

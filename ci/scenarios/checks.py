@@ -10,32 +10,9 @@ from .trial import Trial, scenario, until
 TOPIC = "midships-check-"
 
 
-@scenario("helm-test-5")
-def helm_test_5(trial: Trial) -> None:
-    """5.4.0: `helm test` of both Helms passes, fails with a closed master and with one that is away, and leaves no topic."""
-    helm_test(trial, "5.4.0")
-
-
-@scenario("helm-test-4")
-def helm_test_4(trial: Trial) -> None:
-    """4.9.3: `helm test` of both Helms passes, fails with a closed master and with one that is away, and leaves no topic."""
-    helm_test(trial, "4.9.3")
-
-
-@scenario("helm-test-5-5-1")
-def helm_test_5_5_1(trial: Trial) -> None:
-    """5.5.1, the newest: `helm test` passes, fails with a closed master and with one that is away, and leaves no topic."""
-    helm_test(trial, "5.5.1")
-
-
-@scenario("helm-test-4-5-0")
-def helm_test_4_5_0(trial: Trial) -> None:
-    """4.5.0, the oldest: `helm test` passes, fails with a closed master and with one that is away, and leaves no topic."""
-    helm_test(trial, "4.5.0")
-
-
+@scenario("helm-test", {"5": "5.4.0", "4": "4.9.3", "5-5-1": "5.5.1", "4-5-0": "4.5.0"})
 def helm_test(trial: Trial, version: str) -> None:
-    """The tests of a release with two masters."""
+    """`helm test` of both Helms passes, fails with a closed master and with one that is away, and leaves no topic."""
     values = {"nameServers": {"count": 2}, "brokers": {"replicasPerGroup": 0}}
     with trial.bed.namespace(f"accept-test-{version.replace('.', '-')}") as namespace:
         release = Release(trial, namespace, version, values=values)

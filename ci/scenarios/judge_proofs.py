@@ -159,8 +159,9 @@ def sabotage_rabbitmq(trial: Trial, judge: Judge, client: Worker, host: str) -> 
     expect(trial, judge.finish(before), *missing, "repeated delivery judge-quorum", "extra delivery judge-quorum-recreated")
 
 
+@scenario("rocketmq-judge", {"": "5.4.0", "4-9-7": "4.9.7"})
 def rocketmq(trial: Trial, version: str) -> None:
-    """Runs the proof on one broker with ACL."""
+    """On loopback, the judge reports nothing after a restart, and reports sabotaged topics, messages, offsets and, on 5.x, users."""
     settings = BROKER | (ACL_4 if version.startswith("4.") else ACL_5)
     with loopback(version, Path(), settings, ["-Xmx256m", ONE_COMPILER]) as servers, witness_in(None) as witness:
         name_server = servers.name_server("proof")
@@ -221,15 +222,3 @@ def sabotage_rocketmq(trial: Trial, judge: Judge, client: RocketMQ, before: Obse
     writes = [f"changed new write {topic}" for topic in (EXPIRED, EMPTY, UNREAD, RECREATED_LATE)]
     deliveries = [f"missing delivery {EXPIRED}", f"extra delivery {ORDERS}", f"missing scheduled message {SCHEDULED}"]
     expect(trial, judge.finish(before), *writes, *deliveries)
-
-
-@scenario("rocketmq-judge")
-def rocketmq_5(trial: Trial) -> None:
-    """5.4.0 on loopback: the judge reports nothing after a restart, and reports sabotaged topics, messages, offsets and users."""
-    rocketmq(trial, "5.4.0")
-
-
-@scenario("rocketmq-judge-4-9-7")
-def rocketmq_4(trial: Trial) -> None:
-    """4.9.7: the same, without timer messages and users."""
-    rocketmq(trial, "4.9.7")

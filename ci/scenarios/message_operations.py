@@ -148,8 +148,9 @@ def in_the_console(trial: Trial, ask: Commands, shop: JavaProgram) -> None:
     shop.receives(BILLING, names(TOPIC, "web", 4))
 
 
+@scenario("message-operations", {"": "5.4.0", "4-9": "4.9.7"})
 def operate(trial: Trial, version: str) -> None:
-    """Installs a version and runs every command."""
+    """Messages are found, dead letters are resent to their group with the Job killed once, and a reset is exact."""
     bed, has_proxy = trial.bed, version.startswith("5.")
     keys = {"accessKey": "administrator", "secretKey": secrets.token_hex(24)}
     values = {
@@ -187,15 +188,3 @@ def operate(trial: Trial, version: str) -> None:
                 in_the_console(trial, ask, shop)
         reasons = {event.get("reason") for event in bed.api.list("events", namespace)}
         trial.check({"ResendDeadLetters", "ResetOffsets"} <= reasons, "each write has left an Event")
-
-
-@scenario("message-operations")
-def on_5(trial: Trial) -> None:
-    """5.4.0: messages are found, dead letters are resent to their group with the Job killed once, and a reset is exact."""
-    operate(trial, "5.4.0")
-
-
-@scenario("message-operations-4-9")
-def on_4(trial: Trial) -> None:
-    """4.9.7: the same, without the gRPC consumer and the console."""
-    operate(trial, "4.9.7")

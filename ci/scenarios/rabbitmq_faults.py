@@ -64,8 +64,9 @@ def lost_disk(trial: Trial) -> None:
         load.verify()
 
 
+@scenario("rabbitmq-lost-majority", {"": NEWEST, "3-13": "3.13"})
 def lost_majority(trial: Trial, version: str) -> None:
-    """Recovers from two lost volumes, then scales in to pod 0, which has only the copies that the recovery gave it."""
+    """A confirmed forced recovery after two of three volumes are lost, then a scale-in to pod 0, which has only the recovered copies."""
     with trial.bed.namespace(f"accept-rabbitmq-majority-{version.replace('.', '-')}") as namespace:
         release = RabbitMQ(trial, namespace, version, values=declared(QUEUES, STREAMS))
         release.install()
@@ -88,18 +89,6 @@ def lost_majority(trial: Trial, version: str) -> None:
         load.verify()
 
 
-@scenario("rabbitmq-lost-majority")
-def lost_majority_khepri(trial: Trial) -> None:
-    """Khepri: a confirmed forced recovery after two of three volumes are lost, then a scale-in to one node."""
-    lost_majority(trial, NEWEST)
-
-
-@scenario("rabbitmq-lost-majority-3-13")
-def lost_majority_mnesia(trial: Trial) -> None:
-    """Mnesia: a confirmed forced recovery after two of three volumes are lost, then a scale-in to one node."""
-    lost_majority(trial, "3.13")
-
-
 def set_link(release: RabbitMQ, ordinal: int, state: str) -> None:
     """Sets the host side of a pod's network interface up or down."""
     node = release.pods()[ordinal]["spec"]["nodeName"]
@@ -109,8 +98,9 @@ def set_link(release: RabbitMQ, ordinal: int, state: str) -> None:
     release.bed.testbed("node", node, "ip", "link", "set", name, state)
 
 
+@scenario("rabbitmq-outage", {"": NEWEST, "3-13": "3.13"}, needs_power=True)
 def outage(trial: Trial, version: str) -> None:
-    """Kills all pods, then isolates one. The cluster recovers from both without a Job."""
+    """All pods are killed at once, then a network partition heals. No Job is needed, and no confirmed message is lost."""
     with trial.bed.namespace(f"accept-rabbitmq-outage-{version.replace('.', '-')}") as namespace:
         release = RabbitMQ(trial, namespace, version, values=declared(QUEUES, STREAMS))
         release.install()
@@ -136,15 +126,3 @@ def outage(trial: Trial, version: str) -> None:
         check_replicas(release)
         load.await_progress()
         load.verify()
-
-
-@scenario("rabbitmq-outage", needs_power=True)
-def outage_khepri(trial: Trial) -> None:
-    """Khepri: all pods are killed at once, then a network partition heals; no confirmed message is lost."""
-    outage(trial, NEWEST)
-
-
-@scenario("rabbitmq-outage-3-13", needs_power=True)
-def outage_mnesia(trial: Trial) -> None:
-    """Mnesia: all pods are killed at once, then a network partition heals; no confirmed message is lost."""
-    outage(trial, "3.13")

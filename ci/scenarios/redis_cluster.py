@@ -17,30 +17,6 @@ ZONE = "topology.kubernetes.io/zone"
 LONGEST_GAP = 1_000
 
 
-# Alone: beside another one it takes twice as long on two cores, and its load hardly reaches the rate.
-@scenario("redis-cluster-scale-7-0", alone=True)
-def scale_newer(trial: Trial) -> None:
-    """7.0: a cluster of three shards gets five and has three again, under load."""
-    scale(trial, "Redis 7.0", 200)
-
-
-@scenario("redis-cluster-scale-7-0-gigabyte")
-def scale_newer_with_more(trial: Trial) -> None:
-    """7.0: the same with 1 GB."""
-    scale(trial, "Redis 7.0", 1_000)
-
-
-@scenario("redis-cluster-scale-5-0-6")
-def scale_older(trial: Trial) -> None:
-    """5.0.6: a cluster of three shards gets five and has three again, under load with 1 GB."""
-    scale(trial, "Redis 5.0.6", 1_000)
-
-
-# Beside another load the pause at the end of a migration outlasts the time for which the client waits.
-@scenario("redis-cluster-scale-valkey-9-1", alone=True)
-def scale_valkey(trial: Trial) -> None:
-    """Valkey 9.1: a cluster of three shards gets five and has three again, under load with 1 GB."""
-    scale(trial, "Valkey 9.1", 1_000)
 
 
 @scenario("redis-cluster-slow-bus", needs_power=True)
@@ -75,7 +51,7 @@ def upgrade(trial: Trial) -> None:
         load.finish(repeated=0, longest_gap=LONGEST_GAP)
 
 
-@scenario("redis-cluster-to-valkey")
+@scenario("redis-cluster-upgrade", {"to-valkey": ()})
 def to_valkey(trial: Trial) -> None:
     """Redis 7.0 to Valkey 8.1 under load; the way back is refused, and nothing has changed."""
     with trial.bed.namespace("accept-redis-valkey") as namespace:
@@ -86,18 +62,6 @@ def to_valkey(trial: Trial) -> None:
         release.check_downgrade_refused("Redis 7.0")
         load.go_on()
         load.finish(repeated=0, longest_gap=LONGEST_GAP)
-
-
-@scenario("redis-cluster-heals-7-0")
-def heals_newer(trial: Trial) -> None:
-    """7.0: all pods of a cluster are deleted at once; it serves again by itself, with all keys."""
-    heals(trial, "Redis 7.0")
-
-
-@scenario("redis-cluster-heals-5-0-6")
-def heals_older(trial: Trial) -> None:
-    """5.0.6: all pods of a cluster are deleted at once; it serves again by itself, with all keys."""
-    heals(trial, "Redis 5.0.6")
 
 
 @scenario("redis-cluster-node-drain", needs_power=True, alone=True)
@@ -152,8 +116,10 @@ def installed(trial: Trial, namespace: str, version: str) -> RedisRelease:
     return release
 
 
+@scenario("redis-cluster-scale", {"7-0": ("Redis 7.0", 200), "valkey-9-1": ("Valkey 9.1", 1_000)}, alone=True)
+@scenario("redis-cluster-scale", {"5-0-6": ("Redis 5.0.6", 1_000), "7-0-gigabyte": ("Redis 7.0", 1_000)})
 def scale(trial: Trial, version: str, megabytes: int) -> None:
-    """Scales out and in under load, with data that was there before."""
+    """A cluster of three shards gets five and has three again, under load."""
     with trial.bed.namespace("accept-redis-scale") as namespace:
         release = RedisRelease(trial, namespace, version, chart_name=CLUSTER)
         # No number of shards has all the data, and an append-only file is there twice while it is written anew.
@@ -190,8 +156,9 @@ def renewed(release: RedisRelease, what: str, change: dict) -> None:
     check_slots(release, 3)
 
 
+@scenario("redis-cluster-heals", {"7-0": "Redis 7.0", "5-0-6": "Redis 5.0.6"})
 def heals(trial: Trial, version: str) -> None:
-    """Deletes all pods at once under load, and waits until every server says that all is well."""
+    """All pods of a cluster are deleted at once; it serves again by itself, with all keys."""
     with trial.bed.namespace("accept-redis-heals") as namespace:
         release = installed(trial, namespace, version)
         target = release.target()

@@ -63,20 +63,9 @@ def told(release: RedisRelease, pod: str) -> dict[str, str]:
     return {name: release.cli(pod, "CONFIG", "GET", name).split()[-1] for name in TOLD}
 
 
-@scenario("redis-cluster-replicas-7-0")
-def replicas(trial: Trial) -> None:
-    """7.0: shards with one replica get two, none, and one again, under load; masters that leave hand over first."""
-    change_replicas(trial, "Redis 7.0")
-
-
-@scenario("redis-cluster-replicas-5-0-6")
-def replicas_of_older(trial: Trial) -> None:
-    """5.0.6: the same."""
-    change_replicas(trial, "Redis 5.0.6")
-
-
+@scenario("redis-cluster-replicas", {"7-0": "Redis 7.0", "5-0-6": "Redis 5.0.6"})
 def change_replicas(trial: Trial, version: str) -> None:
-    """Changes the number of replicas under load; before some of them leave, one is made the master of its shard."""
+    """Shards with one replica get two, none, and one again, under load; masters that leave hand over first."""
     with trial.bed.namespace("accept-redis-changes") as namespace:
         release = RedisRelease(trial, namespace, version, chart_name=CLUSTER)
         release.install()
@@ -115,20 +104,9 @@ def check_replicas(release: RedisRelease, number: int) -> None:
             trial.check(told_by.get("master_link_status", "up") == "up", f"{pod} is not connected to its master")
 
 
-@scenario("redis-cluster-certificates")
-def certificates(trial: Trial) -> None:
-    """7.2: the certificate of servers that speak TLS only is renewed under load; all present the new one, and no pod restarts."""
-    check_certificates(trial, "Redis 7.2")
-
-
-@scenario("redis-cluster-certificates-valkey-9-1")
-def certificates_of_valkey(trial: Trial) -> None:
-    """Valkey 9.1: the same."""
-    check_certificates(trial, "Valkey 9.1")
-
-
+@scenario("redis-cluster-certificates", {"": "Redis 7.2", "valkey-9-1": "Valkey 9.1"})
 def check_certificates(trial: Trial, version: str) -> None:
-    """Renews the certificate of a cluster, and then one pod."""
+    """The certificate of servers that speak TLS only is renewed under load; all present the new one, and no pod restarts."""
     with trial.bed.namespace("accept-redis-certificates") as namespace:
         release = RedisRelease(trial, namespace, version, chart_name=CLUSTER)
         load, before = with_renewed_certificate(release)

@@ -29,7 +29,7 @@ def check_atomic(release: RedisRelease) -> None:
     release.trial.equal(commands & {"cmdstat_migrate", "cmdstat_restore-asking"}, set(), "commands of key-by-key migration")
 
 
-@scenario("redis-cluster-scale-8-8")
+@scenario("redis-cluster-scale", {"8-8": ()})
 def scale(trial: Trial) -> None:
     """8.8: three shards become five and three again by atomic slot migration, under load; new shards have the ACL users."""
     with trial.bed.namespace("accept-redis-scale-8-8") as namespace:

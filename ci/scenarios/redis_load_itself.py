@@ -23,20 +23,9 @@ exec sleep infinity
 """
 
 
-@scenario("redis-load-7-0")
-def newer(trial: Trial) -> None:
-    """7.0: the load loses nothing and meets no error while slots are moved, and finds what a killed master takes along."""
-    judge(trial, "7.0")
-
-
-@scenario("redis-load-5-0-6")
-def older(trial: Trial) -> None:
-    """5.0.6: the load loses nothing and meets no error while slots are moved, and finds what a killed master takes along."""
-    judge(trial, "5.0.6")
-
-
+@scenario("redis-load", {"7-0": "7.0", "5-0-6": "5.0.6"})
 def judge(trial: Trial, version: str) -> None:
-    """Moves slots under one load and kills a master under another one."""
+    """The load loses nothing and meets no error while slots are moved, and finds what a killed master takes along."""
     trial.bed.images(f"redis:{version}")
     with trial.bed.namespace(NAMESPACE):
         cluster = Servers(trial, version)

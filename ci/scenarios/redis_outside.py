@@ -34,7 +34,7 @@ TIME_FOR_HANDSHAKES = ("--connection-timeout", "3000")
 
 
 # All of them alone: their two loads leave no processor time, and three take the same ports of nodes.
-@scenario("redis-cluster-outside-7-0", needs_power=True, alone=True)
+@scenario("redis-cluster-outside", {"7-0": ()}, needs_power=True, alone=True)
 def outside_newer(trial: Trial) -> None:
     """7.0: ports of nodes come, change and go under load, and no server restarts; meanwhile the cluster grows and shrinks."""
     with trial.bed.namespace("accept-redis-outside") as namespace:
@@ -56,7 +56,7 @@ def outside_newer(trial: Trial) -> None:
         inside.finish(repeated=0)
 
 
-@scenario("redis-cluster-outside-5-0-6", needs_power=True, alone=True)
+@scenario("redis-cluster-outside", {"5-0-6": ()}, needs_power=True, alone=True)
 def outside_older(trial: Trial) -> None:
     """5.0.6: ports of nodes come with a restart, under load, and cannot be taken away; the cluster grows and shrinks."""
     with trial.bed.namespace("accept-redis-outside-5-0-6") as namespace:

@@ -30,26 +30,9 @@ esac
 """
 
 
-@scenario("redis-cluster-password")
-def cluster(trial: Trial) -> None:
-    """7.2: a new password is taken beside the former one, then alone; no write of clients of both fails, and none is lost."""
-    check_cluster(trial, "Redis 7.2")
-
-
-@scenario("redis-cluster-password-6-2")
-def older_cluster(trial: Trial) -> None:
-    """6.2: the same."""
-    check_cluster(trial, "Redis 6.2")
-
-
-@scenario("redis-cluster-password-valkey-9-1")
-def valkey_cluster(trial: Trial) -> None:
-    """Valkey 9.1: the same."""
-    check_cluster(trial, "Valkey 9.1")
-
-
+@scenario("redis-cluster-password", {"": "Redis 7.2", "6-2": "Redis 6.2", "valkey-9-1": "Valkey 9.1"})
 def check_cluster(trial: Trial, version: str) -> None:
-    """Changes the password of a cluster."""
+    """A new password is taken beside the former one, then alone; no write of clients of both fails, and none is lost."""
     with trial.bed.namespace("accept-redis-password") as namespace:
         release = RedisRelease(trial, namespace, version, chart_name=CLUSTER)
         trial.bed.images(release.image)

@@ -117,36 +117,7 @@ def install(trial: Trial, namespace: str, version: str) -> Set:
     return release
 
 
-@scenario("redis-sentinel-7-0")
-def newer(trial: Trial) -> None:
-    """7.0: a planned and an unplanned loss of the master, under load."""
-    losses(trial, "Redis 7.0")
-
-
-@scenario("redis-sentinel-5-0")
-def older(trial: Trial) -> None:
-    """5.0.6: the same."""
-    losses(trial, "Redis 5.0.6")
-
-
-@scenario("redis-sentinel-6-2")
-def between(trial: Trial) -> None:
-    """6.2: the same."""
-    losses(trial, "Redis 6.2")
-
-
-@scenario("redis-sentinel-8-0")
-def newest(trial: Trial) -> None:
-    """8.0: the same."""
-    losses(trial, "Redis 8.0")
-
-
-@scenario("redis-sentinel-valkey-9-1")
-def valkey(trial: Trial) -> None:
-    """Valkey 9.1: the same."""
-    losses(trial, "Valkey 9.1")
-
-
+@scenario("redis-sentinel", {"5-0": "Redis 5.0.6", "6-2": "Redis 6.2", "7-0": "Redis 7.0", "8-0": "Redis 8.0", "valkey-9-1": "Valkey 9.1"})
 def losses(trial: Trial, version: str) -> None:
     """Its Jobs run again; the master's pod is deleted, which loses nothing; its server crashes, which loses what was on its way at most."""
     with trial.bed.namespace(f"accept-{trial.scenario}") as namespace:
@@ -210,20 +181,9 @@ def crash(release: Set, pod: str) -> None:
         release.cli(pod, "DEBUG", "SEGFAULT")
 
 
-@scenario("redis-sentinel-all-deleted-7-0")
-def all_newer(trial: Trial) -> None:
-    """7.0: all pods deleted in random order, again and again: one master, with the newest data."""
-    all_deleted(trial, "Redis 7.0")
-
-
-@scenario("redis-sentinel-all-deleted-5-0")
-def all_older(trial: Trial) -> None:
-    """5.0.6: the same."""
-    all_deleted(trial, "Redis 5.0.6")
-
-
+@scenario("redis-sentinel-all-deleted", {"7-0": "Redis 7.0", "5-0": "Redis 5.0.6"})
 def all_deleted(trial: Trial, version: str) -> None:
-    """Deletes all pods, in random order, at random moments, with grace and without, under load and after a write that a replica has."""
+    """All pods deleted in random order, again and again: one master, with the newest data."""
     with trial.bed.namespace(f"accept-{trial.scenario}") as namespace:
         release = install(trial, namespace, version)
         seed = int(os.environ.get("MIDSHIPS_SEED", "1"))

@@ -22,38 +22,12 @@ METRICS_PORT = 9121
 LAST_FILE = 'cd /data && . /scripts/aof.sh && { read_manifest || true; } && file="$aof_last" && '
 
 
-@scenario("redis-standalone-5-0-6")
-def oldest(trial: Trial) -> None:
-    """5.0.6: bad settings are refused; three more runs change nothing; a damaged end is cut off and kept, a damaged middle refused."""
-    installed_and_damaged(trial, "Redis 5.0.6")
-
-
-@scenario("redis-standalone-6-2")
-def older(trial: Trial) -> None:
-    """6.2: the same."""
-    installed_and_damaged(trial, "Redis 6.2")
-
-
-@scenario("redis-standalone-7-0")
-def newer(trial: Trial) -> None:
-    """7.0: the same."""
-    installed_and_damaged(trial, "Redis 7.0")
-
-
-@scenario("redis-standalone-8-0")
-def newest(trial: Trial) -> None:
-    """8.0: the same."""
-    installed_and_damaged(trial, "Redis 8.0")
-
-
-@scenario("redis-standalone-valkey-9-1")
-def valkey(trial: Trial) -> None:
-    """Valkey 9.1: the same."""
-    installed_and_damaged(trial, "Valkey 9.1")
-
-
+@scenario(
+    "redis-standalone",
+    {"5-0-6": "Redis 5.0.6", "6-2": "Redis 6.2", "7-0": "Redis 7.0", "8-0": "Redis 8.0", "valkey-9-1": "Valkey 9.1"},
+)
 def installed_and_damaged(trial: Trial, version: str) -> None:
-    """Installs a server with a password of somebody's own Secret, wrongly at first, and damages its file in both ways."""
+    """Bad settings are refused; three more runs change nothing; a damaged end is cut off and kept, a damaged middle refused."""
     with trial.bed.namespace(f"accept-{trial.scenario}") as namespace:
         trial.bed.api.create("secrets", namespace, {"metadata": {"name": "own"}, "stringData": {"word": secrets.token_urlsafe(24)}})
         authentication = {"source": "Secret", "secretName": "own", "secretKey": "word"}

@@ -99,20 +99,9 @@ def watched(trial: Trial) -> None:
         load.finish(failed=None, longest_gap=LONGEST_GAP_BESIDE_OTHERS)
 
 
-@scenario("redis-sentinel-upgrade", alone=True)
-def upgrade(trial: Trial) -> None:
-    """7.0 to 8.0 under load: replicas first, the master after another one has taken its place, then the Sentinels; no write is lost."""
-    check_upgrade(trial, "Redis 8.0")
-
-
-@scenario("redis-sentinel-to-valkey", alone=True)
-def to_valkey(trial: Trial) -> None:
-    """Redis 7.0 to Valkey 8.1: the same."""
-    check_upgrade(trial, "Valkey 8.1")
-
-
+@scenario("redis-sentinel-upgrade", {"": "Redis 8.0", "to-valkey": "Valkey 8.1"}, alone=True)
 def check_upgrade(trial: Trial, version: str) -> None:
-    """Brings a set from Redis 7.0 to a version."""
+    """From Redis 7.0 under load: replicas first, the master after a failover, then the Sentinels. No write is lost."""
     with trial.bed.namespace("accept-redis-sentinel-upgrade") as namespace:
         release = install(trial, namespace, "Redis 7.0")
         trial.bed.images(version.lower().replace(" ", ":"))

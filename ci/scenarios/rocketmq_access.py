@@ -106,7 +106,7 @@ def fresh(trial: Trial) -> None:
         load.finish()
 
 
-@scenario("rocketmq-access-control-4-9-7")
+@scenario("rocketmq-access-control", {"4-9-7": ()})
 def by_file(trial: Trial) -> None:
     """4.9.7 without replicas: access control is turned on under load in two upgrades, and stays on with a new group and with 5.4.0."""
     with trial.bed.namespace("accept-access-4") as namespace:
@@ -141,7 +141,7 @@ def by_file(trial: Trial) -> None:
         load.finish()
 
 
-@scenario("rocketmq-access-control-4-5-0")
+@scenario("rocketmq-access-control", {"4-5-0": ()})
 def by_file_fresh(trial: Trial) -> None:
     """4.5.0: installed with access control; another administrator takes over by other Secrets under load, and then it is turned off."""
     with trial.bed.namespace("accept-access-4-5-0") as namespace:

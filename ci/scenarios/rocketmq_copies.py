@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
 from random import Random
 
@@ -154,7 +153,8 @@ def installed(trial: Trial, version: str, is_judged: bool = False) -> Iterator[G
             yield group
 
 
-def copies(version: str, trial: Trial) -> None:
+@scenario("rocketmq-copies", {"": "5.4.0", "4-9-7": "4.9.7"}, needs_power=True)
+def copies(trial: Trial, version: str) -> None:
     """In a seeded order and under load, replicas are rebuilt, added and lost, and the master is lost. Every message is delivered."""
     with installed(trial, version, is_judged=True) as group:
         client, release = group.client, group.release
@@ -184,7 +184,8 @@ def copies(version: str, trial: Trial) -> None:
         trial.equal(COPY_FINDINGS & findings(release).keys(), set(), "findings")
 
 
-def queue_offsets(version: str, trial: Trial) -> None:
+@scenario("rocketmq-queue-offsets", {"": "5.4.0", "4-9-7": "4.9.7"}, needs_power=True)
+def queue_offsets(trial: Trial, version: str) -> None:
     """A restore from a partial replica that is behind its consumers counts what it lacks, and no group skips a later message."""
     with installed(trial, version) as group:
         client, release = group.client, group.release
@@ -276,10 +277,3 @@ def lost_queue(trial: Trial) -> None:
             lose_queue()
             restart_master(lambda: follow(release, "queue-lost"))
             trial.equal(COPY_FINDINGS & findings(release).keys(), set(), "findings")
-
-
-for run in (copies, queue_offsets):
-    for suffix, tag in (("", "5.4.0"), ("-4-9-7", "4.9.7")):
-        variant = partial(run, tag)
-        variant.__doc__ = f"{tag}: {run.__doc__}"
-        scenario(f"rocketmq-{run.__name__.replace('_', '-')}{suffix}", needs_power=True)(variant)

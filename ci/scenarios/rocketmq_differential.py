@@ -96,8 +96,9 @@ def damage(servers: Loopback) -> Iterator[str]:
         yield f"the damaged segment {segment.name} is not refused: {result}"
 
 
+@scenario("rocketmq-differential", {"": "5.4.0", "4-9-7": "4.9.7"})
 def compare(trial: Trial, version: str) -> None:
-    """Runs the test on a version, and reports the differences of all restores."""
+    """Through hangs, switchovers on 5.x, expiry, deletions and restarts, a restore after each base matches the source's two groups."""
     trial.note(f"MIDSHIPS_SEED={commit_seed()}")
     with loopback(version, program("midships-hook"), SETTINGS, JVM_OPTIONS) as servers, witness_in(None) as witness:
         source = Source.start(servers)
@@ -117,15 +118,3 @@ def compare(trial: Trial, version: str) -> None:
                     faults.append(f"after base {number}: {fault}")
         faults += damage(servers)
         trial.check(not faults, "\n".join(["the restores differ from the source:", *faults]))
-
-
-@scenario("rocketmq-differential")
-def on_5(trial: Trial) -> None:
-    """5.4.0: through hangs, switchovers, expiry, deletions and restarts, a restore after each base matches the source's two groups."""
-    compare(trial, "5.4.0")
-
-
-@scenario("rocketmq-differential-4-9-7")
-def on_4(trial: Trial) -> None:
-    """4.9.7: the same, without controllers, switchovers, timer messages and pop consumers."""
-    compare(trial, "4.9.7")

@@ -208,20 +208,9 @@ def named_on(release: Release, node: str, pods: list[str], moment: datetime) -> 
     return [pod for pod in pods if f"pod {pod} on {node} (" in said]
 
 
-@scenario("helm-3-and-4")
-def helm_3_and_4(trial: Trial) -> None:
-    """Helm 3 installs, upgrades, rolls back, uninstalls; volumes stay, on which Helm 4 installs and finds the messages."""
-    one_helm_after_the_other(trial, 3, 4)
-
-
-@scenario("helm-4-and-3")
-def helm_4_and_3(trial: Trial) -> None:
-    """Helm 4 installs, upgrades, rolls back, uninstalls; volumes stay, on which Helm 3 installs and finds the messages."""
-    one_helm_after_the_other(trial, 4, 3)
-
-
+@scenario("helm", {"3-and-4": (3, 4), "4-and-3": (4, 3)})
 def one_helm_after_the_other(trial: Trial, first: int, second: int) -> None:
-    """The whole life of a release with one Helm, and its second life with the other on the volumes that stayed."""
+    """One Helm installs, upgrades, rolls back and uninstalls. The other installs on the kept volumes and finds the messages."""
     with trial.bed.namespace(f"accept-helm-{first}") as namespace:
         release = Release(trial, namespace, "5.4.0", values={"brokers": {"replicasPerGroup": 0}})
         release.install(major=first)

@@ -15,6 +15,10 @@ from .trial import Failed, Trial, scenario, until
 # The codes of the questions for all topics, for all subscription groups, and for what a broker has done.
 TOPICS, GROUPS, RUNTIME = 21, 201, 28
 MORE_TOPICS, MORE_GROUPS = 50, 30
+ORDERED_5 = {f"more-{number:03}" for number in range(MORE_TOPICS) if number % 10 in (0, 1)}
+# On 4.x, only the order configuration of the name servers tells which topics are ordered.
+ORDERED_4 = {f"more-{number:03}" for number in range(0, MORE_TOPICS, 5)}
+ORDER_4 = f" --order {','.join(sorted(ORDERED_4))}"
 MARK = "MIDSHIPS_ADDITION_UNFINISHED"
 REMOVAL_MARKS = ("MIDSHIPS_REMOVAL_UNFINISHED", "MIDSHIPS_REMOVAL_DRAINED")
 # The load has a topic with an order of all groups, which has to be shortened.
@@ -22,28 +26,9 @@ THREE = {"groups": 3, "replicasPerGroup": 0, "orderedTopics": "Spread"}
 SYSTEM = ("TBW102", "SELF_TEST_TOPIC", "BenchmarkTest", "OFFSET_MOVED_EVENT", "SCHEDULE_TOPIC_XXXX", "RMQ_SYS_", "rmq_sys_")
 
 
-@scenario("rocketmq-add-groups")
-def add_groups(trial: Trial) -> None:
-    """5.5.0: 1 to 3 groups under load with 50 topics and 30 groups: all but ordered ones are equal on each, and all are written."""
-    check_added(trial, "5.5.0", {f"more-{number:03}" for number in range(MORE_TOPICS) if number % 10 in (0, 1)})
-
-
-@scenario("rocketmq-add-groups-4-9-7")
-def add_groups_of_four(trial: Trial) -> None:
-    """4.9.7: the same, where only the order configuration of the name servers tells which topics are ordered."""
-    ordered = {f"more-{number:03}" for number in range(0, MORE_TOPICS, 5)}
-    check_added(trial, "4.9.7", ordered, f" --order {','.join(sorted(ordered))}")
-
-
-@scenario("rocketmq-add-groups-4-5-0")
-def add_groups_of_the_oldest(trial: Trial) -> None:
-    """4.5.0: the same."""
-    ordered = {f"more-{number:03}" for number in range(0, MORE_TOPICS, 5)}
-    check_added(trial, "4.5.0", ordered, f" --order {','.join(sorted(ordered))}")
-
-
+@scenario("rocketmq-add-groups", {"": ("5.5.0", ORDERED_5), "4-9-7": ("4.9.7", ORDERED_4, ORDER_4), "4-5-0": ("4.5.0", ORDERED_4, ORDER_4)})
 def check_added(trial: Trial, version: str, ordered: set[str], order: str = "") -> None:
-    """Grows a release of one group to three under load, with ordered topics among others."""
+    """1 to 3 groups under load with 50 topics and 30 groups: all but ordered ones are equal on each, and all are written."""
     with trial.bed.namespace(f"accept-add-groups-{version.replace('.', '-')}") as namespace:
         release = Release(trial, namespace, version, values={"brokers": {"groups": 1, "replicasPerGroup": 0}})
         release.install()
@@ -125,26 +110,9 @@ def asked(release: Release, number: int, code: int) -> dict:
     return json.JSONDecoder().raw_decode(re.sub(r"([{,]\s*)(\d+):", r'\1"\2":', answer[end:]))[0]
 
 
-@scenario("rocketmq-remove-groups")
-def remove_groups(trial: Trial) -> None:
-    """5.4.0: 3 to 2 groups under load: nothing that was sent to the third is lost, its volume stays, and is used again when told."""
-    check_removed(trial, "5.4.0")
-
-
-@scenario("rocketmq-remove-groups-4-9-3")
-def remove_groups_of_four(trial: Trial) -> None:
-    """4.9.3: the same."""
-    check_removed(trial, "4.9.3")
-
-
-@scenario("rocketmq-remove-groups-4-5-0")
-def remove_groups_of_the_oldest(trial: Trial) -> None:
-    """4.5.0: the same."""
-    check_removed(trial, "4.5.0")
-
-
+@scenario("rocketmq-remove-groups", {"": "5.4.0", "4-9-3": "4.9.3", "4-5-0": "4.5.0"})
 def check_removed(trial: Trial, version: str) -> None:
-    """Takes the third group of a release away under load, and brings it back."""
+    """3 to 2 groups under load: nothing that was sent to the third is lost, its volume stays, and is used again when told."""
     with trial.bed.namespace(f"accept-remove-groups-{version.replace('.', '-')}") as namespace:
         release = Release(trial, namespace, version, values={"brokers": THREE})
         release.install()

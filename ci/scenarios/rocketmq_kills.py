@@ -35,7 +35,7 @@ def kill_steps(trial: Trial) -> None:
         trial.figure("killed while undoing", in_words(undone))
 
 
-@scenario("rocketmq-kill-steps-4-9-3", needs_power=True)
+@scenario("rocketmq-kill-steps", {"4-9-3": ()}, needs_power=True)
 def kill_steps_of_restarts(trial: Trial) -> None:
     """4.9.3: the hook program killed with -9 at every boundary of a plan of restarts, under load; helm finishes."""
     values = {"brokers": {"allowRestart": True, "replicasPerGroup": 0}, "nameServers": {"storage": {"onScaleIn": "Delete"}}}

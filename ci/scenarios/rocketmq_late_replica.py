@@ -29,7 +29,7 @@ def late(trial: Trial) -> None:
         check_late(release, Load(release, watched=1))
 
 
-@scenario("rocketmq-late-replica-4-9-7", needs_power=True)
+@scenario("rocketmq-late-replica", {"4-9-7": ()}, needs_power=True)
 def late_of_four(trial: Trial) -> None:
     """4.9.7: the same where sends without a replica are answered with one copy; one that stays away is not waited for for ever."""
     with trial.bed.namespace("accept-late-replica-4-9-7") as namespace:

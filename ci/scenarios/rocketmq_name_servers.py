@@ -50,8 +50,9 @@ def hot(trial: Trial) -> None:
         trial.note(f"{figures['acknowledged']} acknowledged, none lost, no send error, no broker restarted")
 
 
+@scenario("rocketmq-name-servers-rolling", {"4-9-3": "4.9.3", "4-5-0": "4.5.0"})
 def rolling(trial: Trial, version: str) -> None:
-    """The same on a version whose brokers take a new list at their start only: 1, 2, 1, each broker restarted in turn."""
+    """With restarts allowed, name servers go from 1 to 2 and back under load. Brokers drain and restart one at a time."""
     with trial.bed.namespace(f"accept-rolling-{version.replace('.', '-')}") as namespace:
         release = Release(trial, namespace, version, values={"brokers": {"allowRestart": True}})
         release.install()
@@ -64,32 +65,9 @@ def rolling(trial: Trial, version: str) -> None:
         load.finish()
 
 
-@scenario("rocketmq-name-servers-rolling-4-9-3")
-def rolling_4_9_3(trial: Trial) -> None:
-    """4.9.3, restarts allowed: name servers 1, 2, 1 under load, brokers drained and restarted one at a time."""
-    rolling(trial, "4.9.3")
-
-
-@scenario("rocketmq-name-servers-rolling-4-5-0")
-def rolling_4_5_0(trial: Trial) -> None:
-    """4.5.0, restarts allowed: name servers 1, 2, 1 under load, brokers drained and restarted one at a time."""
-    rolling(trial, "4.5.0")
-
-
-@scenario("rocketmq-name-servers-refused")
-def refused_4_9_3(trial: Trial) -> None:
-    """4.9.3, restarts not allowed: helm upgrade to two name servers fails with the reason, and nothing has changed."""
-    refused(trial, "4.9.3")
-
-
-@scenario("rocketmq-name-servers-refused-4-5-0")
-def refused_4_5_0(trial: Trial) -> None:
-    """4.5.0, restarts not allowed: helm upgrade to two name servers fails with the reason, and nothing has changed."""
-    refused(trial, "4.5.0")
-
-
+@scenario("rocketmq-name-servers-refused", {"": "4.9.3", "4-5-0": "4.5.0"})
 def refused(trial: Trial, version: str) -> None:
-    """A change that needs restarts, on a version whose brokers take a new list at their start only, is refused."""
+    """If brokers need a restart that is not allowed, an upgrade to two name servers fails with the reason and changes nothing."""
     with trial.bed.namespace(f"accept-refused-{version.replace('.', '-')}") as namespace:
         release = Release(trial, namespace, version, values={"brokers": {"groups": 1, "replicasPerGroup": 0, "allowRestart": False}})
         release.install()

@@ -190,7 +190,7 @@ def brokers_outside(trial: Trial) -> None:
         check_followed(release)
 
 
-@scenario("rocketmq-brokers-outside-4-9-7", needs_power=True)
+@scenario("rocketmq-brokers-outside", {"4-9-7": ()}, needs_power=True)
 def brokers_outside_of_four(trial: Trial) -> None:
     """4.9.7: brokers with ports of nodes from the start, where replicas follow them; the ports cannot be taken away."""
     with trial.bed.namespace("accept-brokers-outside-4-9-7") as namespace:

@@ -60,31 +60,6 @@ def image(trial: Trial) -> None:
         refused_back(trial, release)
 
 
-@scenario("rocketmq-restart-image-4-9-7")
-def image_of_four(trial: Trial) -> None:
-    """4.9.7 to 5.4.0, sends wait for a replica: replicas of the new version follow masters of the old one, under load."""
-    check_next_major(trial, "5.4.0", SYNCHRONOUS["brokers"], rolled)
-
-
-@scenario("rocketmq-restart-image-4-9-7-at-once")
-def image_of_four_at_once(trial: Trial) -> None:
-    """4.9.7 to 5.5.0 in one upgrade, without replicas, under load."""
-    check_next_major(trial, "5.5.0", {"replicasPerGroup": 0, "allowRestart": True}, renewed)
-
-
-def check_next_major(trial: Trial, version: str, brokers: dict, upgrade: Callable[[Trial, Release, str, dict], None]) -> None:
-    """Brings name servers and brokers from 4.9.7 to a version."""
-    with trial.bed.namespace(f"accept-image-{version.replace('.', '-')}") as namespace:
-        release = Release(trial, namespace, "4.9.7", values={"brokers": brokers, "nameServers": {"count": 2}})
-        release.install()
-        trial.bed.images(f"rocketmq:{version}")
-        load = Load(release, watched=2)
-        tag = {"image": {"tag": version}}
-        upgrade(trial, release, "image", {"nameServers": tag, "brokers": tag})
-        trial.equal({pod["spec"]["containers"][0]["image"].rpartition(":")[2] for pod in release.pods()}, {version}, "tags of the pods' images")
-        load.finish()
-
-
 def refused_back(trial: Trial, release: Release) -> None:
     """An older image is refused, and nothing has changed."""
     before, newer = lives(release.pods()), release.values
@@ -197,3 +172,23 @@ def rolled(trial: Trial, release: Release, what: str, change: dict) -> None:
     pods = {pod["metadata"]["name"]: pod for pod in release.pods("broker")}
     born = {role: [pods[name]["metadata"]["creationTimestamp"] for name in pods if role in name] for role in ("replica", "master")}
     trial.check(max(born["replica"]) <= min(born["master"]), f"a master was restarted before a replica: {born}")
+
+
+@scenario(
+    "rocketmq-restart-image",
+    {
+        "4-9-7": ("5.4.0", SYNCHRONOUS["brokers"], rolled),
+        "4-9-7-at-once": ("5.5.0", {"replicasPerGroup": 0, "allowRestart": True}, renewed),
+    },
+)
+def check_next_major(trial: Trial, version: str, brokers: dict, upgrade: Callable[[Trial, Release, str, dict], None]) -> None:
+    """Name servers and brokers upgrade from 4.9.7 under load, with synchronous replicas or with none."""
+    with trial.bed.namespace(f"accept-image-{version.replace('.', '-')}") as namespace:
+        release = Release(trial, namespace, "4.9.7", values={"brokers": brokers, "nameServers": {"count": 2}})
+        release.install()
+        trial.bed.images(f"rocketmq:{version}")
+        load = Load(release, watched=2)
+        tag = {"image": {"tag": version}}
+        upgrade(trial, release, "image", {"nameServers": tag, "brokers": tag})
+        trial.equal({pod["spec"]["containers"][0]["image"].rpartition(":")[2] for pod in release.pods()}, {version}, "tags of the pods' images")
+        load.finish()

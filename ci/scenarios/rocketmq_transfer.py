@@ -154,26 +154,9 @@ def check_moved(trial: Trial, before: dict, source: Release, target: Release, us
     trial.equal([key for key in left["offsets"] if key.startswith(f"{TOPIC}@")], [], "offsets of the topic at the source")
 
 
-@scenario("rocketmq-transfer")
-def transfer(trial: Trial) -> None:
-    """5.5.0: a topic with 16 queues and three groups, one shared, to a release in another namespace, under load."""
-    check_transfer(trial, "5.5.0", 2)
-
-
-@scenario("rocketmq-transfer-4-5-0")
-def transfer_of_four(trial: Trial) -> None:
-    """4.5.0: the same in one namespace, where name servers forget a topic of all clusters."""
-    check_transfer(trial, "4.5.0", 1)
-
-
-@scenario("rocketmq-transfer-4-9-7")
-def transfer_of_the_last_four(trial: Trial) -> None:
-    """4.9.7: the same to another namespace."""
-    check_transfer(trial, "4.9.7", 2)
-
-
+@scenario("rocketmq-transfer", {"": ("5.5.0", 2), "4-5-0": ("4.5.0", 1), "4-9-7": ("4.9.7", 2)})
 def check_transfer(trial: Trial, version: str, namespaces: int) -> None:
-    """Moves the topic, and sees that a second run has nothing to do."""
+    """A topic with 16 queues and three groups, one shared, moves to another release under load. A second run has nothing to do."""
     with both(trial, version, namespaces) as (source, target, load):
         before = kept(source)
         release = Transfer(source, target)
@@ -218,20 +201,9 @@ def within(trial: Trial) -> None:
         load.finish()
 
 
-@scenario("rocketmq-transfer-kills", needs_power=True)
-def kills(trial: Trial) -> None:
-    """5.5.0: the Job killed with -9 at every boundary of every step, under load: the end is the same."""
-    check_kills(trial, "5.5.0")
-
-
-@scenario("rocketmq-transfer-kills-4-5-0", needs_power=True)
-def kills_of_four(trial: Trial) -> None:
-    """4.5.0: the same."""
-    check_kills(trial, "4.5.0")
-
-
+@scenario("rocketmq-transfer-kills", {"": "5.5.0", "4-5-0": "4.5.0"}, needs_power=True)
 def check_kills(trial: Trial, version: str) -> None:
-    """Moves the topic there and back with kills, until each boundary was hit or no round is left."""
+    """The Job killed with -9 at every boundary of every step, under load: the end is the same."""
     with both(trial, version) as (source, target, load):
         before = kept(source)
         killed: set = set()
@@ -260,20 +232,9 @@ def check_kills(trial: Trial, version: str) -> None:
         trial.figure("killed", [" ".join(boundary).strip() for boundary in sorted(killed)])
 
 
-@scenario("rocketmq-transfer-taken-back", needs_power=True)
-def taken_back(trial: Trial) -> None:
-    """5.5.0: left in the middle of each step that can be taken back: uninstall restores source and target; then it succeeds."""
-    check_taken_back(trial, "5.5.0")
-
-
-@scenario("rocketmq-transfer-taken-back-4-5-0", needs_power=True)
-def taken_back_of_four(trial: Trial) -> None:
-    """4.5.0: the same."""
-    check_taken_back(trial, "4.5.0")
-
-
+@scenario("rocketmq-transfer-taken-back", {"": "5.5.0", "4-5-0": "4.5.0"}, needs_power=True)
 def check_taken_back(trial: Trial, version: str) -> None:
-    """Stops a transfer at each step before the removal, takes it back, and compares both sides field by field."""
+    """Left in the middle of each step that can be taken back: uninstall restores source and target; then it succeeds."""
     with both(trial, version) as (source, target, _):
         before, empty = kept(source), kept(target)
         for number, step in enumerate(STEPS[1 : RETURN + 1]):

@@ -16,20 +16,9 @@ HOST_NAME = "kubernetes.io/hostname"
 AGAIN = "again-a,again-b"
 
 
-@scenario("rocketmq-pod-leaves-5")
-def pod_leaves_5(trial: Trial) -> None:
-    """5.4.0: a master's pod is deleted under load, drains itself, comes back with another address; no operation needed."""
-    pod_leaves(trial, "5.4.0")
-
-
-@scenario("rocketmq-pod-leaves-4")
-def pod_leaves_4(trial: Trial) -> None:
-    """4.9.3: a master's pod is deleted under load, drains itself, comes back with another address; no operation needed."""
-    pod_leaves(trial, "4.9.3")
-
-
+@scenario("rocketmq-pod-leaves", {"5": "5.4.0", "4": "4.9.3"})
 def pod_leaves(trial: Trial, version: str) -> None:
-    """A master's pod is deleted as `kubectl delete pod` does, while another group can take what it refuses."""
+    """A master's pod is deleted under load, drains itself, comes back with another address; no operation needed."""
     values = {"nameServers": {"count": 2}, "brokers": {"replicasPerGroup": 0}}
     with trial.bed.namespace(f"accept-pod-leaves-{version.replace('.', '-')}") as namespace:
         release = Release(trial, namespace, version, values=values)

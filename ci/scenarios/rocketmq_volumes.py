@@ -56,20 +56,9 @@ def capacities(release: Release) -> dict[str, set[str]]:
     return found
 
 
-@scenario("rocketmq-disk-full")
-def disk_full(trial: Trial) -> None:
-    """5.5.0: a master's volume is filled: it refuses messages and says why, what it has is read, and a larger volume cures it."""
-    check_disk_full(trial, "5.5.0")
-
-
-@scenario("rocketmq-disk-full-4-9-7")
-def disk_full_of_four(trial: Trial) -> None:
-    """4.9.7: the same."""
-    check_disk_full(trial, "4.9.7")
-
-
+@scenario("rocketmq-disk-full", {"": "5.5.0", "4-9-7": "4.9.7"})
 def check_disk_full(trial: Trial, version: str) -> None:
-    """Fills the volume of the first of two masters under load, and grows it."""
+    """A master's volume is filled: it refuses messages and says why, what it has is read, and a larger volume cures it."""
     with trial.bed.namespace(f"accept-disk-full-{version.replace('.', '-')}") as namespace:
         release = Release(trial, namespace, version, values={"brokers": {"replicasPerGroup": 0, "storage": {"size": "512Mi"}}})
         release.install()

@@ -1,17 +1,24 @@
-"""Selects scenarios by tag and by time budget."""
+"""Selects scenarios by tag and by time budget, and draws their variants."""
 
 from __future__ import annotations
 
 import json
 import tomllib
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
+from random import Random
 
-from .trial import Failed
+from .bed import commit_seed
+from .trial import Failed, Scenario
 
 CATALOG = Path(__file__).with_name("catalog.toml")
 SLOW_MINUTES = 5
+FORMER_NAMES = {
+    "recover-from-mistakes": ["redis-recovery", "redis-sentinel-recovery", "redis-cluster-recovery", "rocketmq-recovery"],
+    "redis-cluster-to-valkey": ["redis-cluster-upgrade-to-valkey"],
+    "redis-sentinel-to-valkey": ["redis-sentinel-upgrade-to-valkey"],
+}
 
 
 class SelectionError(Exception):
@@ -40,6 +47,21 @@ def read_catalog(defined: Iterable[str]) -> dict[str, Entry]:
     if differing := sorted(catalog.keys() ^ set(defined)):
         raise Failed(f"ci/scenarios/catalog.toml needs one row per scenario; add or remove: {', '.join(differing)}")
     return catalog
+
+
+def variants_of(table: Mapping[str, Scenario], name: str) -> list[str]:
+    """The names of a scenario's variants."""
+    return sorted(variant.name for variant in table.values() if variant.variant_of == name)
+
+
+def resolve(table: Mapping[str, Scenario], names: list[str], *, draw: bool) -> list[str]:
+    """One variant for each name. A name that is both a scenario's and a variant's selects that variant, unless `draw` is set."""
+    resolved = []
+    for name in (current for given in names for current in FORMER_NAMES.get(given, [given])):
+        variants = variants_of(table, name)
+        is_drawn = variants and (draw or name not in table)
+        resolved.append(Random(f"{commit_seed()} {name}").choice(variants) if is_drawn else name)
+    return resolved
 
 
 def by_tags(catalog: dict[str, Entry], names: list[str], required: list[str], excluded: list[str]) -> list[str]:

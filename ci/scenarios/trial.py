@@ -3,29 +3,31 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from .bed import Bed
 from .failure import Failed as Failed
 from .failure import until as until
 
-TABLE: dict[str, Scenario] = {}
+TABLE: dict[str, Scenario] = {}  # by the name of the variant
 
 
 @dataclass(frozen=True)
 class Scenario:
-    """One acceptance scenario."""
+    """One variant of an acceptance scenario. Most scenarios have only one."""
 
     name: str
     summary: str
-    run: Callable[[Trial], None]
+    run: Callable[..., None]  # takes a trial and the arguments
     needs_power: bool  # over nodes, their processes and what is outside of them: only the test bed gives it
     alone: bool  # disturbs every other scenario that runs at the same time
     last: bool  # judges what the others have left behind
     needs_variable: str  # of the environment: names what nobody can make here
     product: str  # whose servers it keeps busy; unless told, the first word of its name
-    needs_program: str = ""  # on the PATH
+    needs_program: str  # on the PATH
+    variant_of: str  # the scenario's name in the catalog
+    arguments: tuple[object, ...]
 
 
 @dataclass
@@ -64,6 +66,7 @@ class Trial:
 
 def scenario(
     name: str,
+    variants: Mapping[str, object] | None = None,
     *,
     needs_power: bool = False,
     alone: bool = False,
@@ -72,12 +75,24 @@ def scenario(
     needs_program: str = "",
     product: str = "",
 ) -> Callable:
-    """Puts a function into the table of scenarios; the first line of its description is the summary."""
+    """Puts a function into the table of scenarios; the first line of its description is the summary.
 
-    def add(run: Callable[[Trial], None]) -> Callable[[Trial], None]:
+    `variants` maps a suffix of the name, which may be empty, to the function's argument after the trial, or to a tuple of them.
+    Several functions can add variants to one scenario.
+    """
+
+    def add(run: Callable[..., None]) -> Callable[..., None]:
         summary = (run.__doc__ or "").strip().splitlines()[0]
         family = product or name.partition("-")[0]
-        TABLE[name] = Scenario(name, summary, run, needs_power, alone or last, last, needs_variable, family, needs_program)
+        for suffix, given in (variants or {"": ()}).items():
+            variant = f"{name}-{suffix}" if suffix else name
+            if variant in TABLE:
+                raise Failed(f"the scenario {variant} is defined twice")
+            arguments = given if isinstance(given, tuple) else (given,)
+            text = f"{arguments[0]}: {summary}" if arguments and isinstance(arguments[0], str) else summary
+            TABLE[variant] = Scenario(
+                variant, text, run, needs_power, alone or last, last, needs_variable, family, needs_program, name, arguments
+            )
         return run
 
     return add

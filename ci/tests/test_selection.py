@@ -7,10 +7,11 @@ import tempfile
 import tomllib
 import unittest
 from pathlib import Path
+from unittest.mock import Mock, patch
 
 from scenarios.bed import CI
-from scenarios.selection import Entry, SelectionError, by_tags, read_catalog, within
-from scenarios.trial import Failed
+from scenarios.selection import FORMER_NAMES, Entry, SelectionError, by_tags, read_catalog, resolve, within
+from scenarios.trial import TABLE, Failed, scenario
 
 CATALOG = {"a": Entry(2, ["redis"], ["scale"]), "b": Entry(9, ["redis"], ["scale"]), "c": Entry(3, ["rocketmq"], ["scale", "tls"])}
 NAMES = list(CATALOG)
@@ -34,6 +35,41 @@ class Tags(unittest.TestCase):
         lines = subprocess.check_output([CI / "accept", "--list"], text=True).splitlines()
         for name, entry in read_catalog(line.partition(":")[0] for line in lines).items():
             self.assertTrue(entry.charts and entry.operations, name)
+
+
+class Variants(unittest.TestCase):
+    def setUp(self) -> None:
+        self.enterContext(patch.dict(TABLE, clear=True))
+        self.seed = self.enterContext(patch("scenarios.selection.commit_seed"))
+        self.function = Mock(__doc__="Summary.")
+        scenario("a", {"1": "one", "2": ("two", 2)})(self.function)
+        scenario("b")(self.function)
+        scenario("b", {"old": ()}, alone=True)(self.function)
+
+    def drawn(self, name: str, draw: bool = False) -> list[str]:
+        self.seed.side_effect = map(str, range(20))
+        return resolve(TABLE, [name] * 20, draw=draw)
+
+    def test_the_seed_draws_every_variant_and_repeats_its_choice(self) -> None:
+        self.assertEqual(set(self.drawn("a")), {"a-1", "a-2"})
+        self.assertEqual(set(self.drawn("b", draw=True)), {"b", "b-old"})
+        self.assertEqual(self.drawn("a"), self.drawn("a"))
+
+    def test_the_name_of_a_variant_selects_it(self) -> None:
+        for name in ("a-1", "b", "b-old"):
+            self.assertEqual(set(self.drawn(name)), {name})
+
+    def test_a_variant_has_its_own_arguments_and_needs(self) -> None:
+        self.assertEqual([variant.arguments for variant in TABLE.values()], [("one",), ("two", 2), (), ()])
+        self.assertEqual([name for name, variant in TABLE.items() if variant.alone], ["b-old"])
+
+    def test_a_name_is_defined_once(self) -> None:
+        with self.assertRaisesRegex(Failed, "a-1 is defined twice"):
+            scenario("a-1")(self.function)
+
+    def test_former_names_still_select_scenarios(self) -> None:
+        listed = subprocess.check_output([CI / "accept", "--list", *FORMER_NAMES], text=True)
+        self.assertIn("redis-cluster-upgrade-to-valkey (selected)", listed)
 
 
 class ReleaseSweep(unittest.TestCase):
