@@ -77,14 +77,17 @@ def refused_back(trial: Trial, release: Release) -> None:
 
 @scenario("rocketmq-restart-bad-image")
 def bad_image(trial: Trial) -> None:
-    """5.4.0: a new image that does not exist stops at the first replica; helm rollback makes that pod anew, and clients go on."""
+    """5.4.0: a missing image is refused. Without that check, it stops at the first replica, and a rollback replaces that pod under load."""
     with trial.bed.namespace("accept-bad-image") as namespace:
         release = Release(trial, namespace, "5.4.0", values={"brokers": {"allowRestart": True}})
         release.install()
         load = Load(release, watched=1)
         first = f"{release.full_name}-broker-0-replica-1-0"
         before = release.broker_lives()
-        helm = release.begin("upgrade", {"brokers": {"image": {"tag": "5.4.0-missing"}}})
+        missing = {"brokers": {"image": {"tag": "5.4.0-missing"}}}
+        log = release.refused("upgrade", missing)
+        trial.check("cannot be started, so no server was stopped" in log and "ImagePull" in log, f"refused for another reason: {log}")
+        helm = release.begin("upgrade", {**missing, "checkReplacements": False})
         until("the first replica's image cannot be pulled", lambda: waits_for_image(release, first), 300)
         # Whoever sees that an image is missing ends the Job, which would wait for it until its time is over.
         job = ["patch", "job", f"{release.full_name}-after", "--namespace", namespace]
