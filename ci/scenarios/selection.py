@@ -9,11 +9,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from random import Random
 
-from .bed import commit_seed
+from .bed import CI, VERSION, commit_seed
 from .trial import Failed, Scenario
 
 CATALOG = Path(__file__).with_name("catalog.toml")
 SLOW_MINUTES = 5
+PARTS = 8  # of the rotation; each release runs two
 FORMER_NAMES = {
     "recover-from-mistakes": ["redis-recovery", "redis-sentinel-recovery", "redis-cluster-recovery", "rocketmq-recovery"],
     "redis-cluster-to-valkey": ["redis-cluster-upgrade-to-valkey"],
@@ -32,18 +33,30 @@ class Entry:
     minutes: float
     charts: list[str]
     operations: list[str]
-    release: bool = False
+    sweep: int | str = ""  # a part of the rotation, "core" or "separate"
+    release: int = 0  # the number of the release that the tags refer to
 
     @property
     def tags(self) -> list[str]:
         """Everything that `--tag` and `--without` match."""
-        flags = {"slow": self.minutes > SLOW_MINUTES, "release": self.release}
+        flags = {
+            "slow": self.minutes > SLOW_MINUTES,
+            "release": self.sweep in ("core", self.release % PARTS),
+            "release-extra": self.sweep == (self.release + PARTS // 2) % PARTS,
+        }
         return [*self.charts, *self.operations, *(tag for tag, is_set in flags.items() if is_set)]
+
+
+def release_number() -> int:
+    """This version's position among the released versions, counted from 1. Patch releases count too."""
+    released = tomllib.loads((CI / "released.toml").read_text())["release"]
+    return len({release["version"] for release in released} | {VERSION})
 
 
 def read_catalog(defined: Iterable[str]) -> dict[str, Entry]:
     """Reads the catalog, which must list exactly the defined scenarios."""
-    catalog = {name: Entry(**row) for name, row in tomllib.loads(CATALOG.read_text()).items()}
+    release = release_number()
+    catalog = {name: Entry(**row, release=release) for name, row in tomllib.loads(CATALOG.read_text()).items()}
     if differing := sorted(catalog.keys() ^ set(defined)):
         raise Failed(f"ci/scenarios/catalog.toml needs one row per scenario; add or remove: {', '.join(differing)}")
     return catalog

@@ -6,11 +6,12 @@ import subprocess
 import tempfile
 import tomllib
 import unittest
+from dataclasses import replace
 from pathlib import Path
 from unittest.mock import Mock, patch
 
 from scenarios.bed import CI
-from scenarios.selection import FORMER_NAMES, Entry, SelectionError, by_tags, read_catalog, resolve, within
+from scenarios.selection import FORMER_NAMES, PARTS, Entry, SelectionError, by_tags, read_catalog, release_number, resolve, within
 from scenarios.trial import TABLE, Failed, scenario
 
 CATALOG = {"a": Entry(2, ["redis"], ["scale"]), "b": Entry(9, ["redis"], ["scale"]), "c": Entry(3, ["rocketmq"], ["scale", "tls"])}
@@ -75,15 +76,37 @@ class Variants(unittest.TestCase):
 class ReleaseSweep(unittest.TestCase):
     def setUp(self):
         self.catalog = read_catalog(tomllib.loads((CI / "scenarios/catalog.toml").read_text()))
-        self.sweep = [self.catalog[name] for name in by_tags(self.catalog, list(self.catalog), ["release"], [])]
+
+    def tagged(self, tag: str, release: int) -> dict[str, Entry]:
+        return {name: entry for name, entry in self.catalog.items() if tag in replace(entry, release=release).tags}
 
     def test_it_covers_every_chart_and_operation(self):
         wanted = {tag for entry in self.catalog.values() for tag in entry.operations} - {"simulator", "load-generator"}
         wanted |= {chart.parent.name for chart in CI.parent.glob("charts/*/Chart.yaml")}
-        self.assertEqual(wanted - {tag for entry in self.sweep for tag in entry.tags}, set())
+        for release in range(PARTS):
+            covered = {tag for entry in self.tagged("release", release).values() for tag in entry.tags}
+            self.assertEqual(wanted - covered, set(), f"part {release}")
 
     def test_it_fits_into_five_hours(self):
-        self.assertLessEqual(sum(entry.minutes for entry in self.sweep), 300)
+        minutes = {release: sum(entry.minutes for entry in self.tagged("release", release).values()) for release in range(PARTS)}
+        self.assertLessEqual(max(minutes.values()), 300, f"minutes of each part with the core: {minutes}")
+
+    def test_every_scenario_runs_within_four_releases(self) -> None:
+        wanted = {name for name, entry in self.catalog.items() if entry.sweep != "separate"}
+        for first in range(PARTS):
+            runs = [self.tagged(tag, first + later) for later in range(4) for tag in ("release", "release-extra")]
+            self.assertEqual(wanted.difference(*runs), set(), "these scenarios need a valid `sweep` in catalog.toml")
+
+    def test_every_release_runs_the_separate_scenarios(self) -> None:
+        procedure = (CI / "test").read_text() + (CI.parent / "docs/contributing/releases.md").read_text()
+        for name in (name for name, entry in self.catalog.items() if entry.sweep == "separate"):
+            self.assertRegex(procedure, f'["`]{name}["`]')
+
+    def test_each_new_version_advances_the_rotation(self) -> None:
+        with patch("scenarios.selection.VERSION", "0.5.0"):
+            released = release_number()
+        with patch("scenarios.selection.VERSION", "99.0.0"):
+            self.assertEqual(release_number(), released + 1)
 
 
 class Budget(unittest.TestCase):
