@@ -337,7 +337,7 @@ questions:
     type: "boolean"
   - variable: tls.interNode
     label: "节点间 TLS"
-    description: "使用双向 TLS 加密节点间流量。Secret 须包含 ca.crt，且证书须可用于服务端和客户端认证。安装后不能更改。"
+    description: "使用双向 TLS 加密节点间流量。Secret 须包含 ca.crt，且证书须可用于服务端和客户端认证。只能与 stopped 一起更改，或在 Release 停止期间更改。"
     group: "TLS – 高级"
     type: "boolean"
   - variable: tls.issuerRef.name
@@ -388,6 +388,11 @@ questions:
     group: "拓扑 – 高级"
     type: "string"
     max_length: 253
+  - variable: topology.allowDefaultQueueTypeChange
+    label: "允许更改默认队列类型"
+    description: "虚拟主机中仍有旧默认类型的队列时，也允许更改默认队列类型。这些队列的客户端必须设置 x-queue-type。更改随升级生效，不重启任何 Pod。"
+    group: "拓扑 – 专家"
+    type: "boolean"
   - variable: queues.replicas
     label: "每个队列的副本数"
     description: "仲裁队列和流扩展到的副本数，不超过节点数。须为奇数，0 表示每个节点一个副本。更改随升级生效，不重启任何 Pod。"

@@ -585,6 +585,13 @@ questions:
     type: "string"
     max_length: 253
     show_if: "brokers.enabled=true"
+  - variable: brokers.naming
+    label: "Broker 命名"
+    description: "Broker 对象的命名方式。为已有 Release 启用 Controller 时请设为 Roles。更改随升级生效，不重启任何 Pod。"
+    group: "Broker – 高级"
+    type: "enum"
+    options: ["Auto", "Roles"]
+    show_if: "brokers.enabled=true"
   - variable: brokers.commitLogFileMegabytes
     label: "CommitLog 文件大小 (MB)"
     description: "每个 CommitLog 文件的大小（mappedFileSizeCommitLog），索引文件随之调整。须与卷上已有的数据一致。安装后不能更改。"
@@ -669,7 +676,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: controllers.enabled
     label: "启用 Controller"
-    description: "是否部署 Controller（enableControllerMode）。组的主节点停止时，Controller 将已同步的副本提升为主节点；没有 Controller 时，主节点恢复后该组才能再接收消息。brokers.replication 为 Synchronous 时已确认的消息不会因此丢失，为 Asynchronous 时副本尚未取走的消息会丢失。安装后不能更改。"
+    description: "是否部署 Controller（enableControllerMode）。组的主节点停止时，Controller 将已同步的副本提升为主节点；没有 Controller 时，主节点恢复后该组才能再接收消息。brokers.replication 为 Synchronous 时已确认的消息不会因此丢失，为 Asynchronous 时副本尚未取走的消息会丢失。安装后启用需要设置 brokers.naming: Roles，并会逐组重启 Broker（enable_controllers）。启用后不能再关闭。"
     group: "Controller"
     type: "boolean"
   - variable: controllers.count

@@ -337,7 +337,7 @@ questions:
     type: "boolean"
   - variable: tls.interNode
     label: "Inter-node TLS"
-    description: "Encrypt traffic between nodes with mutual TLS. The Secret needs ca.crt, and a certificate for server and client authentication. Cannot be changed after installation."
+    description: "Encrypt traffic between nodes with mutual TLS. The Secret needs ca.crt, and a certificate for server and client authentication. Can only be changed together with stopped, or while the release is stopped."
     group: "TLS – Advanced"
     type: "boolean"
   - variable: tls.issuerRef.name
@@ -388,6 +388,11 @@ questions:
     group: "Topology – Advanced"
     type: "string"
     max_length: 253
+  - variable: topology.allowDefaultQueueTypeChange
+    label: "Allow a new default queue type"
+    description: "Allow a new default queue type in a virtual host that has queues of the old one. Their clients must set x-queue-type. Changes apply without a restart."
+    group: "Topology – Expert"
+    type: "boolean"
   - variable: queues.replicas
     label: "Replicas per queue"
     description: "Number of replicas to which quorum queues and streams are grown, limited by the node count. An odd number, or 0 for a replica on every node. Changes apply without a restart."

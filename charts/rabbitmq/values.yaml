@@ -249,6 +249,9 @@ topology:
     configMapName: ""
     # Key of the file in the Secret or ConfigMap. Allowed: letters, digits, dashes, underscores and dots.
     key: definitions.json
+  # Allow a new default queue type in a virtual host that has queues of the old one. Their clients must set
+  # `x-queue-type`. Allowed: true, false.
+  allowDefaultQueueTypeChange: false
 
 # Placement of quorum queues and streams.
 queues:

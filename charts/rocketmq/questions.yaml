@@ -585,6 +585,13 @@ questions:
     type: "string"
     max_length: 253
     show_if: "brokers.enabled=true"
+  - variable: brokers.naming
+    label: "Broker names"
+    description: "How the brokers' objects are named. Set it to Roles when you enable controllers on an existing release. Changes apply without a restart."
+    group: "Brokers – Advanced"
+    type: "enum"
+    options: ["Auto", "Roles"]
+    show_if: "brokers.enabled=true"
   - variable: brokers.commitLogFileMegabytes
     label: "Commit log file size (MB)"
     description: "Size of each commit log file (mappedFileSizeCommitLog); index files scale with it. Must match any existing data on the volumes. Cannot be changed after installation."
@@ -669,7 +676,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: controllers.enabled
     label: "Enable controllers"
-    description: "Promote an in-sync replica when a master fails (enableControllerMode); otherwise its group accepts no messages until the master returns. Failover loses unreplicated messages unless brokers.replication is Synchronous. Cannot be changed after installation."
+    description: "Promote an in-sync replica when a master fails (enableControllerMode); otherwise its group accepts no messages until the master returns. Failover loses unreplicated messages unless brokers.replication is Synchronous. Enabling this later needs brokers.naming: Roles, and restarts one broker group at a time (enable_controllers). It cannot be disabled again."
     group: "Controllers"
     type: "boolean"
   - variable: controllers.count

@@ -351,6 +351,9 @@ brokers:
   # Numbers of the groups whose messages `discardUnreadMessages` gives up after the loss of a volume. Required
   # if several groups cannot be restored. It does not affect a scale-in.
   discardGroups: []
+  # How the brokers' objects are named. Set it to `Roles` when you enable controllers on an existing release.
+  # Allowed: Auto, Roles.
+  naming: Auto
 
 # Topics to create or update on every broker group. Removing an entry does not delete the topic.
 topics: []
@@ -725,6 +728,9 @@ accessControl:
   # running release, first set `accessControl.secretName` and give clients their credentials. Allowed: true,
   # false.
   enforced: false
+  # Application users and their permissions, on every broker. Removing an entry deletes the user. Requires
+  # RocketMQ 5.3.3 or later.
+  users: []
 
 # Encryption in transit between servers, clients and hook Jobs.
 tls:

@@ -62,6 +62,7 @@ template:
 securityContext:
   {{- include "rocketmq.podSecurityContext" $security | nindent 2 }}
 {{- $login := and (hasPrefix "run," $.args) (include "rocketmq.connectionLogin" $) }}
+{{- $users := and (hasPrefix "run," $.args) (not $.isOnDemand) $.Values.accessControl.users }}
 containers:
   - name: hook
     image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
@@ -113,6 +114,11 @@ containers:
         mountPath: /etc/midships-connection
         readOnly: true
       {{- end }}
+      {{- if $users }}
+      - name: users
+        mountPath: /etc/midships-users
+        readOnly: true
+      {{- end }}
 volumes:
   - name: desired
     {{- if $.isOnDemand }}
@@ -130,6 +136,19 @@ volumes:
     secret:
       {{- set (fromYaml .) "optional" true | toYaml | nindent 6 }}
   {{- end }}
+  {{- with $users }}
+  - name: users
+    projected:
+      sources:
+        {{- range . }}
+        - secret:
+            name: {{ .secretName | quote }}
+            optional: true
+            items:
+              - key: {{ .secretKey | default "secretKey" | quote }}
+                path: {{ .name | quote }}
+        {{- end }}
+  {{- end }}
   {{- with $.Values.accessControl.secretName }}
   # Optional, so that the hook starts and reports a missing Secret.
   - name: credentials
@@ -142,7 +161,7 @@ volumes:
           path: accessKey
         - key: secretKey
           path: secretKey
-        {{- if hasPrefix "4." $.Values.brokers.image.tag }}
+        {{- if or (hasPrefix "4." $.Values.brokers.image.tag) (and (hasPrefix "run," (toString $.args)) $.Values.accessControl.users) }}
         - key: plain_acl.yml
           path: plain_acl.yml
         {{- end }}

@@ -156,15 +156,19 @@ limits:
 {{- if $set }}{{ $set }}{{ else }}{{ max 3600 (add (include "rocketmq.removalSeconds" . | int) 600) }}{{ end }}
 {{- end }}
 
-{{/* Who a broker is within its group, as names say it: takes a dict of the root and the number in it. Where masters are elected, a
-     name says no more than the number. */}}
-{{- define "rocketmq.brokerRole" -}}
-{{- if .root.Values.controllers.enabled }}{{ .number }}{{ else if eq .number 0 }}master{{ else }}replica-{{ .number }}{{ end }}
+{{/* Not empty if brokers are named by their number in the group, and not by the role that they have without controllers. */}}
+{{- define "rocketmq.numbersBrokers" -}}
+{{- if and .Values.controllers.enabled (ne (toString .Values.brokers.naming) "Roles") }}true{{ end }}
 {{- end }}
 
-{{/* The same as a label, and the label of a broker's Services and pod. */}}
+{{/* The last part of a broker's name. Takes a dict of the root and the broker's number in its group. */}}
+{{- define "rocketmq.brokerRole" -}}
+{{- if include "rocketmq.numbersBrokers" .root }}{{ .number }}{{ else if eq .number 0 }}master{{ else }}replica-{{ .number }}{{ end }}
+{{- end }}
+
+{{/* The same as a label of the broker's Services and pod. */}}
 {{- define "rocketmq.brokerLabel" -}}
-{{- if .root.Values.controllers.enabled }}midships/number: {{ .number | quote }}{{ else }}midships/role: {{ include "rocketmq.brokerRole" . }}{{ end }}
+{{- if include "rocketmq.numbersBrokers" .root }}midships/number: {{ .number | quote }}{{ else }}midships/role: {{ include "rocketmq.brokerRole" . }}{{ end }}
 {{- end }}
 
 {{/* The DNS name that a broker registers, of a Service of its own: takes a dict of the root, the group and the role. */}}

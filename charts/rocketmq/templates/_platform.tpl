@@ -52,7 +52,7 @@
 {{- if $installed }}
   {{- $isListed = dig "data" "manifest.json" "{}" $installed | fromJson | dig "probesRegistration" false }}
 {{- else if and $isLive .Release.IsUpgrade }}
-  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (print $name "-broker-0-" (ternary "0" "master" .Values.controllers.enabled)) }}
+  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (print $name "-broker-0-" (include "rocketmq.brokerRole" (dict "root" . "number" 0))) }}
   {{- $isListed = first .spec.template.spec.containers | dig "startupProbe" "exec" "" | empty | not }}
   {{- end }}
 {{- end }}

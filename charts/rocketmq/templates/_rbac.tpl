@@ -144,12 +144,12 @@ subjects:
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "name" $.name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "name" $.name) $) }}
     verbs: [patch]
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $.name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "suffix" "-0" "name" $.name) $) }}
     verbs: [patch]
   {{- end }}
   {{- if and $.Values.controllers.enabled (eq $.Values.controllers.storage.mode "HostPath") }}

@@ -575,6 +575,29 @@ backup.encryption.identitySecretName|no value
 {{- end }}
 {{- end }}
 
+{{- define "rocketmq.rule.users-have-acl" -}}
+{{- if $.Values.accessControl.users }}
+{{- if not $.Values.accessControl.secretName }}
+accessControl.users|no administrator
+{{- else if not $.Values.brokers.enabled }}
+accessControl.users|no brokers
+{{- else if hasPrefix "4." $.Values.brokers.image.tag }}
+accessControl.users|RocketMQ 4
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.users-are-unique" -}}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.accessControl.users }}
+{{- $identity := default "" $item.name | toString }}
+{{- if hasKey $seen $identity }}
+accessControl.users[{{ $index }}].name|{{ default "" $item.name | toString }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
+{{- end }}
+{{- end }}
+
 {{- define "rocketmq.rule.backup-schedule-ranges-ascend" -}}
 {{- $schedule := (.Values.backup).schedule | default "" }}
 {{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}

@@ -32,7 +32,9 @@ authorizationProvider=org.apache.rocketmq.auth.authorization.provider.DefaultAut
 authorizationMetadataProvider=org.apache.rocketmq.auth.authorization.provider.LocalAuthorizationMetadataProvider
 {{- end }}
 {{- if .Values.controllers.enabled }}
+{{- if include "rocketmq.numbersBrokers" . }}
 enableControllerMode=true
+{{- end }}
 controllerAddr={{ include "rocketmq.controllerList" . }}
 brokerId=-1
 brokerRole=SLAVE
@@ -86,6 +88,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/java.sh" | trimSuffix "\n") "    ${1}" }}
   memory.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/memory.sh" | trimSuffix "\n") "    ${1}" }}
+  mode.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/mode.sh" | trimSuffix "\n") "    ${1}" }}
   name-server.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/name-server.sh" | trimSuffix "\n") "    ${1}" }}
   namespace.sh: |
@@ -128,7 +132,7 @@ data:
     {{- end }}
   # The replicas that an empty master asks before it starts.
   replicas: |
-    {{- if not .Values.controllers.enabled }}
+    {{- if not (include "rocketmq.numbersBrokers" .) }}
     {{- range $group := until (int .Values.brokers.groups) }}
     {{- range $number := untilStep 1 (add (int $.Values.brokers.replicasPerGroup) 1 | int) 1 }}
     {{- $role := include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}

@@ -1,6 +1,13 @@
 {{- include "rocketmq.prepare" . -}}
 {{/* The hook Jobs that run operations before and after an upgrade, with exactly the rights that they need. */}}
 {{- $name := include "rocketmq.fullName" . }}
+{{- if and .Values.brokers.enabled (or .midships.hasOlderHook (has .midships.hookVersion (list "0.3" "0.4" "0.5"))) }}
+{{- if or .Values.accessControl.users (and .Values.controllers.enabled (not (include "rocketmq.numbersBrokers" .))) }}
+{{- fail (print
+      "hook.image.tag: the hook image is too old for brokers.naming and accessControl.users. Upgrade with "
+      "--reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it.") }}
+{{- end }}
+{{- end }}
 {{- $pods := dict }}
 {{- $templates := dict }}
 {{- if eq .Values.nameServers.source "Own" }}
@@ -70,12 +77,12 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
     verbs: [get]
   {{- end }}
   {{- if and $.Values.brokers.enabled (or $.Values.controllers.enabled (int $.Values.brokers.replicasPerGroup)
@@ -84,7 +91,7 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
     verbs: [get, create]
   {{- end }}
   {{- include "rocketmq.evictionRules" (merge (dict "name" $name) $) }}
@@ -93,12 +100,12 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "prefix" "data-" "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "prefix" "data-" "suffix" "-0" "name" $name) $) }}
     verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "name" $name) $) }}
     verbs: [delete]
   {{- end }}
   {{- if $.Values.controllers.enabled }}
@@ -165,7 +172,7 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
       {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
       {{- include "rocketmq.podNames" (merge (dict "count" 7 "stem" (print $name "-controller")) $) }}
     verbs: [get, create]
@@ -191,7 +198,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
       {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
     verbs: [patch]
   {{- end }}
@@ -335,12 +342,12 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
     verbs: [get]
   {{- end }}
   {{- if and $.Values.brokers.enabled (or $.Values.controllers.enabled (int $.Values.brokers.replicasPerGroup)) }}
@@ -361,7 +368,7 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "name" $name) $) }}
     verbs: [delete]
   {{- end }}
   {{- if and $.Values.tls.secretName ($.Values.selfHealing).enabled ($.Values.selfHealing).restarts }}
@@ -384,7 +391,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "prefix" "data-" "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "prefix" "data-" "suffix" "-0" "name" $name) $) }}
       {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
       {{- include "rocketmq.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
     verbs: [delete, patch]
@@ -440,7 +447,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "prefix" "data-" "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "prefix" "data-" "suffix" "-0" "name" $name) $) }}
       {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
       {{- include "rocketmq.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
     verbs: {{ toJson . }}
@@ -457,7 +464,7 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
       {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
       {{- include "rocketmq.podNames" (merge (dict "count" 7 "stem" (print $name "-controller")) $) }}
     verbs: [get, create]
@@ -478,7 +485,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
       {{- include "rocketmq.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
     verbs: [patch]
   {{- end }}
@@ -527,7 +534,7 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- include "rocketmq.brokerNames" (merge (dict "isElected" $.Values.controllers.enabled "name" $name) $) }}
+      {{- include "rocketmq.brokerNames" (merge (dict "isElected" (include "rocketmq.numbersBrokers" $) "name" $name) $) }}
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- if $.midships.isLive }}
   {{- $_ := set $rendering "owners" (list (print $name "-broker") (print $name "-brokers")) }}

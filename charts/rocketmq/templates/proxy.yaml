@@ -242,7 +242,7 @@ spec:
                 path: accessKey
               - key: secretKey
                 path: secretKey
-              {{- if hasPrefix "4." $.Values.brokers.image.tag }}
+              {{- if or (hasPrefix "4." $.Values.brokers.image.tag) (and (hasPrefix "run," (toString $.args)) $.Values.accessControl.users) }}
               - key: plain_acl.yml
                 path: plain_acl.yml
               {{- end }}

@@ -3,6 +3,7 @@
 //! | mutability | what a change of the field takes |
 //! | --- | --- |
 //! | `create-only` | it is refused: the field is fixed when the release is made |
+//! | `while-stopped` | it is refused, unless the release is stopped before or after the change |
 //! | `increase-only` | growing takes effect with the upgrade; shrinking is refused |
 //! | `online` | it takes effect with the upgrade and restarts nothing |
 //! | `restart` | pods are restarted one at a time during the upgrade; of a map, keys in `x-online-keys` are as `online` |
@@ -15,7 +16,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::condition::at;
-use crate::description::Description;
+use crate::description::{Description, is_within};
 use crate::fields::Bytes;
 use crate::manifest::restarting_users;
 
@@ -72,6 +73,11 @@ pub fn changes(description: &Description, old: &Value, new: &Value) -> Vec<Chang
         (before != after).then(|| {
             let matters = field.visible.holds(old) || field.visible.holds(new);
             let mutability = match description.mutability_while(&field) {
+                _ if is_within(field.path, "tls")
+                    && (old["stopped"] == true || new["stopped"] == true) =>
+                {
+                    "online"
+                }
                 Some((condition, other)) if condition.holds(old) && condition.holds(new) => other,
                 _ if is_online(&field.schema["x-online-keys"], before, after) => "online",
                 _ if field.path == "authentication.users"
@@ -143,7 +149,7 @@ fn effect(mutability: &str, before: &Value, after: &Value) -> Effect {
         return effect(one, before, after);
     }
     match mutability {
-        "create-only" | REPLACE_VOLUMES => Effect::Refused,
+        "create-only" | "while-stopped" | REPLACE_VOLUMES => Effect::Refused,
         "increase-only" if is_less(after, before) => Effect::Refused,
         "increase-only" | "online" => Effect::Online,
         "restart" => Effect::Restart,
@@ -227,6 +233,16 @@ pub fn field_words(schema: &Value) -> (&'static str, &'static str) {
 pub fn words(mutability: &str) -> (&'static str, &'static str) {
     match mutability {
         "create-only" => ("Cannot be changed after installation.", "安装后不能更改。"),
+        "while-stopped" => (
+            "Can only be changed together with `stopped`, or while the release is stopped.",
+            "只能与 stopped 一起更改，或在 Release 停止期间更改。",
+        ),
+        "enable_controllers" => (
+            "Enabling this later needs `brokers.naming: Roles`, and restarts one broker group at \
+             a time (enable_controllers). It cannot be disabled again.",
+            "安装后启用需要设置 brokers.naming: Roles，并会逐组重启 Broker（enable_controllers）。\
+             启用后不能再关闭。",
+        ),
         "increase-only" => (
             "Can only be increased after installation.",
             "安装后只能增大。",

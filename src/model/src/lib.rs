@@ -27,4 +27,5 @@ pub mod rocketmq;
 pub mod rocketmq_topic_transfer;
 pub mod rules;
 mod site_role;
+pub mod tls_change;
 pub mod zones;

@@ -219,6 +219,10 @@ impl Model {
             if self.chart == "redis-cluster" {
                 crate::site_role::assess(old, new, assessment);
             }
+            if self.chart == "rocketmq" {
+                crate::rocketmq::conversion::assess(old, new, assessment);
+            }
+            crate::tls_change::assess(self.chart, old, new, assessment);
         })
     }
 

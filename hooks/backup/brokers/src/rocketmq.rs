@@ -2,6 +2,7 @@
 
 mod accounts;
 mod snapshot;
+pub mod users;
 
 use std::collections::BTreeMap;
 

@@ -1,11 +1,13 @@
 //! What a product family provides to the hook: its charts, its credentials Secret and its subcommands.
 
+use std::path::Path;
 use std::rc::Rc;
 
 use clap::{ArgMatches, Command, Subcommand};
 use midships_actions::checks::RESTARTS;
 use midships_client_kubernetes::Store;
 use midships_engine::step::{Problem, Step};
+use midships_model::change::Change;
 use midships_model::manifest::values::ManifestValues;
 use midships_model::model::ChartValues;
 use midships_operations_guards::Workload;
@@ -21,6 +23,7 @@ use crate::engine::members::Servers;
 use crate::engine::session::Session;
 use crate::engine::world::RealWorld;
 use crate::input::arguments::{Access, Phase, Source};
+use crate::input::certificates::Presented;
 use crate::input::desired::{self, File};
 use crate::input::late_secrets;
 use crate::input::secrets::SecretReference;
@@ -253,6 +256,21 @@ pub trait Release {
     /// Checks the values against running servers. It runs in both phases, since the first can be skipped, but not on a schedule.
     fn preflight(&self, _values: &Value, _access: &Access) -> Result<(), Failure> {
         Ok(())
+    }
+
+    /// Checks the fields that an upgrade changes. After the apply, `changes` is empty.
+    fn check_changes(&self, _changes: &[Change], _access: &Access) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// Checks that the servers could start with the TLS Secret that is mounted at `directory`.
+    fn check_certificate(&self, directory: &Path) -> Result<(), Problem> {
+        Presented::read(directory).map(drop)
+    }
+
+    /// Whether any replica may become the master after a stop, so that the writes must be stopped first.
+    fn has_elected_masters(&self) -> bool {
+        false
     }
 
     /// Before a scale-in, compares the data of the servers that it removes with that of the remaining ones.

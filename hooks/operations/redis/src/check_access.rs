@@ -91,11 +91,10 @@ fn refusal(job: &Job, ready: &[(&Server, &Pod)], view: View<'_>) -> Option<Probl
              servers are not reachable with it"
         );
         return (old != *new).then(|| {
-            problem(
-                job,
+            Problem::new(
                 "tls.secretName",
-                &why,
-                "keep the current value, or put both CAs into ca.crt if only the CA changes",
+                why,
+                "put both CAs into ca.crt if only the CA changes. Otherwise, set `stopped: true` in the same upgrade, then start the release",
             )
         });
     }

@@ -73,6 +73,22 @@ pub(crate) fn host_of(set: &StatefulSet) -> Option<&str> {
         .map(String::as_str)
 }
 
+/// The cluster of a StatefulSet's broker. The variable may refer to another one.
+pub(crate) fn cluster_of(set: &StatefulSet) -> Option<&str> {
+    let value = set.environment.get(CLUSTER_VARIABLE)?;
+    let reference = value
+        .strip_prefix("$(")
+        .and_then(|rest| rest.strip_suffix(')'));
+    reference
+        .map_or(Some(value), |name| set.environment.get(name))
+        .map(String::as_str)
+}
+
+/// Whether a StatefulSet was rendered for a broker with controllers.
+pub(crate) fn has_controllers(set: &StatefulSet) -> bool {
+    set.environment.contains_key("MIDSHIPS_GROUP_HOSTS")
+}
+
 /// The port at which the broker of a StatefulSet listens.
 pub(crate) fn port_of(set: &StatefulSet) -> u32 {
     let told = set.environment.get(PORT_VARIABLE);

@@ -8,6 +8,7 @@ use midships_client_rocketmq::{ClusterInfo, Election};
 use midships_engine::journal::hexadecimal;
 use midships_model::desired;
 use midships_model::fields::{Storage, StorageMode};
+use midships_model::manifest::values::Naming;
 use midships_model::rocketmq::names::{Names, Role};
 use midships_model::rocketmq::topics::{ConsumerGroup, Topic};
 use midships_model::rocketmq::{
@@ -17,7 +18,7 @@ use midships_model::rocketmq::{
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::creation::{CLUSTER_VARIABLE, DataPlace, Fixed, host_of, port_of};
+use crate::creation::{DataPlace, Fixed, cluster_of, has_controllers, host_of, port_of};
 pub use midships_engine::step::Phase;
 
 /// The longest that the *after* run waits for pods to serve before it has a plan, in seconds.
@@ -50,6 +51,15 @@ impl Broker {
         self.pod
             .rsplit_once("-broker-")
             .map_or("", |(release, _)| release)
+    }
+
+    /// The ID that its name gives it without controllers. None if it is named by number.
+    pub(crate) fn fixed_id(&self) -> Option<i64> {
+        let (_, name) = self.stateful_set().rsplit_once("-broker-")?;
+        match name.split_once('-')? {
+            (_, "master") => Some(0),
+            (_, role) => role.strip_prefix("replica-")?.parse().ok(),
+        }
     }
 
     /// Whether it is the master of its group.
@@ -194,9 +204,15 @@ pub struct Desired {
 }
 
 impl Desired {
-    /// What a release's values ask for.
+    /// What a release's values ask for, if `brokers.naming` has its default.
     #[must_use]
     pub fn of(file: &desired::Desired<Values>, revision: Option<u64>) -> Self {
+        Self::named(file, Naming::Auto, revision)
+    }
+
+    /// What a release's values ask for.
+    #[must_use]
+    pub fn named(file: &desired::Desired<Values>, naming: Naming, revision: Option<u64>) -> Self {
         let values = &file.values;
         let names = Names {
             full_name: file.full_name.clone(),
@@ -208,14 +224,18 @@ impl Desired {
             NameServerSource::Release | NameServerSource::Addresses => 0,
         };
         let broker = |(group, role): (u32, Role)| {
-            let host = names.broker_host(group, role);
+            let name = Role::of(
+                role.number(),
+                values.controllers.enabled && naming == Naming::Auto,
+            );
+            let host = names.broker_host(group, name);
             let id = match role {
                 Role::Master | Role::Replica(_) => Some(role.number().into()),
                 Role::Elected(_) => None,
             };
             let port = values.outside.broker_port(group, role.number());
             Broker {
-                pod: names.broker_pod(group, role),
+                pod: names.broker_pod(group, name),
                 address: format!("{host}:{port}"),
                 cluster: values.cluster_name(&names).to_owned(),
                 name: values.broker_name(&names, group),
@@ -317,32 +337,65 @@ impl Desired {
         Some((group.parse().ok()?, role))
     }
 
-    /// Whether a StatefulSet was made for a broker of a group whose master is elected; none where it is no broker's.
+    /// Whether a broker's StatefulSet is named by number, as only those with controllers are. None if it is no broker's.
     #[must_use]
     pub fn is_elected_set(&self, set: &str) -> Option<bool> {
         let (_, role) = self.group_and_role(set)?;
         Some(role.parse::<u32>().is_ok())
     }
 
+    /// Whether the desired brokers are named by number.
+    pub(crate) fn is_numbered(&self) -> bool {
+        self.brokers
+            .iter()
+            .any(|broker| self.is_elected_set(broker.stateful_set()) == Some(true))
+    }
+
+    /// Whether it has controllers, and brokers that are named by role. Their volumes may not be converted yet.
+    #[must_use]
+    pub fn may_need_conversion(&self) -> bool {
+        self.is_elected() && !self.is_numbered()
+    }
+
+    /// Whether it gives controllers to the brokers of these StatefulSets, or takes theirs away, without a rename.
+    #[must_use]
+    pub fn changes_mode(&self, sets: &[StatefulSet]) -> bool {
+        sets.iter()
+            .any(|set| self.has_broker_set(&set.name) && has_controllers(set) != self.is_elected())
+    }
+
+    /// The brokers of these groups as they run until their conversion.
+    #[must_use]
+    pub fn with_fixed_roles(&self, groups: &[String]) -> Self {
+        let mut desired = self.clone();
+        desired.controllers.clear();
+        desired
+            .brokers
+            .retain(|broker| groups.contains(&broker.name));
+        for broker in &mut desired.brokers {
+            broker.id = broker.fixed_id();
+        }
+        desired
+    }
+
     /// The broker whose pods a StatefulSet of the chart makes; none where that cannot be told.
     #[must_use]
     pub fn standing_broker(&self, set: &StatefulSet) -> Option<Broker> {
-        let (number, role) = self.group_and_role(&set.name)?;
+        let (number, _) = self.group_and_role(&set.name)?;
         let (prefix, _) = self.brokers.first()?.name.rsplit_once('-')?;
         let host = host_of(set)?;
         let address = format!("{host}:{}", port_of(set));
-        let id = match role {
-            "master" => Some(0),
-            _ if self.is_elected_set(&set.name)? => self.seen_ids.get(&address).copied(),
-            _ => Some(role.strip_prefix("replica-")?.parse().ok()?),
-        };
-        Some(Broker {
+        let mut broker = Broker {
             pod: format!("{}-0", set.name),
-            address,
-            cluster: set.environment.get(CLUSTER_VARIABLE)?.clone(),
+            cluster: cluster_of(set)?.to_owned(),
             name: format!("{prefix}-{number}"),
-            id,
-        })
+            id: self.seen_ids.get(&address).copied(),
+            address,
+        };
+        if !self.is_elected_set(&set.name)? && !self.may_need_conversion() {
+            broker.id = Some(broker.fixed_id()?);
+        }
+        Some(broker)
     }
 
     /// Whether masters are elected, so that only brokers and controllers know who is one.

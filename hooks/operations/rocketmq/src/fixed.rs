@@ -6,7 +6,7 @@ use midships_model::fields::StorageMode;
 use midships_model::rocketmq::BROKER_PORT;
 
 use crate::creation::{
-    CLUSTER_VARIABLE, CONSENSUS_VARIABLE, ENCRYPTION_VARIABLE, NAME_VARIABLE, host_of, port_of,
+    CONSENSUS_VARIABLE, ENCRYPTION_VARIABLE, NAME_VARIABLE, cluster_of, host_of, port_of,
 };
 pub use crate::creation::{DataPlace, Fixed};
 use crate::desired::Desired;
@@ -45,14 +45,9 @@ pub fn changed(
             }
             continue;
         }
-        let stood = desired.is_elected_set(&set.name);
-        if stood.is_some_and(|stood| stood != desired.is_elected() && !desired.brokers.is_empty()) {
-            return Some(problem(
-                &set.name,
-                "controllers.enabled",
-                &(!desired.is_elected()).to_string(),
-                &desired.is_elected().to_string(),
-            ));
+        let is_numbered = desired.is_elected_set(&set.name);
+        if is_numbered == Some(!desired.is_numbered()) && !desired.brokers.is_empty() {
+            return Some(renamed(desired, &set.name));
         }
         if let Some(found) = moved(set, &desired.fixed.broker_data, "brokers.storage") {
             return Some(found);
@@ -73,7 +68,7 @@ pub fn changed(
         let variable = |name: &str| set.environment.get(name).map(String::as_str);
         for (stands, field, wanted) in [
             (
-                variable(CLUSTER_VARIABLE),
+                cluster_of(set),
                 "brokers.clusterName",
                 broker.cluster.as_str(),
             ),
@@ -111,6 +106,21 @@ pub fn changed(
     })
 }
 
+/// The refusal of values that would give a broker another name, and so another volume.
+fn renamed(desired: &Desired, set: &str) -> Problem {
+    if desired.is_numbered() {
+        Problem::new(
+            "brokers.naming",
+            format!("with controllers and `Auto`, {set} would get a new name and an empty volume"),
+            "set `brokers.naming: Roles` together with `controllers.enabled: true`",
+        )
+    } else if desired.is_elected() {
+        problem(set, "brokers.naming", "Auto", "Roles")
+    } else {
+        problem(set, "controllers.enabled", "true", "false")
+    }
+}
+
 /// Refuses what cannot go together with the first certificate of servers that stand, or with the end of the last one.
 ///
 /// Those that speak TLS do not reach those that have none, and the restarts that mend it come after servers that are new.
@@ -134,7 +144,7 @@ pub fn encrypted_together(
         return Some(refused(
             "TLS cannot be disabled with controllers: they would restart first, and brokers that still use TLS could not \
              reach them".to_owned(),
-            "keep the Secret and set `tls.enforced: false` to accept plaintext connections too",
+            "keep the Secret and set `tls.enforced: false` to accept plaintext connections too, or make this change while the release is stopped",
         ));
     }
     let find = |name: &str| sets.iter().find(|set| set.name == name);

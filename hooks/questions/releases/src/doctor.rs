@@ -24,6 +24,7 @@ mod mounts;
 mod mutations;
 mod nodes;
 mod observation;
+mod production;
 mod rabbitmq;
 mod rabbitmq_drift;
 mod rabbitmq_flow;
@@ -148,6 +149,9 @@ pub(crate) fn diagnose<'a>(
             Box::pin(seen.read_rendered(api, place, &mut found)).await;
         }
         examine_objects(&seen, &mut found);
+        if depth == Depth::Everything {
+            production::examine(&seen, &mut found);
+        }
         for failure in probe_failures {
             let remedy = Remedy::inspect(
                 "Fix the other findings first. If there are none, check DNS and the network between the pods.",

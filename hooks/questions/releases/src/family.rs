@@ -37,6 +37,8 @@ pub struct Family {
     pub(crate) version: fn(&Value) -> String,
     /// Why that version should no longer be used, if there is a reason.
     pub(crate) end_of_support: fn(&Value) -> Option<String>,
+    /// Given a chart and its values, why no other server takes over from one that fails, if none does.
+    pub(crate) lacks_failover: fn(&str, &Value) -> Option<&'static str>,
     /// Whether a running server has all its data in memory, and can write its files again.
     pub(crate) is_in_memory: bool,
     /// Whether a release can be the standby of another one.

@@ -189,7 +189,7 @@ impl<'a> States<'a> {
     /// What a change of the size takes, by the fields that differ: what takes the most comes first.
     pub(super) fn mutabilities_of_sizes(&self, base: &Description) -> Vec<String> {
         let strength = |word: &str| match word {
-            "create-only" | "replace_volumes" => 4,
+            "create-only" | "while-stopped" | "enable_controllers" | "replace_volumes" => 4,
             "increase-only" => 3,
             "restart" | "rollout" => 1,
             "online" => 0,

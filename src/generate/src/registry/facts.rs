@@ -69,7 +69,7 @@ pub(super) fn administrator_and_accounts() -> Value {
         items.push(json!({
             "key": access_control::ACCOUNTS_KEY,
             "path": access_control::ACCOUNTS_KEY,
-            "only": format!("hasPrefix \"{}\" $.Values.brokers.image.tag", access_control::READS_ACCOUNTS),
+            "only": format!("or (hasPrefix \"{}\" $.Values.brokers.image.tag) (and (hasPrefix \"run,\" (toString $.args)) $.Values.accessControl.users)", access_control::READS_ACCOUNTS),
         }));
     }
     credentials

@@ -54,6 +54,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/services.yaml",
     ),
     read_by_the_hook: &[
+        "topology.allowDefaultQueueTypeChange",
         "featureFlags.enableStable",
         "featureFlags.khepri",
         "migration.allowTypeChange",

@@ -53,6 +53,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/empty-master.sh",
         "scripts/epoch.sh",
         "scripts/java.sh",
+        "scripts/mode.sh",
         "scripts/name-server.sh",
         "scripts/opening.sh",
         "scripts/orders.sh",

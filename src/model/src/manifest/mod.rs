@@ -17,6 +17,7 @@ mod moving;
 mod operating;
 mod servers;
 mod services;
+mod users;
 pub mod values;
 mod volume_size;
 
@@ -39,8 +40,9 @@ pub use self::fleet::describe_fleet_pattern;
 pub use self::kubernetes::MANIFEST_PATTERN;
 use self::log_files::LogFilesRoot;
 use self::moving::ExtraNameServers;
-use self::operating::{HealingRestarts, LostGroups, Resize, Stop};
+use self::operating::{BrokerFields, HealingRestarts, Resize, Stop, TopologyFields};
 use self::servers::{EnvironmentSources, Liveness, Readiness, ServerRoot};
+use self::users::DeclaredUsers;
 pub use self::volume_size::with_minimum_volume_size;
 use crate::fields::quantity::BYTES_OR_ZERO_PATTERN;
 
@@ -95,13 +97,15 @@ impl Extension {
                 Self::of::<LogFilesRoot>("imagePullSecrets")
                     .only(|chart| has_servers(chart) && chart != "rocketmq"),
             ],
+            "accessControl" => vec![Self::of::<DeclaredUsers>("enforced").only(has_servers)],
+            "topology" => vec![Self::of::<TopologyFields>("vhosts")],
             "alerts" => vec![Self::of::<Robots>("webhook")],
             "backup" if is_rocketmq => vec![
                 Self::of::<MessageBackup>("retention"),
                 Self::of::<MessageDrill>("retention"),
             ],
             "backup" => vec![Self::of::<ContinuousBackup>("drill")],
-            "brokers" => vec![Self::of::<LostGroups>("discardDeadLetters")],
+            "brokers" => vec![Self::of::<BrokerFields>("discardDeadLetters")],
             "thresholds" => vec![Self::of::<CertificateThresholds>("backupAgeHours")],
             "selfHealing" => vec![Self::of::<HealingRestarts>("schedule")],
             "server" => {

@@ -9,7 +9,8 @@ pub use super::claims::Claims;
 pub use super::cluster_replication::{ClusterReplication, TIME_PATTERN};
 pub use super::continuous::{Continuous, ContinuousBackup};
 pub use super::moving::ExtraNameServers;
-pub use super::operating::{HealingRestarts, LostGroups, Stop};
+pub use super::operating::{BrokerFields, HealingRestarts, Naming, Stop, TopologyFields};
+pub use super::users::{DeclaredUser, DeclaredUsers};
 
 /// The typed values of `manifest.json`. A field that a chart lacks has its default.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -19,17 +20,23 @@ pub struct ManifestValues {
     /// Top-level fields.
     #[serde(flatten)]
     pub stop: Stop,
+    /// Fields of `accessControl`.
+    #[serde(default)]
+    pub access_control: DeclaredUsers,
     /// Fields of `backup`.
     pub backup: ContinuousBackup,
     /// Fields of `brokers`.
     #[serde(default)]
-    pub brokers: LostGroups,
+    pub brokers: BrokerFields,
     /// Fields of `nameServers`.
     pub name_servers: ExtraNameServers,
     /// `replication` of `redis-cluster`.
     pub replication: ClusterReplication,
     /// Fields of `selfHealing`.
     pub self_healing: HealingRestarts,
+    /// Fields of `topology`.
+    #[serde(default)]
+    pub topology: TopologyFields,
 }
 
 impl ManifestValues {

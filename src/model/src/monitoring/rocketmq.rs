@@ -81,7 +81,7 @@ const ALERTS: &[Alert] = &[
         duration: "2m",
         requires: "brokers",
         trigger: Unless(
-            r#"rocketmq_broker_permission{@servers@,pod!~".+-replica-[0-9]+-0"} % 4 >= 2"#,
+            r#"rocketmq_broker_permission{@servers@,pod!~".+-replica-[0-9]+-@fixedReplicaOrdinal@"} % 4 >= 2"#,
         ),
         summary: "No broker accepts messages",
         description: "All masters are down or read-only, or Prometheus does not scrape this \
@@ -93,7 +93,7 @@ const ALERTS: &[Alert] = &[
         duration: "5m",
         requires: "brokers",
         trigger: Unless(
-            r#"count(count by (node_id) (rocketmq_broker_permission{@servers@,pod!~".+-replica-[0-9]+-0"}))
+            r#"count(count by (node_id) (rocketmq_broker_permission{@servers@,pod!~".+-replica-[0-9]+-@fixedReplicaOrdinal@"}))
             >= @groupCount@"#,
         ),
         summary: "A broker group has no master",
@@ -117,7 +117,7 @@ const ALERTS: &[Alert] = &[
         duration: "15m",
         requires: "brokers",
         trigger: When(
-            r#"max by (pod) (rocketmq_broker_permission{@servers@,pod!~".+-replica-[0-9]+-0"}) % 4 < 2"#,
+            r#"max by (pod) (rocketmq_broker_permission{@servers@,pod!~".+-replica-[0-9]+-@fixedReplicaOrdinal@"}) % 4 < 2"#,
         ),
         summary: "A broker is read-only",
         description: "{{ $labels.pod }} has no write permission.",

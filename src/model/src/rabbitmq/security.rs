@@ -109,6 +109,6 @@ pub struct Tls {
     /// authentication.
     #[serde(default)]
     #[schemars(title = "Inter-node TLS")]
-    #[schemars(extend("x-title-zh" = "节点间 TLS", "x-help-zh" = "使用双向 TLS 加密节点间流量。Secret 须包含 ca.crt，且证书须可用于服务端和客户端认证。", "x-level" = "advanced", "x-mutability" = "create-only", "x-since" = "0.2.0"))]
+    #[schemars(extend("x-title-zh" = "节点间 TLS", "x-help-zh" = "使用双向 TLS 加密节点间流量。Secret 须包含 ca.crt，且证书须可用于服务端和客户端认证。", "x-level" = "advanced", "x-mutability" = "while-stopped", "x-since" = "0.2.0"))]
     pub inter_node: bool,
 }

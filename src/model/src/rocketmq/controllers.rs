@@ -34,7 +34,7 @@ pub struct Controllers {
     /// Promote an in-sync replica when a master fails (`enableControllerMode`); otherwise its group accepts no messages until the
     /// master returns. Failover loses unreplicated messages unless `brokers.replication` is `Synchronous`.
     #[schemars(title = "Enable controllers")]
-    #[schemars(extend("x-title-zh" = "启用 Controller", "x-help-zh" = "是否部署 Controller（enableControllerMode）。组的主节点停止时，Controller 将已同步的副本提升为主节点；没有 Controller 时，主节点恢复后该组才能再接收消息。brokers.replication 为 Synchronous 时已确认的消息不会因此丢失，为 Asynchronous 时副本尚未取走的消息会丢失。", "x-level" = "basic", "x-mutability" = "create-only"))]
+    #[schemars(extend("x-title-zh" = "启用 Controller", "x-help-zh" = "是否部署 Controller（enableControllerMode）。组的主节点停止时，Controller 将已同步的副本提升为主节点；没有 Controller 时，主节点恢复后该组才能再接收消息。brokers.replication 为 Synchronous 时已确认的消息不会因此丢失，为 Asynchronous 时副本尚未取走的消息会丢失。", "x-level" = "basic", "x-mutability" = "enable_controllers"))]
     pub enabled: bool,
     /// Number of controllers; must be odd. A majority must be running, so 3 tolerate one failure.
     #[schemars(title = "Replicas", range(min = 1, max = 7))]

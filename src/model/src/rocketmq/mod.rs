@@ -6,6 +6,7 @@ pub mod advertising;
 mod backup;
 pub mod console;
 pub mod controllers;
+pub mod conversion;
 pub mod jvm;
 pub mod name_server_settings;
 pub mod names;
@@ -16,6 +17,7 @@ pub mod rules;
 pub mod settings;
 pub mod tls;
 pub mod topics;
+pub(crate) mod user_rules;
 pub mod version;
 mod zone_rules;
 

@@ -6,7 +6,7 @@ use super::prelude::*;
 use crate::backup::rules::{schedules_ascend, with_destination};
 use crate::redis::backup::DRILL_CAN_DECRYPT;
 use crate::redis::version::Version;
-use crate::rocketmq::recording;
+use crate::rocketmq::{recording, user_rules};
 
 /// The caller passes the release as `RELEASE/FULLNAME`, so no chart name is needed.
 const FULL_NAME: Text = full_name("");
@@ -360,6 +360,8 @@ pub(crate) fn of_chart(chart: &str) -> Vec<Rule<Value>> {
             json_rule!(recording::STORE_IS_RECORDABLE),
             json_rule!(recording::DRILL_HAS_RECORDING),
             json_rule!(DRILL_CAN_DECRYPT),
+            json_rule!(user_rules::USERS_HAVE_ACL),
+            json_rule!(user_rules::USERS_ARE_UNIQUE),
             schedules_ascend(),
         ],
         crate::midships_console::CHART => return super::fleet::rules(),

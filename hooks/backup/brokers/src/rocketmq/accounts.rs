@@ -30,8 +30,8 @@ const ACLS: Kind = Kind {
 /// The records as brokers report them, by user name and by subject.
 #[derive(Default, Deserialize, Serialize)]
 pub(super) struct Accounts {
-    users: BTreeMap<String, Value>,
-    acls: BTreeMap<String, Value>,
+    pub users: BTreeMap<String, Value>,
+    pub acls: BTreeMap<String, Value>,
 }
 
 impl Accounts {
@@ -66,13 +66,22 @@ impl AccountStore<'_> {
                 .iter()
                 .filter(|(name, _)| !existing.contains_key(*name))
             {
-                let mut frame = Frame::request(kind.create, 1);
-                frame.fields.insert(kind.key.to_owned(), name.clone());
-                frame.body = record.to_string().into_bytes();
-                self.call(frame).await?;
+                self.send(kind.create, &[(kind.key, name)], record).await?;
             }
         }
         Ok(())
+    }
+
+    /// Sends a request with these header fields. A null `record` is no body.
+    pub async fn send(&self, code: i32, fields: &[(&str, &str)], record: &Value) -> Result<()> {
+        let mut frame = Frame::request(code, 1);
+        for (key, value) in fields {
+            frame.fields.insert((*key).to_owned(), (*value).to_owned());
+        }
+        if !record.is_null() {
+            frame.body = record.to_string().into_bytes();
+        }
+        self.call(frame).await.map(drop)
     }
 
     async fn list(&self, kind: &Kind) -> Result<BTreeMap<String, Value>> {

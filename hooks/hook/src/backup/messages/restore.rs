@@ -25,6 +25,7 @@ use crate::backup::{storage, times};
 use crate::families::rocketmq::backup;
 use crate::families::rocketmq::store::files::Files;
 use crate::families::rocketmq::store::volume::Place;
+use crate::families::rocketmq::wanted::Cluster;
 use crate::input::arguments::job_name;
 use crate::kubernetes::admission;
 use crate::kubernetes::connection::Runtime;
@@ -104,13 +105,8 @@ pub fn run(arguments: &Restore, settings: &Settings, moment: &Moment) -> Result<
     let request = format!("--from={from} {}", times::spelled(moment));
     release.run(&TASK, &|control| {
         // The release may have been upgraded while this Job waited for the lease.
-        let file = release
-            .applied()?
-            .as_ref()
-            .unwrap_or(settings)
-            .file
-            .typed()
-            .map_err(mismatch)?;
+        let applied = release.applied()?;
+        let file = Cluster::read(&applied.as_ref().unwrap_or(settings).file).map_err(mismatch)?;
         let (runtime, brokers) = (fill::runtime()?, backup::brokers(&file, access)?);
         admission::wait(&brokers.groups.concat());
         let kubernetes = runtime.block_on(Client::connect(Some(&release.namespace)));

@@ -8,10 +8,10 @@ use midships_backup::waiting::locked;
 use midships_backup_brokers::messages::{Brokers, Site};
 use midships_client_rocketmq::{Client, Timeouts};
 use midships_engine::step::Problem;
-use midships_model::rocketmq;
 
 use crate::backup::job::{Settings, mismatch};
 use crate::families::rocketmq::backup;
+use crate::families::rocketmq::wanted::Cluster;
 use crate::input::arguments::Access;
 use crate::output::log;
 
@@ -19,7 +19,7 @@ const REFRESH: Duration = Duration::from_secs(3);
 
 /// The brokers of a release.
 pub struct OfRelease<'a> {
-    file: Arc<Mutex<rocketmq::Desired>>,
+    file: Arc<Mutex<Cluster>>,
     /// Why the last read of the applied values has failed, if it has.
     failure: Arc<Mutex<Option<Problem>>>,
     access: &'a Access,
@@ -28,14 +28,14 @@ pub struct OfRelease<'a> {
 impl<'a> OfRelease<'a> {
     /// Follows the applied values through the API. The kubelet could update the mounted ones only after a new group has taken messages.
     pub fn follow(settings: &Settings, access: &'a Access) -> Result<Self, Problem> {
-        let file = Arc::new(Mutex::new(settings.file.typed().map_err(mismatch)?));
+        let file = Arc::new(Mutex::new(Cluster::read(&settings.file).map_err(mismatch)?));
         let (shared, release) = (file.clone(), settings.release.clone());
         let failure = Arc::new(Mutex::new(None));
         let outcome = failure.clone();
         let update = move || -> Result<(), Problem> {
             // Without that ConfigMap, no revision has been applied that could add a group.
             if let Some(applied) = release.applied()? {
-                *locked(&shared) = applied.file.typed().map_err(mismatch)?;
+                *locked(&shared) = Cluster::read(&applied.file).map_err(mismatch)?;
             }
             Ok(())
         };
@@ -63,8 +63,8 @@ impl<'a> OfRelease<'a> {
     /// Whether the next group has a Service. DNS still responds while the API server is down, which must not stop the recording.
     fn has_unknown_group(&self) -> bool {
         let mut grown = locked(&self.file).clone();
-        grown.values.brokers.groups += 1;
-        let brokers = midships_operations_rocketmq::Desired::of(&grown, None).brokers;
+        grown.file.values.brokers.groups += 1;
+        let brokers = grown.desired().brokers;
         brokers
             .last()
             .is_some_and(|broker| broker.address.to_socket_addrs().is_ok())

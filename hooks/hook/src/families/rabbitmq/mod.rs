@@ -12,6 +12,7 @@ mod messages;
 mod migration;
 mod nodes;
 mod queries;
+mod queue_types;
 mod release;
 mod sole_data;
 mod tls;
@@ -36,6 +37,11 @@ pub const FAMILY: Registration = Registration {
         ..Chart::cluster::<rabbitmq::Values>(|file| {
             Ok(Box::new(RabbitmqRelease {
                 file: file.typed()?,
+                allows_type_change: file
+                    .rendering
+                    .values
+                    .topology
+                    .allow_default_queue_type_change,
                 revision: file.revision,
                 creates_secrets: file.rendering.creates_secrets,
             }))

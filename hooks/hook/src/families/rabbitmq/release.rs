@@ -1,9 +1,11 @@
 //! What `run`, `plan` and `backup` need to know about a RabbitMQ release.
 
+use std::path::Path;
 use std::rc::Rc;
 
 use midships_engine::runner::Surveys;
 use midships_engine::step::{Operation, Problem};
+use midships_model::change::Change;
 use midships_model::rabbitmq;
 use midships_operations_guards::Workload;
 use midships_operations_rabbitmq::Desired;
@@ -14,7 +16,7 @@ use super::adapter::Rabbitmq;
 use super::credentials::{self, Credentials};
 use super::members::RabbitmqMembers;
 use super::nodes::Nodes;
-use super::{backup, messages, migration, tls};
+use super::{backup, messages, migration, queue_types, tls};
 use crate::backup::subject::Subject;
 use crate::engine::adapter::Work;
 use crate::engine::members::Servers;
@@ -30,6 +32,8 @@ pub struct RabbitmqRelease {
     pub revision: Option<u64>,
     /// Whether the apply may create Secrets that the values name.
     pub creates_secrets: bool,
+    /// `topology.allowDefaultQueueTypeChange`.
+    pub allows_type_change: bool,
 }
 
 impl RabbitmqRelease {
@@ -88,6 +92,23 @@ impl Release for RabbitmqRelease {
     fn check_new(&self, access: &Access) -> Result<(), Problem> {
         credentials::check_new(&self.file, credentials::directory(access))?;
         self.check_tls(access, true)
+    }
+
+    fn check_changes(&self, changes: &[Change], access: &Access) -> Result<(), Failure> {
+        let wanted = queue_types::Wanted::of(&self.file.values, changes);
+        if self.allows_type_change || wanted.is_empty() {
+            return Ok(());
+        }
+        let nodes = self.nodes(Credentials::read(
+            &self.file,
+            credentials::directory(access),
+            true,
+        )?)?;
+        Ok(block_on(wanted.check(&nodes, self.file.values.replicas))??)
+    }
+
+    fn check_certificate(&self, directory: &Path) -> Result<(), Problem> {
+        tls::check(directory, &self.file.values.tls)
     }
 
     fn warnings(&self, _: &serde_json::Value, access: &Access) -> Result<Vec<String>, Failure> {

@@ -91,12 +91,17 @@ impl Rocketmq {
 
     /// Whether a broker acts as a master.
     pub async fn is_master(&self, broker: &Broker) -> Result<bool, Unanswered> {
+        Ok(self.setting(broker, ID_SETTING).await? == "0")
+    }
+
+    /// One setting of a running broker, or an empty text if it has no such setting.
+    pub async fn setting(&self, broker: &Broker, key: &str) -> Result<String, Unanswered> {
         match self
             .call(broker, client::Request::BrokerConfiguration)
             .await?
         {
-            client::Reply::Configuration(settings) => {
-                Ok(settings.get(ID_SETTING).is_some_and(|id| id == "0"))
+            client::Reply::Configuration(mut settings) => {
+                Ok(settings.remove(key).unwrap_or_default())
             }
             _ => Err(Unanswered {
                 object: format!("pod {}", broker.pod),

@@ -9,6 +9,7 @@ use midships_engine::step::Problem;
 use midships_model::rocketmq;
 use midships_operations_rocketmq::{Broker, Desired};
 
+use super::wanted::Cluster;
 use super::{credentials, tls};
 use crate::backup::subject::Subject;
 use crate::input::arguments::Access;
@@ -19,22 +20,22 @@ const TIMEOUTS: Timeouts = Timeouts {
     call: Duration::from_mins(1),
 };
 
-pub(super) fn subject(file: &rocketmq::Desired, access: &Access) -> Result<Subject, Problem> {
+pub(super) fn subject(file: &Cluster, access: &Access) -> Result<Subject, Problem> {
     Ok(Subject::Metadata(Box::new(metadata(file, access)?)))
 }
 
 /// A release, for the export and the import of its metadata.
-pub fn metadata(file: &rocketmq::Desired, access: &Access) -> Result<Rocketmq, Problem> {
+pub fn metadata(file: &Cluster, access: &Access) -> Result<Rocketmq, Problem> {
     Ok(Rocketmq {
         client: client(Client::new(TIMEOUTS), file, access)?,
         credentials: credentials::read(access.credentials.as_deref())?,
-        desired: Desired::of(file, None),
+        desired: file.desired(),
     })
 }
 
 /// The brokers of a release, for the backup and the restore of messages. Their calls are repeated, so they end sooner.
-pub fn brokers(file: &rocketmq::Desired, access: &Access) -> Result<Brokers, Problem> {
-    let desired = Desired::of(file, None);
+pub fn brokers(file: &Cluster, access: &Access) -> Result<Brokers, Problem> {
+    let desired = file.desired();
     let addresses =
         groups(&desired).map(|group| group.iter().map(|broker| broker.address.clone()).collect());
     Ok(Brokers::new(

@@ -16,6 +16,7 @@ use tokio::time::Instant;
 
 use super::credentials;
 use super::tls;
+use super::wanted::Cluster;
 use crate::input::arguments::Source;
 use crate::input::certificates::Presented;
 use crate::input::desired::File;
@@ -50,14 +51,14 @@ const WRITABLE: u32 = 2;
 
 /// Checks a release and says what is not as it should be.
 pub fn check(arguments: &Source) -> Exit {
-    let (desired, is_required) = match File::read(&arguments.desired).and_then(|file| file.typed())
-    {
-        Ok(desired) => (Desired::of(&desired, None), desired.values.tls.enforced),
-        Err(error) => {
-            log::complain(&error.to_string());
-            return Exit::Usage;
-        }
-    };
+    let (desired, is_required) =
+        match File::read(&arguments.desired).and_then(|file| Cluster::read(&file)) {
+            Ok(desired) => (desired.desired(), desired.values.tls.enforced),
+            Err(error) => {
+                log::complain(&error.to_string());
+                return Exit::Usage;
+            }
+        };
     crate::kubernetes::admission::wait(&super::adapter::addresses(&desired));
     let access = &arguments.access;
     let read = credentials::read(access.credentials.as_deref()).and_then(|credentials| {

@@ -11,8 +11,8 @@ use midships_model::rocketmq::access_control::{
     ACCESS_KEY, ACCESS_KEY_MARKS, ACCOUNTS_HOME, ACCOUNTS_KEY, LONGEST_CREDENTIAL, SECRET_KEY,
     SECRET_KEY_MARKS, SHORTEST_OF_ACCOUNTS, is_credential,
 };
+use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::transfer_topic::wish::{Selection, Wish};
-use midships_operations_rocketmq::{Broker, Desired};
 
 use super::wanted::Wanted;
 
@@ -160,8 +160,8 @@ pub async fn refusal(
     is_before: bool,
 ) -> Option<Problem> {
     let (brokers, must_sign) = match wanted {
-        Wanted::Rocketmq { file, revision, .. } => (
-            Desired::of(file, *revision).brokers,
+        Wanted::Rocketmq { file } => (
+            file.desired().brokers,
             is_before && file.values.access_control.enforced,
         ),
         Wanted::TopicTransfer(file) => (masters_of(client, &Wish::of(file, false)).await, false),

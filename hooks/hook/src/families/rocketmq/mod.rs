@@ -18,12 +18,13 @@ mod scripts;
 mod service_address;
 pub mod store;
 mod tls;
-mod wanted;
+mod users;
+pub mod wanted;
 
 use clap::Subcommand;
 use midships_model::{rocketmq, rocketmq_topic_transfer};
 
-use self::wanted::Wanted;
+use self::wanted::{Cluster, Wanted};
 use super::registration::{Chart, Commands, DiscardField, FamilyCommand, Registration};
 use crate::input::arguments::Source;
 use crate::output::exit::Exit;
@@ -44,16 +45,7 @@ pub const FAMILY: Registration = Registration {
             migration: "transfer the topics there",
             ..Chart::cluster::<rocketmq::Values>(|file| {
                 Ok(Box::new(Wanted::Rocketmq {
-                    file: Box::new(file.typed()?),
-                    revision: file.revision,
-                    extra_name_servers: file
-                        .rendering
-                        .values
-                        .name_servers
-                        .extra_addresses
-                        .iter()
-                        .map(|address| address.0.clone())
-                        .collect(),
+                    file: Box::new(Cluster::read(file)?),
                 }))
             })
         },

@@ -3,19 +3,18 @@
 use futures::future::join_all;
 use midships_client_rocketmq::{Client, Reply, Request, Timeouts};
 use midships_engine::step::Problem;
-use midships_model::rocketmq;
-use midships_operations_rocketmq::Desired;
 use midships_operations_rocketmq::declare_topics::reserved_name;
 use midships_operations_rocketmq::recovery::broker_names;
 
 use super::tls;
+use super::wanted::Cluster;
 use crate::input::arguments::Access;
 use crate::kubernetes::connection;
 use crate::output::log;
 
 /// Refuses reserved topic names, and broker names that shared name servers already list.
-pub(super) fn check_names(file: &rocketmq::Desired, access: &Access) -> Result<(), Problem> {
-    let desired = Desired::of(file, None);
+pub(super) fn check_names(file: &Cluster, access: &Access) -> Result<(), Problem> {
+    let desired = file.desired();
     if let Some(problem) = reserved_name(&desired) {
         return Err(problem);
     }

@@ -1,18 +1,21 @@
 //! What `run`, `plan` and `backup` need to know about a RocketMQ release.
 
 use std::cell::RefCell;
+use std::path::Path;
 use std::rc::Rc;
 
 use midships_engine::runner::Surveys;
 use midships_engine::step::Problem;
+use midships_model::change::Change;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
+use midships_model::rocketmq::conversion;
 use midships_operations_guards::Workload;
 use midships_operations_members::Request;
 use midships_operations_rocketmq::copies::Task;
+use midships_operations_rocketmq::release;
 use midships_operations_rocketmq::steps::RocketmqStep;
 use midships_operations_rocketmq::transfer_topic::TransferTopic;
 use midships_operations_rocketmq::transfer_topic::wish::Wish;
-use midships_operations_rocketmq::{Desired, release};
 use midships_questions_releases::long_stop;
 use serde_json::Value;
 
@@ -21,6 +24,7 @@ use super::copies::Copies;
 use super::handover::Handovers;
 use super::members::RocketmqMembers;
 use super::restore::{Restores, Restoring, StoreOperations};
+use super::users::Users;
 use super::wanted::Wanted;
 use super::{backup, credentials, preflight, renewal, tls};
 use crate::backup::subject::Subject;
@@ -47,7 +51,7 @@ pub fn secret(values: &Value) -> Option<SecretReference> {
 impl Release for Wanted {
     fn addresses(&self) -> Vec<String> {
         match self {
-            Self::Rocketmq { file, .. } => addresses(&Desired::of(file, None)),
+            Self::Rocketmq { file } => addresses(&file.desired()),
             // A transfer discovers its brokers, and waits for those that do not respond.
             Self::TopicTransfer(_) => Vec::new(),
         }
@@ -58,10 +62,10 @@ impl Release for Wanted {
     }
 
     fn workloads(&self) -> Vec<Workload> {
-        let Self::Rocketmq { file, .. } = self else {
+        let Self::Rocketmq { file } = self else {
             return Vec::new();
         };
-        let desired = Desired::of(file, None);
+        let desired = file.desired();
         let brokers = desired
             .brokers
             .iter()
@@ -87,7 +91,7 @@ impl Release for Wanted {
     }
 
     fn check_new(&self, access: &Access) -> Result<(), Problem> {
-        if let Self::Rocketmq { file, .. } = self {
+        if let Self::Rocketmq { file } = self {
             let mount = access.credentials.as_deref();
             let mount = mount.filter(|mount| {
                 [ACCESS_KEY, SECRET_KEY]
@@ -101,23 +105,52 @@ impl Release for Wanted {
         Ok(())
     }
 
+    fn check_changes(&self, changes: &[Change], _: &Access) -> Result<(), Failure> {
+        let paths = conversion::conflicts(changes);
+        if !paths.is_empty() {
+            Err(Problem::new(
+                paths.join(", "),
+                "this cannot change in the upgrade that enables controllers",
+                "make one change after the other",
+            ))?;
+        }
+        let enables = changes
+            .iter()
+            .any(|it| it.path == "controllers.enabled" && it.new == true);
+        if matches!(self, Self::Rocketmq { file } if enables && !file.values.brokers.allow_restart)
+        {
+            Err(Problem::new(
+                "controllers.enabled",
+                "this restarts the brokers, but `brokers.allowRestart` is false",
+                "set `brokers.allowRestart: true` too",
+            ))?;
+        }
+        Ok(())
+    }
+
+    fn check_certificate(&self, directory: &Path) -> Result<(), Problem> {
+        tls::judge(directory)
+    }
+
+    fn has_elected_masters(&self) -> bool {
+        matches!(self, Self::Rocketmq { file } if file.values.controllers.enabled)
+    }
+
     fn check_scale_in(&self, access: &Access) -> Result<(), Failure> {
-        let Self::Rocketmq { file, .. } = self else {
+        let Self::Rocketmq { file } = self else {
             return Ok(());
         };
         let copies = Copies::new(of_rocketmq(self, access, false, true)?, &file.values);
         with_client(&file.namespace, async |client| {
-            copies
-                .check_removed_replicas(client, &Desired::of(file, None))
-                .await
+            copies.check_removed_replicas(client, &file.desired()).await
         })
     }
 
     fn load_certificate(&self, access: &Access) -> Result<(), Failure> {
-        let (Self::Rocketmq { file, .. }, Some(directory)) = (self, &access.tls) else {
+        let (Self::Rocketmq { file }, Some(directory)) = (self, &access.tls) else {
             return Ok(());
         };
-        let (desired, has_proxy) = (Desired::of(file, None), file.values.proxy.enabled);
+        let (desired, has_proxy) = (file.desired(), file.values.proxy.enabled);
         with_client(&file.namespace, async |client| {
             renewal::restart_stale(client, &desired, has_proxy, directory).await
         })
@@ -125,7 +158,7 @@ impl Release for Wanted {
 
     fn backup_subject(&self, access: &Access) -> Result<Subject, Problem> {
         match self {
-            Self::Rocketmq { file, .. } => backup::subject(file, access),
+            Self::Rocketmq { file } => backup::subject(file, access),
             Self::TopicTransfer(_) => Err(Problem::new(
                 "release",
                 "a topic transfer has no backups",
@@ -135,12 +168,12 @@ impl Release for Wanted {
     }
 
     fn members(&self, access: &Access, is_stopping: bool) -> Result<Rc<dyn Servers>, Failure> {
-        let Self::Rocketmq { file, revision, .. } = self else {
+        let Self::Rocketmq { file } = self else {
             return Err(Failure::Usage("a topic transfer has no members".to_owned()));
         };
         let servers = of_rocketmq(self, access, false, true)?;
         Ok(Rc::new(RocketmqMembers {
-            desired: Desired::of(file, *revision),
+            desired: file.desired(),
             copies: Copies::new(servers.clone(), &file.values),
             handovers: Handovers::new(servers.clone()),
             intact_since: RefCell::default(),
@@ -177,6 +210,12 @@ impl Release for Wanted {
         let (namespace, full_name) = (place.0.to_owned(), place.1.to_owned());
         let consents_to_loss = context.given_up.is_some();
         let stores = store_operations(&desired, family.clone(), Some(context));
+        let users = match &desired {
+            Wanted::Rocketmq { file } if context.is_run && !is_delete => {
+                Users::read(file, &family, context)?
+            }
+            _ => None,
+        };
         let session = context.session((&namespace, &full_name), family, move |phase| {
             work(&desired, phase, consents_to_loss)
         })?;
@@ -185,6 +224,7 @@ impl Release for Wanted {
                 session,
                 stores,
                 scope: context.scope,
+                users: users.filter(|_| phase == Some(Phase::After)),
             }),
             None => session,
         })
@@ -221,12 +261,12 @@ fn store_operations(
     servers: Rocketmq,
     context: Option<&Context<'_>>,
 ) -> Option<StoreOperations> {
-    let Wanted::Rocketmq { file, revision, .. } = wanted else {
+    let Wanted::Rocketmq { file } = wanted else {
         return None;
     };
     Some(StoreOperations {
         restores: Restores::new(
-            Desired::of(file, *revision),
+            file.desired(),
             context.and_then(|context| context.given_up.cloned()),
             context.map_or_else(Vec::new, |context| {
                 context.manifest.brokers.discard_groups.clone()
@@ -245,15 +285,10 @@ fn work(wanted: &Wanted, phase: Phase, consents_to_loss: bool) -> Work<RocketmqS
         surveys: Surveys::InTurn,
     };
     match (wanted, phase.around_an_upgrade()) {
-        (
-            Wanted::Rocketmq {
-                file,
-                revision,
-                extra_name_servers,
-            },
-            Some(phase),
-        ) => {
-            let mut desired = Desired::of(file, *revision);
+        (Wanted::Rocketmq { file }, Some(phase)) => {
+            let extra = &file.manifest.name_servers.extra_addresses;
+            let extra_name_servers: Vec<_> = extra.iter().map(|it| it.0.clone()).collect();
+            let mut desired = file.desired();
             if !desired.own_name_servers.is_empty() && !extra_name_servers.is_empty() {
                 desired
                     .name_servers
@@ -319,7 +354,7 @@ fn of_rocketmq(
         Err(_) if is_delete => (None, None),
         read => read?,
     };
-    if let (Wanted::Rocketmq { file, .. }, false) = (desired, is_delete) {
+    if let (Wanted::Rocketmq { file }, false) = (desired, is_delete) {
         credentials::judge_accounts(signed, &file.values)?;
     }
     // Who only asks for a plan need not have the private key.
@@ -338,12 +373,13 @@ mod tests {
 
     #[test]
     fn each_phase_has_the_operations_of_its_chart() {
-        let file = Box::new(from_value(document()).unwrap());
-        let cluster = Wanted::Rocketmq {
-            file,
+        let file = Box::new(super::super::wanted::Cluster {
+            file: from_value(document()).unwrap(),
+            manifest: midships_model::manifest::values::ManifestValues::default(),
+            creates_secrets: false,
             revision: None,
-            extra_name_servers: Vec::new(),
-        };
+        });
+        let cluster = Wanted::Rocketmq { file };
         let transfer = Wanted::TopicTransfer(Box::new(from_value(transfer_document()).unwrap()));
         let names = |wanted, phase| -> Vec<&str> {
             let operations = work(wanted, phase, false).operations;

@@ -7,8 +7,8 @@ use futures::future::join_all;
 use midships_client_rocketmq::{CallError, Client, Encryption, Request};
 use midships_engine::step::Problem;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY, PRIVATE_KEY};
+use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::transfer_topic::wish::Wish;
-use midships_operations_rocketmq::{Broker, Desired};
 use rustls::SignatureAlgorithm;
 use rustls::crypto::ring::sign::any_supported_type;
 use rustls::pki_types::PrivateKeyDer;
@@ -99,8 +99,8 @@ pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Optio
     let servers = match wanted {
         // What is new after an upgrade may not have begun yet.
         Wanted::Rocketmq { .. } if !is_before => return None,
-        Wanted::Rocketmq { file, revision, .. } => {
-            let desired = Desired::of(file, *revision);
+        Wanted::Rocketmq { file } => {
+            let desired = file.desired();
             let groups = desired.brokers.iter().map(|broker| broker.name.clone());
             let elections = Request::Elections {
                 groups: groups.collect(),

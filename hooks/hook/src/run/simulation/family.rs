@@ -147,6 +147,10 @@ impl Release for SimulatedFamily {
         (used, "it is simulated")
     }
 
+    fn has_elected_masters(&self) -> bool {
+        self.process.release.family.kind == Kind::Elected
+    }
+
     fn missing_secret(&self, _: &Access) -> Option<String> {
         let release = &self.process.release;
         (release.clock.get() < release.secret_created.get()).then(|| "the Secret".to_owned())

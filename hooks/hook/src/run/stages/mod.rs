@@ -88,7 +88,7 @@ fn perform(
         Stage::CheckRendering => checks::rendering(env, installation)?,
         Stage::CheckReplacements => probe::check_replacements(run, installation)?,
         Stage::CheckScaleIn => release.check_scale_in(access)?,
-        Stage::CheckStoppedChanges => stop::check(installation)?,
+        Stage::CheckStoppedChanges => stop::check(run, installation)?,
         Stage::CheckVolumeChange => volume_change::check(run, installation)?,
         Stage::CheckVolumes => checks::deleted_claims(run, installation)?,
         Stage::CheckZones => zones::check(env, installation)?,
@@ -103,7 +103,12 @@ fn perform(
         Stage::KeepOpen => env.keep_open(&run.file)?,
         Stage::LoadCertificate => operations::load_certificate(run)?,
         Stage::OwnHookObjects => hook_objects::set_owners(env, rollout)?,
-        Stage::Preflight => release.preflight(values, access)?,
+        Stage::Preflight => {
+            release.preflight(values, access)?;
+            if !installation.is_new() {
+                release.check_changes(&installation.changes().unwrap_or_default(), access)?;
+            }
+        }
         Stage::RecordInSync => members::record_in_sync(run),
         Stage::RecordReconciled => records::reconciled(run),
         Stage::RecordSuccess => records::success(env, installation)?,
@@ -120,7 +125,8 @@ fn perform(
         Stage::ReplaceVolumes => volume_change::replace(run, installation)?,
         Stage::RequireNoPlan => checks::no_open_plan(run)?,
         Stage::RevokePasswordJob => hook_objects::revoke_password_job(env, rollout)?,
-        Stage::StopWrites => members()?.run(&Request::Stop)?,
+        Stage::StopWrites if release.has_elected_masters() => members()?.run(&Request::Stop)?,
+        Stage::StopWrites => env.log("the masters keep their roles across a stop"),
         Stage::Switchover => {
             members()?.run(&Request::Switchover(run.requested.pod.first().cloned()))?;
         }

@@ -8,11 +8,15 @@ use midships_engine::remedy::Remedy::{Reapply, Upgrade};
 use midships_engine::step::Problem;
 use midships_model::change::{Change, Effect};
 use midships_model::description::Description;
+use midships_model::desired::Desired;
 use midships_model::fields::quantity::thousandths;
+use midships_model::input::Rendering;
 use midships_model::model::Model;
+use midships_model::{manifest, tls_change};
 use midships_questions_releases::long_stop;
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use crate::input::late_secrets;
 use crate::output::failure::Failure;
 use crate::run::environment::Environment;
 use crate::run::installation::Installation;
@@ -90,9 +94,40 @@ fn has_stale_consent(
     applied[CONSENT] == true && loses_data()
 }
 
+/// All servers start with the new TLS settings at once, but those of another release do not.
+fn check_tls(change: &Change, it: &Installation) -> Result<(), Problem> {
+    let complete = |desired: &Desired<Value>, rendering: &Rendering| {
+        manifest::restore(desired.values.clone(), &json!(rendering.manifest))
+    };
+    let applied = it.rollout.applied.as_ref();
+    let old =
+        applied.and_then(|applied| Some(complete(applied.desired.as_ref()?, &applied.rendering)));
+    let new = complete(&it.rollout.desired, &it.rollout.rendering);
+    tls_change::obstacle(&old.unwrap_or_default(), &new).map_or(Ok(()), |(text, _)| {
+        Err(Problem::new(
+            &change.path,
+            "this change is not possible now",
+            text,
+        ))
+    })
+}
+
 /// Refuses the changes that cannot accompany a stop or reach a stopped release.
-pub fn check(it: &Installation) -> Result<(), Problem> {
-    check_changes(&it.changes()?, it.was_stopped())?;
+pub fn check(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Problem> {
+    let (tls, others): (Vec<_>, Vec<_>) = it
+        .changes()?
+        .into_iter()
+        .partition(|it| it.path.starts_with("tls."));
+    check_changes(&others, it.was_stopped())?;
+    if let Some(change) = tls.iter().find(|it| it.effect != Effect::Nothing) {
+        check_tls(change, it)?;
+    }
+    if let Some(directory) = &run.access.tls
+        && !run.file.rendering.is_stopped()
+        && !(run.file.rendering.creates_secrets && late_secrets::is_empty(directory))
+    {
+        run.release.check_certificate(directory)?;
+    }
     if it.was_stopped() || it.compare(has_stale_consent) != Some(true) {
         return Ok(());
     }
@@ -164,8 +199,6 @@ pub fn wait(env: &impl Environment, cluster: &str) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]

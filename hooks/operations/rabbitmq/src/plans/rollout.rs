@@ -65,8 +65,7 @@ pub(crate) fn check_inter_node_tls(
         "tls.interNode",
         "nodes with and without inter-node TLS cannot form a cluster",
         format!(
-            "set it back to {}; to change it with downtime, uninstall with \
-             `persistence.storage.onUninstall=Retain` and install again",
+            "set it back to {}; to change it with downtime, set `stopped: true` in the same upgrade, then start the release",
             !wanted
         ),
     )

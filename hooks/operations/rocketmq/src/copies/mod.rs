@@ -4,6 +4,7 @@
 //! finds on the volumes.
 
 pub mod comparison;
+mod conversion;
 mod offsets;
 mod operation;
 pub mod queue_ends;

@@ -2,9 +2,11 @@
 
 use midships_engine::step::{Limits, Operation, Planning, Problem, Verdict};
 
+use midships_model::rocketmq::DRAIN_MARGIN_SECONDS;
+
 use super::step::{CopyStep, Goal, ROUNDS};
 use super::vocabulary::{Facts, Gap, Observation, Query, available};
-use super::{registration, seed};
+use super::{conversion, registration, seed};
 use crate::desired::{Broker, Desired};
 use crate::restore_masters::restorable;
 
@@ -29,6 +31,10 @@ pub enum Task {
     RepairReplicas,
     /// The same before a change of master: no replica has even the remains of a deleted topic.
     AlignReplicas,
+    /// No broker runs with a fixed role.
+    EnableControllers,
+    /// Before an apply that enables or disables the controllers, every broker is fit for that. It changes nothing.
+    CheckMode,
 }
 
 /// A task for one release.
@@ -59,16 +65,19 @@ fn rewinding(broker: &Broker, facts: Facts<'_>) -> Planned {
     Ok(Ok(Vec::from_iter(is_due.then_some(step))))
 }
 
-fn registering(recovery: &registration::Recovery<'_>) -> Vec<CopyStep> {
+/// `drain` is how long producers need to leave a master, if they can turn to another group.
+fn registering(recovery: &registration::Recovery<'_>, drain: Option<u64>) -> Vec<CopyStep> {
     let (master, mut steps) = (recovery.master, Vec::new());
+    if let Some(seconds) = drain.filter(|_| recovery.is_conversion && !recovery.is_registered) {
+        steps.push(CopyStep::new(master, Goal::MasterDrained { seconds }));
+    }
+    if !recovery.is_registered || recovery.is_conversion {
+        let replicas = recovery.replicas.iter();
+        steps.extend(replicas.map(|(replica, _)| CopyStep::new(replica, Goal::BrokerHeld)));
+    }
     if !recovery.is_registered {
         // The master stops last, so that its recorded log end covers what the replicas received.
-        let brokers = recovery
-            .replicas
-            .iter()
-            .map(|(replica, _)| *replica)
-            .chain([master]);
-        steps.extend(brokers.map(|broker| CopyStep::new(broker, Goal::BrokerHeld)));
+        steps.push(CopyStep::new(master, Goal::BrokerHeld));
         steps.push(CopyStep::new(master, Goal::MasterRegistered));
     }
     steps.extend(recovery.replicas.iter().map(|&(replica, is_given_up)| {
@@ -119,15 +128,53 @@ impl CopyOperation {
                 .iter()
                 .map(|broker| rewinding(broker, facts))
                 .collect(),
-            Task::RecoverControllers { accepts_loss } => Vec::from_iter(&desired.brokers)
-                .chunk_by(|one, other| one.name == other.name)
-                .map(|group| {
-                    let recovery = registration::plan(group, accepts_loss, facts)?;
-                    Ok(recovery.map(|it| it.iter().flat_map(registering).collect()))
-                })
+            Task::RecoverControllers { accepts_loss } => {
+                self.each_group(|group| self.register(group, accepts_loss, facts))
+            }
+            Task::EnableControllers => self.each_group(|group| {
+                if conversion::is_due(group, facts)? {
+                    self.register(group, false, facts)
+                } else {
+                    nothing()
+                }
+            }),
+            Task::CheckMode if desired.is_elected() => self.each_group(|group| {
+                let version = conversion::other_version(group, &desired.broker_tag, facts)?;
+                Ok(refusing(version.or(registration::sole_copy(group, facts)?)))
+            }),
+            Task::CheckMode => desired
+                .brokers
+                .iter()
+                .map(|broker| conversion::irreversible(broker, facts).map(refusing))
                 .collect(),
         }
     }
+
+    fn each_group(&self, plan: impl Fn(&[&Broker]) -> Planned) -> Vec<Planned> {
+        let brokers = Vec::from_iter(&self.desired.brokers);
+        brokers
+            .chunk_by(|one, other| one.name == other.name)
+            .map(plan)
+            .collect()
+    }
+
+    fn register(&self, group: &[&Broker], accepts_loss: bool, facts: Facts<'_>) -> Planned {
+        let desired = &self.desired;
+        let recovery = match registration::plan(group, accepts_loss, facts)? {
+            Ok(Some(recovery)) => recovery,
+            other => return Ok(other.map(|_| Vec::new())),
+        };
+        if let Some(problem) = conversion::other_version(group, &desired.broker_tag, facts)? {
+            return Ok(Err(problem));
+        }
+        let drain = (group.len() < desired.brokers.len())
+            .then_some(desired.route_refresh_seconds + u64::from(DRAIN_MARGIN_SECONDS));
+        Ok(Ok(registering(&recovery, drain)))
+    }
+}
+
+fn refusing(problem: Option<Problem>) -> Result<Vec<CopyStep>, Problem> {
+    problem.map_or(Ok(Vec::new()), Err)
 }
 
 impl Operation for CopyOperation {
@@ -142,6 +189,7 @@ impl Operation for CopyOperation {
             | Task::AlignReplicas => "seed_replicas",
             Task::RewindOffsets => "rewind_offsets",
             Task::RecoverControllers { .. } => "recover_controllers",
+            Task::EnableControllers | Task::CheckMode => "enable_controllers",
         }
     }
 
@@ -157,6 +205,9 @@ impl Operation for CopyOperation {
         Limits {
             seconds: match self.task {
                 Task::RewindOffsets => 900,
+                // The controllers are still starting.
+                Task::EnableControllers => self.desired.patience_seconds,
+                Task::CheckMode => 30,
                 // Each replica is compared in turn.
                 Task::RepairReplicas | Task::AlignReplicas => {
                     180 + 60 * self.desired.brokers.len() as u64
@@ -201,6 +252,8 @@ impl Operation for CopyOperation {
                 why: match self.task {
                     Task::RewindOffsets => "no consumer offset is beyond the end of its queue",
                     Task::RecoverControllers { .. } => "the controllers know every broker group",
+                    Task::EnableControllers => "no broker has a fixed role",
+                    Task::CheckMode => "every broker is fit for the change",
                     _ => "no replica is waiting for older messages",
                 }
                 .to_owned(),

@@ -17,6 +17,8 @@ struct Member<'a> {
     volume: &'a Volume,
     log: Log,
     is_master: bool,
+    /// Whether it is the fixed master of a group in which no broker has registered yet.
+    is_fixed_master: bool,
 }
 
 impl<'a> Member<'a> {
@@ -26,12 +28,18 @@ impl<'a> Member<'a> {
             broker,
             volume,
             is_master: is_master(broker, facts)?,
+            is_fixed_master: false,
             log: volume.held.map_or_else(|| facts.log(broker), Ok)?,
         })
     }
 
     fn is_held(&self) -> bool {
         self.volume.held.is_some()
+    }
+
+    /// Whether it cannot join the group without the hook.
+    fn needs_registration(&self) -> bool {
+        self.is_held() || self.volume.has_fixed_role
     }
 
     fn is_among<'b>(&self, known: impl IntoIterator<Item = &'b ElectedBroker>) -> bool {
@@ -45,10 +53,15 @@ impl<'a> Member<'a> {
         if self.broker == holder.broker || self.log.end == 0 {
             return Ok(None);
         }
-        let lineage = facts.lineage([(self.broker, self.log), (holder.broker, holder.log)])?;
+        // With the ID of a fixed master, the comparison also notices a replica that diverged long ago.
+        let mut other = holder.broker.clone();
+        if holder.is_fixed_master && holder.is_master && !self.is_held() {
+            other.id = Some(0);
+        }
+        let lineage = facts.lineage([(self.broker, self.log), (&other, holder.log)])?;
         let risk = discard::check(self.log.extent(), holder.log.extent(), lineage).err();
-        // A master accepts messages until it stops.
-        Ok(risk.or(self.is_master.then_some(Risk::Unproven)))
+        // A master accepts messages until it stops, so its log may be longer than the note of its hold.
+        Ok(risk.or((self.is_master || self.is_fixed_master).then_some(Risk::Unproven)))
     }
 }
 
@@ -70,6 +83,8 @@ pub(super) struct Recovery<'a> {
     pub master: &'a Broker,
     /// Whether an earlier run has registered it.
     pub is_registered: bool,
+    /// Whether a broker still has its fixed role.
+    pub is_conversion: bool,
     /// The brokers that register after it, each with whether its messages are given up.
     pub replicas: Vec<(&'a Broker, bool)>,
 }
@@ -81,10 +96,34 @@ fn members<'a>(brokers: &[&'a Broker], facts: Facts<'a>) -> Result<Vec<Member<'a
     }
     // A master's log is read last, so that no replica appears to be ahead of it.
     ordered.sort();
-    ordered
+    let read = |(_, broker)| Member::read(broker, facts);
+    let mut members = ordered
         .into_iter()
-        .map(|(_, broker)| Member::read(broker, facts))
-        .collect()
+        .map(read)
+        .collect::<Result<Vec<_>, _>>()?;
+    let is_unconverted = members.iter().all(|it| it.volume.id.is_none())
+        && members.iter().any(|it| it.volume.has_fixed_role);
+    for member in &mut members {
+        member.is_fixed_master = is_unconverted && member.broker.fixed_id() == Some(0);
+    }
+    Ok(members)
+}
+
+/// The refusal of a conversion if a replica has messages that its fixed master lacks. It needs no controller.
+pub(super) fn sole_copy(brokers: &[&Broker], facts: Facts<'_>) -> Result<Option<Problem>, Gap> {
+    let members = members(brokers, facts)?;
+    for master in members.iter().filter(|it| it.is_fixed_master) {
+        for copy in &members {
+            if let Some(risk) = copy.risk(master, facts)? {
+                return Ok(Some(Problem::new(
+                    format!("pod {}", copy.broker.pod),
+                    risk.against(&master.broker.pod),
+                    "repair the group as `doctor` advises, then enable the controllers",
+                )));
+            }
+        }
+    }
+    Ok(None)
 }
 
 /// Whether the controllers have elected a master and know every broker's address.
@@ -116,7 +155,7 @@ pub(super) fn plan<'a>(
     };
     let record = record.filter(is_known);
     let is_electable = |member: &Member<'_>| record.is_some_and(|it| member.is_among(&it.in_sync));
-    if record.is_some() && !members.iter().any(Member::is_held) {
+    if record.is_some() && !members.iter().any(Member::needs_registration) {
         if members.iter().any(is_electable) {
             return Ok(Ok(None));
         }
@@ -138,7 +177,9 @@ pub(super) fn plan<'a>(
             (risks.is_empty(), holder.is_master && is_electable(holder));
         let is_durable = is_whole && !facts.pod(holder.broker)?.is_claim_deleted;
         let (epoch, end) = (holder.volume.epoch, holder.log.end);
-        let rank = (is_whole, is_durable, end > 0, is_registered, epoch, end);
+        // A fixed master also has the newest topics and consumer offsets.
+        let is_first = is_registered || holder.is_fixed_master;
+        let rank = (is_whole, is_durable, end > 0, is_first, epoch, end);
         candidates.push((rank, holder.broker, is_registered, risks));
     }
     let Some((_, master, is_registered, risks)) = candidates.into_iter().max_by_key(|it| it.0)
@@ -150,11 +191,12 @@ pub(super) fn plan<'a>(
     }
     let replicas = members
         .iter()
-        .filter(|it| it.broker != master && (it.is_held() || !is_registered))
+        .filter(|it| it.broker != master && (it.needs_registration() || !is_registered))
         .map(|it| (it.broker, risks.iter().any(|(copy, _)| *copy == it.broker)));
     Ok(Ok(Some(Recovery {
         master,
         is_registered,
+        is_conversion: members.iter().any(|it| it.volume.has_fixed_role),
         replicas: replicas.collect(),
     })))
 }
@@ -164,6 +206,7 @@ pub(super) fn hold(broker: &Broker, facts: Facts<'_>) -> Assessment {
         return Ok(Verdict::Done);
     }
     facts.require_scripts(broker)?;
+    facts.require_conversion_scripts(broker)?;
     let command = Command::Hold(broker.clone(), facts.log(broker)?.boot);
     Ok(act([command], format!("stopping {}", broker.pod)))
 }

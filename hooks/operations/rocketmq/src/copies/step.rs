@@ -4,7 +4,7 @@ use midships_engine::step::{Direction, Limits, Step, Verdict};
 use serde::{Deserialize, Serialize};
 
 use super::vocabulary::{Answer, Assessment, Command, Facts, Gap, Observation, Query};
-use super::{offsets, registration, seed};
+use super::{conversion, offsets, registration, seed};
 use crate::desired::Broker;
 use crate::restore_masters::steps::{COPY_SECONDS, await_pod};
 
@@ -18,6 +18,7 @@ pub(super) enum Goal {
     ReplicaSeeded { donor: Broker, log_end: u64 },
     OffsetsRewound,
     BrokerHeld,
+    MasterDrained { seconds: u64 },
     MasterRegistered,
     ReplicaRegistered { master: Broker, is_given_up: bool },
 }
@@ -43,6 +44,7 @@ impl CopyStep {
             Goal::ReplicaSeeded { donor, log_end } => seed::assess(broker, donor, *log_end, facts),
             Goal::OffsetsRewound => offsets::rewind(broker, facts),
             Goal::BrokerHeld => registration::hold(broker, facts),
+            Goal::MasterDrained { seconds } => conversion::drain(broker, *seconds, facts),
             Goal::MasterRegistered => registration::register_master(broker, facts),
             Goal::ReplicaRegistered {
                 master,
@@ -62,6 +64,7 @@ impl Step for CopyStep {
             Goal::ReplicaSeeded { .. } => "replica_seeded",
             Goal::OffsetsRewound => "offsets_rewound",
             Goal::BrokerHeld => "broker_held",
+            Goal::MasterDrained { .. } => "master_drained",
             Goal::MasterRegistered => "master_registered",
             Goal::ReplicaRegistered { .. } => "replica_registered",
         };

@@ -60,6 +60,12 @@ pub struct Volume {
     pub epoch: u64,
     /// If the start script holds the broker back: its log when it was stopped.
     pub held: Option<Log>,
+    /// Whether its broker is named by role, and has not been converted for controllers.
+    pub has_fixed_role: bool,
+    /// Whether the pod has the scripts and the settings for that conversion.
+    pub can_convert: bool,
+    /// The RocketMQ version that has last run on it, if that is recorded.
+    pub version: String,
 }
 
 /// The state of a broker's pod.
@@ -120,6 +126,8 @@ pub enum Query {
     Positions(Broker),
     /// How a replica differs from its master, each with the time of its start.
     Comparison(Box<[(Broker, u64); 2]>),
+    /// Whether the name servers route producers to a running master.
+    IsOpen(Broker),
 }
 
 /// The response to the [`Query`] of the same name.
@@ -144,6 +152,8 @@ pub enum Answer {
     Positions(Option<Vec<Position>>),
     /// The differences, or nothing while they are still being read.
     Comparison(Option<Comparison>),
+    /// A permission.
+    IsOpen(bool),
 }
 
 /// What the operations do. A copy may outlast its command; the same command then waits for it again.
@@ -170,6 +180,8 @@ pub enum Command {
     Empty(Broker),
     /// Moves a consumer group to the start of a queue, if its offset is unchanged.
     Rewind(Broker, Position),
+    /// Routes producers away from a master, until it restarts.
+    Close(Broker),
 }
 
 pub(super) type Observation = Seen<Query, Answer>;
@@ -253,6 +265,22 @@ impl<'a> Facts<'a> {
         has_scripts
             .then_some(())
             .ok_or_else(|| Gap::pending(broker, why))
+    }
+
+    /// Waits until a broker with a fixed role could restart with controllers.
+    pub fn require_conversion_scripts(self, broker: &Broker) -> Result<(), Gap> {
+        let volume = self.volume(broker)?;
+        if volume.has_fixed_role && !volume.can_convert {
+            return Err(Gap::pending(
+                broker,
+                "the kubelet has not updated its scripts and settings yet",
+            ));
+        }
+        Ok(())
+    }
+
+    pub fn is_open(self, broker: &Broker) -> Result<bool, Gap> {
+        read!(self, Query::IsOpen(broker.clone()), IsOpen).copied()
     }
 
     pub fn pod(self, broker: &Broker) -> Result<Pod, Gap> {

@@ -117,7 +117,7 @@ pub(super) fn plan(desired: &Desired, now: Moment, view: View<'_>) -> Planned {
         // The Role only names the objects of components that the new values have.
         if place.is_none()
             && (desired.brokers.is_empty()
-                || desired.is_elected_set(&set.name) != Some(desired.is_elected()))
+                || desired.is_elected_set(&set.name) != Some(desired.is_numbered()))
         {
             continue;
         }

@@ -151,4 +151,7 @@ kinds! {
     VolumeOutdated,      "volume-outdated",      Notice,   Other,   "A PVC differs from the values",        "PVC 与配置值不一致";
     AgentOutdated,       "agent-outdated",       Notice,   Pending, "Pods run an older agent image",        "Pod 使用旧的 Agent 镜像";
     VersionUnmaintained, "version-unmaintained", Notice,   Other,   "The version is not maintained",        "该版本已不再维护";
+    NoFailover,          "no-failover",          Notice,   Other,   "There is no automatic failover",       "没有自动故障转移";
+    NoBackup,            "no-backup",            Notice,   Other,   "There is no backup",                   "没有备份";
+    QueuesUnreplicated,  "queues-unreplicated",  Notice,   Other,   "Durable queues have only one copy",    "持久化队列只有一份拷贝";
 }

@@ -16,7 +16,7 @@ use midships_client_kubernetes::release::Revision;
 use midships_client_kubernetes::{Client, diagnosis};
 use midships_engine::journal::hash;
 use midships_model::desired::Desired;
-use midships_model::manifest::values::ClusterReplication;
+use midships_model::manifest::values::{ClusterReplication, Naming};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -64,6 +64,8 @@ pub(super) struct Observation {
     pub is_stopped: bool,
     /// `replication` of a Redis Cluster, which `desired` lacks.
     pub replication: ClusterReplication,
+    /// `brokers.naming` of RocketMQ, which it lacks too.
+    pub naming: Naming,
     /// The Helm revision that rendered the applied manifests.
     pub revision: Option<u64>,
     /// The release's ConfigMaps of the hook, with its journal and lease.
@@ -153,6 +155,7 @@ impl Observation {
             desired,
             digest: hash(&applied.text),
             is_stopped: applied.rendering.is_stopped(),
+            naming: applied.rendering.values.brokers.naming,
             replication: applied.rendering.values.replication.clone(),
             revision: applied.revision,
             maps,

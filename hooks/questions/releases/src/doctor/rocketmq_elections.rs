@@ -17,7 +17,7 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
                 if seen.unready.get(pod).is_some_and(|it| it.is_held)
                     || (seen.is_ready(pod) && !record.is_some_and(|it| broker.is_known_to(it))) =>
             {
-                let advice = "If the controllers lost their volumes, register the group again. This restarts its brokers and keeps their messages.";
+                let advice = "If the controllers are new or have lost their volumes, register the group. This restarts its brokers and keeps their messages.";
                 found.add(
                     Kind::GroupUnregistered,
                     format!("the controllers have no record of pod {pod} in {group}, so they cannot elect it"),

@@ -96,7 +96,7 @@ impl Survey {
 pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey> {
     let (pods, _) = connect(access)?;
     let mut survey = Survey {
-        desired: Desired::of(&seen.typed()?, None),
+        desired: Desired::named(&seen.typed()?, seen.naming, None),
         answers: Seen::new(0, BTreeMap::new()),
         certificates: BTreeMap::new(),
     };

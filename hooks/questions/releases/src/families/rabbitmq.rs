@@ -39,6 +39,10 @@ pub(crate) const FAMILY: Family = Family {
         (version < Version::V4_3)
             .then(|| format!("community support for RabbitMQ {name} has ended"))
     },
+    lacks_failover: |_, values| {
+        (values["replicas"].as_u64() < Some(3))
+            .then_some("fewer than three nodes keep no majority when one fails")
+    },
     is_in_memory: false,
     has_standbys: false,
     topology: |access| Box::pin(topology(access)),

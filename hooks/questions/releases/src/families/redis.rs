@@ -45,6 +45,10 @@ pub(crate) const FAMILY: Family = Family {
         let version = Version::deserialize(&values["version"]).ok()?;
         Some(version.end_of_life_warning()?.found)
     },
+    lacks_failover: |chart, values| {
+        (chart == midships_model::redis::CHART || values["shards"]["replicasPerShard"] == 0)
+            .then_some("a master has no replica that could take over")
+    },
     is_in_memory: true,
     has_standbys: true,
     topology: |access| Box::pin(topology(access)),

@@ -36,6 +36,10 @@ pub(crate) const FAMILY: Family = Family {
         format!("RocketMQ {}", tag.split('@').next().unwrap_or(tag))
     },
     end_of_support,
+    lacks_failover: |_, values| {
+        (values["brokers"]["enabled"] == true && values["controllers"]["enabled"] != true)
+            .then_some("without controllers, a group accepts no messages while its master is down")
+    },
     is_in_memory: false,
     has_standbys: false,
     topology: |access| Box::pin(topology(access)),

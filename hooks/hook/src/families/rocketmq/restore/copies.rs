@@ -12,6 +12,7 @@ use midships_operations_members::{Group, Kind, Lineage};
 use midships_operations_rocketmq::copies::comparison::Comparison;
 use midships_operations_rocketmq::copies::queue_ends::Position;
 use midships_operations_rocketmq::copies::vocabulary::{Answer, Command, Log, Pod, Query};
+use midships_operations_rocketmq::view::{PERMISSION_SETTING, READ_ONLY};
 use midships_operations_rocketmq::{Broker, Desired};
 use midships_questions_releases::commit_log::{self, CommitLog};
 
@@ -250,6 +251,9 @@ impl Adapter for Brokers {
         Ok(match query {
             Query::Log(broker) => Answer::Log(self.log(broker).await?),
             Query::IsMaster(broker) => Answer::IsMaster(self.servers.is_master(broker).await?),
+            Query::IsOpen(broker) => {
+                Answer::IsOpen(self.servers.setting(broker, PERMISSION_SETTING).await? != READ_ONLY)
+            }
             Query::Comparison(pair) => Answer::Comparison(self.comparison(client, pair).await?),
             Query::Volume(broker) => {
                 Answer::Volume(volume::parse(&files(broker).run(&["volume"]).await?))
@@ -309,6 +313,11 @@ impl Adapter for Brokers {
             }
             Command::Settle(broker) => run(broker, "settle").await,
             Command::Hold(broker, boot) => self.hold(Files(client, &broker), boot).await,
+            Command::Close(broker) => {
+                let properties = [(PERMISSION_SETTING.to_owned(), READ_ONLY.to_owned())].into();
+                let request = Request::UpdateBrokerConfiguration { properties };
+                self.servers.call(&broker, request).await.map(drop)
+            }
             Command::Forget(broker, ids) => self.forget(&broker, ids).await,
             Command::Register(broker) => run(broker, "register").await,
             Command::Empty(broker) => run(broker, "register-empty").await,

@@ -2,6 +2,7 @@
 
 mod activation;
 mod adapter;
+mod conversion;
 mod copies;
 mod elections;
 mod seeding;
@@ -23,13 +24,14 @@ use midships_operations_rocketmq::{Broker, Desired, Phase, release};
 use self::adapter::Stores;
 use self::copies::Brokers;
 use super::adapter::Rocketmq;
+use super::users::Users;
 use crate::engine::adapter::{Adapter, Work};
 use crate::engine::execution::Execution;
 use crate::engine::session::Session;
 use crate::engine::world::RealWorld;
 use crate::families::registration::Scope;
 use crate::input::arguments;
-use crate::kubernetes::connection::{identity, with_client};
+use crate::kubernetes::connection::{block_on, identity, with_client};
 use crate::kubernetes::lookup::{COPIES_JOURNAL, RESTORE_JOURNAL};
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
@@ -302,6 +304,64 @@ impl StoreOperations {
         )
     }
 
+    /// After the apply, replaces the failing pods that have an outdated template.
+    fn renew_pods(&self, execution: &Execution<'_>) -> Result<(), Failure> {
+        let desired = &self.restores.desired;
+        let store = |client| Store::new(client, &desired.full_name);
+        let world = RealWorld::connect(
+            execution.clock,
+            &self.namespace,
+            store,
+            self.servers.clone(),
+        )?;
+        let work = Work {
+            operations: release::renewal(desired, Phase::After),
+            repairs: Vec::new(),
+            surveys: Surveys::InTurn,
+        };
+        execution.carry_out(world, &work)
+    }
+
+    /// Restores the masters of the groups that still have fixed roles, and then converts those groups.
+    fn convert(&self, execution: &Execution<'_>) -> Result<(), Failure> {
+        let desired = &self.restores.desired;
+        let converts = execution.phase == arguments::Phase::After && !execution.is_scheduled;
+        let survey = || {
+            with_client(&self.namespace, async |client| {
+                Ok(conversion::survey(client, desired).await)
+            })
+        };
+        let mut found = survey()?;
+        if converts && (found.is_due || found.has_silent_pod) {
+            self.renew_pods(execution)?;
+            found = with_client(&self.namespace, async |client| {
+                Ok(conversion::await_survey(client, desired).await)
+            })?;
+        }
+        let mut fixed = self.clone();
+        fixed.restores.desired = desired.with_fixed_roles(&found.fixed_groups);
+        if !found.fixed_groups.is_empty() {
+            fixed.restore_masters(execution)?;
+        }
+        if converts && found.is_due {
+            // From then on, any replica may be elected.
+            fixed.finish(Task::RepairReplicas, execution)?;
+            self.finish(Task::EnableControllers, execution)?;
+        }
+        Ok(())
+    }
+
+    /// Before the apply, refuses to enable or disable controllers unless every broker is fit for that.
+    fn check_mode(&self, execution: &Execution<'_>) -> Result<(), Failure> {
+        let desired = &self.restores.desired;
+        if with_client(&self.namespace, async |client| {
+            conversion::changes_mode(client, desired).await
+        })? {
+            self.finish(Task::CheckMode, execution)?;
+        }
+        Ok(())
+    }
+
     fn restore_masters(&self, execution: &Execution<'_>) -> Result<(), Failure> {
         let mut restores = self.restores.clone();
         // Each run plans again, since the replicas may have changed. What is staged stays usable.
@@ -320,21 +380,7 @@ impl StoreOperations {
             self.restore(&restores.now(phase), execution)?;
             if phase == Phase::After && !execution.is_scheduled && is_needed()? {
                 // The remaining masters may need a new pod first, for example on another node.
-                let store = |client| Store::new(client, &desired.full_name);
-                let world = RealWorld::connect(
-                    execution.clock,
-                    &self.namespace,
-                    store,
-                    self.servers.clone(),
-                )?;
-                execution.carry_out(
-                    world,
-                    &Work {
-                        operations: release::renewal(desired, phase),
-                        repairs: Vec::new(),
-                        surveys: Surveys::InTurn,
-                    },
-                )?;
+                self.renew_pods(execution)?;
                 restores.finish(|operation| {
                     if self.is_needed(operation, execution)? {
                         self.restore(operation, execution)?;
@@ -355,6 +401,8 @@ pub struct Restoring {
     pub stores: StoreOperations,
     /// Which operations run.
     pub scope: Scope,
+    /// Present after the apply, if the brokers store users.
+    pub users: Option<Users>,
 }
 
 impl Session for Restoring {
@@ -362,6 +410,12 @@ impl Session for Restoring {
         let stores = &self.stores;
         if self.scope == Scope::Reconcile {
             stores.require_no_recovery(execution)?;
+        }
+        if execution.phase == arguments::Phase::Before && !execution.lacks_store {
+            stores.check_mode(execution)?;
+        }
+        if stores.restores.desired.may_need_conversion() {
+            stores.convert(execution)?;
         }
         let has_replicas = restorable(&stores.restores.desired).next().is_some();
         if has_replicas {
@@ -374,9 +428,21 @@ impl Session for Restoring {
         if let Some(phase) = execution.phase.around_an_upgrade().filter(|_| may_switch) {
             stores.prepare_elections(phase, execution)?;
         }
+        if let Some(users) = self
+            .users
+            .as_ref()
+            .filter(|it| it.are_declared() && !execution.is_scheduled)
+        {
+            // New brokers get their users before they get topics.
+            stores.renew_pods(execution)?;
+            block_on(users.offer())?;
+        }
         self.session.run(execution)?;
         if execution.phase != arguments::Phase::After {
             return Ok(());
+        }
+        if let Some(users) = &self.users {
+            block_on(users.apply(execution.is_scheduled))??;
         }
         let has_partial_replica = || {
             Ok::<_, Failure>(

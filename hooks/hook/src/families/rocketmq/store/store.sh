@@ -153,6 +153,21 @@ is_held() {
   [ -e "$data/held" ] && ! [ "$data/store/lock" -nt "$data/held" ]
 }
 
+# Whether the broker is named by its role, and has not been converted for controllers.
+has_fixed_role() {
+  [ -n "${MIDSHIPS_BROKER_ID:-}" ] && [ ! -e "$data/elected" ]
+}
+
+# With fixed roles, the confirmed offset in the checkpoint is that of the last start. Controller mode would index the log again from there,
+# which revives deleted topics. Recovery lowers an offset beyond the log to its end.
+convert() {
+  has_fixed_role || return 0
+  if [ -f "$data/store/checkpoint" ] && [ -n "$(ls "$data/store/commitlog")" ]; then
+    printf '\177' | dd of="$data/store/checkpoint" bs=1 seek=32 conv=notrunc 2>/dev/null
+  fi
+  : >"$data/elected"
+}
+
 # Adds the JSON members $1 to the topic table, with a new version so that replicas fetch it.
 add_topics() {
   table=config/topics.json
@@ -189,6 +204,9 @@ case "$command" in
       [ ! -e "$mark" ] || echo "$mark"
     done
     if is_database store/consumequeue || is_database store/consumequeue_rocksdb; then echo database; fi
+    if has_fixed_role; then echo fixed-role; fi
+    if [ -f /scripts/mode.sh ] && grep -q -s '^controllerAddr=' /config/brokers/broker.conf; then echo converts; fi
+    echo "version $(cat store/midships-version 2>/dev/null)"
     if is_held; then echo "held $(cat held)"; fi
     echo "id $(cut -d '#' -f 3 store/brokerIdentity 2>/dev/null)"
     echo "epoch $(sed -n '$s/-.*//p' store/epochFileCheckpoint 2>/dev/null)"
@@ -389,11 +407,14 @@ case "$command" in
     rm -f brokerIdentity* epochFileCheckpoint*
     # One entry without a checksum: the whole log belongs to epoch 0, which precedes those of the new controllers.
     [ -z "$(ls commitlog)" ] || printf '1\n0\n0-0\n' >epochFileCheckpoint
+    convert
+    sync
     rm "$data/held"
     ;;
   register-empty)
     is_held || exit 0
     : >"$data/discard-store"
+    convert
     rm "$data/held"
     ;;
   clear)

@@ -113,6 +113,12 @@ pub fn parse(lines: &BTreeSet<String>) -> Volume {
     volume.has_stale_queues = lines.contains("stale-queues");
     volume.has_stage = lines.contains("restore");
     volume.has_seed = lines.contains("seed");
+    volume.has_fixed_role = lines.contains("fixed-role");
+    volume.can_convert = lines.contains("converts");
+    volume.version = lines
+        .iter()
+        .filter_map(|line| line.strip_prefix("version "))
+        .collect();
     volume.id = numbers("id ").first().and_then(|id| (*id).try_into().ok());
     volume.epoch = numbers("epoch ").first().copied().unwrap_or(0);
     if let [used, free] = numbers("kibibytes ")[..] {

@@ -1,6 +1,7 @@
 //! Seeds, rewound offsets and the recovery of controllers.
 #![cfg(test)]
 
+mod conversion;
 mod simulator;
 
 use std::ops::Range;
@@ -47,9 +48,12 @@ fn forgotten(ends: [u64; 3]) -> Group {
 }
 
 fn run(start: &Group, task: Task) -> (Outcome, Group) {
+    run_operation(start, &CopyOperation::new(task, desired(false)))
+}
+
+fn run_operation(start: &Group, operation: &CopyOperation) -> (Outcome, Group) {
     let ground = Arc::new(Mutex::new(Ground::new(start.clone())));
-    let operation = CopyOperation::new(task, desired(false));
-    let outcome = runner::run(&mut SimulatedWorld::new(&ground, "run"), &operation, "run").unwrap();
+    let outcome = runner::run(&mut SimulatedWorld::new(&ground, "run"), operation, "run").unwrap();
     let mut end = locked(&ground).simulation.clone();
     assert_eq!(end.invariant(), Ok(()));
     // The next run has a clock of its own.
@@ -77,11 +81,15 @@ fn refuses(start: &Group, task: Task, phrase: &str) {
 }
 
 fn survives_crashes(start: &Group, task: Task, steps: &[&str]) -> Group {
-    let operation = CopyOperation::new(task, desired(false));
+    exercise_operation(start, &CopyOperation::new(task, desired(false)), steps);
+    finishes(start, task)
+}
+
+fn exercise_operation(start: &Group, operation: &CopyOperation, steps: &[&str]) {
     let scenario = Scenario {
         name: operation.name(),
         start: start.clone(),
-        operation: &operation,
+        operation,
         cannot_act: &[],
         cannot_undo: steps,
         schedules: 8,
@@ -90,7 +98,6 @@ fn survives_crashes(start: &Group, task: Task, steps: &[&str]) -> Group {
     if let Err(failure) = exercise(scenario) {
         panic!("{failure}");
     }
-    finishes(start, task)
 }
 
 fn assert_equal_copies(group: &Group) {

@@ -27,6 +27,10 @@ pub struct Server {
     pub volume: Volume,
     pub pod: Pod,
     pub is_master: bool,
+    /// Since when producers are routed away from it.
+    pub closed: Option<Moment>,
+    /// Messages that it accepts after the note of a hold is written.
+    pub late_writes: u64,
     /// When its server has started or will start, unless it is down.
     pub boot: Option<Moment>,
     /// The staged parts in the order of their arrival, with their messages.
@@ -96,6 +100,8 @@ pub struct Group {
     pub positions: Vec<Position>,
     /// The messages that must stay on some volume.
     pub precious: BTreeSet<u64>,
+    /// How long producers need to leave a master, if they can.
+    pub drain: Option<Moment>,
     pub fault: Option<&'static str>,
 }
 
@@ -105,7 +111,7 @@ fn file(offset: u64) -> String {
 
 impl Group {
     fn server(&mut self, broker: &Broker) -> &mut Server {
-        &mut self.servers[self.brokers.iter().position(|it| it == broker).unwrap()]
+        &mut self.servers[self.brokers.iter().position(|it| it.pod == broker.pod).unwrap()]
     }
 
     fn running(&mut self, broker: &Broker, now: Moment) -> Result<&mut Server, Unanswered> {
@@ -115,6 +121,18 @@ impl Group {
                 object: broker.pod.clone(),
                 why: "connection refused".to_owned(),
             })
+    }
+
+    pub fn hold(&mut self, broker: &Broker, now: Moment) {
+        let (drain, server) = (self.drain, self.server(broker));
+        let is_drained = drain.is_none_or(|time| server.closed.is_some_and(|since| since + time <= now));
+        let is_rude = server.is_master && server.volume.has_fixed_role && !is_drained;
+        let log = server.report();
+        (server.volume.held, server.boot, server.is_master) = (Some(log), None, false);
+        let late = log.end..log.end + std::mem::take(&mut server.late_writes);
+        server.log.extend(late.clone().map(|offset| (offset, offset)));
+        self.precious.extend(late);
+        self.fault = self.fault.or(is_rude.then_some("a master stops before its producers have left"));
     }
 
     fn election(&self, now: Moment) -> Option<Election> {
@@ -150,6 +168,7 @@ impl Simulation for Group {
         Ok(match query {
             Query::Log(broker) => Answer::Log(self.running(broker, now)?.report()),
             Query::IsMaster(broker) => Answer::IsMaster(self.running(broker, now)?.is_master),
+            Query::IsOpen(broker) => Answer::IsOpen(self.running(broker, now)?.closed.is_none()),
             Query::Volume(broker) => Answer::Volume(self.server(broker).volume.clone()),
             Query::Pod(broker) => {
                 let mut pod = self.server(broker).pod;
@@ -241,11 +260,10 @@ impl Simulation for Group {
                 (replica.volume.has_stage, replica.volume.is_new) = (false, false);
                 replica.staged.clear();
             }
-            Command::Hold(broker, boot) if self.server(broker).boot == Some(*boot) => {
-                let server = self.server(broker);
-                (server.volume.held, server.boot, server.is_master) =
-                    (Some(server.report()), None, false);
+            Command::Close(broker) => {
+                self.server(broker).closed.get_or_insert(now);
             }
+            Command::Hold(broker, boot) if self.server(broker).boot == Some(*boot) => self.hold(broker, now),
             Command::Forget(..)
                 if self
                     .election(now)
@@ -263,6 +281,7 @@ impl Simulation for Group {
                     server.volume.epoch,
                     server.boot,
                 ) = (None, None, 0, Some(now + START));
+                server.volume.has_fixed_role = false;
                 if matches!(command, Command::Empty(_)) {
                     server.log.clear();
                 }
@@ -305,7 +324,7 @@ impl Simulation for Group {
             if !server.runs(now) {
                 continue;
             }
-            if self.is_elected && server.volume.id.is_none() {
+            if self.is_elected && server.volume.id.is_none() && !server.volume.has_fixed_role {
                 server.is_master = self.record.is_empty();
                 self.record
                     .push((index, server.is_master || master.is_some()));

@@ -3,7 +3,7 @@
 use crate::api::Result;
 use crate::doctor::examiner::{Examiner, SETTINGS, Servers, bounded};
 use crate::doctor::finding::Diagnosis;
-use crate::doctor::{rabbitmq, rabbitmq_drift, rabbitmq_flow, rollout, sites};
+use crate::doctor::{production, rabbitmq, rabbitmq_drift, rabbitmq_flow, rollout, sites};
 use crate::families;
 
 pub(super) const EXAMINER: Examiner = Examiner {
@@ -35,6 +35,9 @@ async fn examine(servers: Servers<'_>, found: &mut Diagnosis) -> Result<()> {
     rabbitmq::examine(seen, &status?, found);
     let queues = found.known("queues", queues).unwrap_or_default();
     rabbitmq::examine_queues(seen, &queues, found);
+    if is_thorough {
+        production::examine_queues(seen, &queues, found);
+    }
     let flow = found.known("message flow", flow).unwrap_or_default();
     rabbitmq_flow::examine(seen, &flow, found);
     if let Some(survey) = found

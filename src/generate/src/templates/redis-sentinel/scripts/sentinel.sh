@@ -84,9 +84,10 @@ master="$(sed -n "s/^sentinel monitor $master_name \([^ ]*\) .*$/\1/p" "$remembe
     monitoring "$master" | sed "s/^sentinel set $master_name \([a-z-]*\) /sentinel \1 $master_name /; s/^sentinel config set /sentinel /"
     grep -E "^sentinel (config-epoch|leader-epoch) " "$remembered" || true
     # Only whom the release has: others would be asked and counted for ever.
-    grep -E "^sentinel known-(replica|slave) " "$remembered" | while read -r word kind name address rest; do
+    grep -E "^sentinel known-(replica|slave) " "$remembered" | while read -r word kind name address _; do
       if grep -q -F -e " $address" "$places" && [ "$address" != "$master" ]; then
-        echo "$word $kind $name $address $rest"
+        # The port changes with TLS.
+        echo "$word $kind $name $address $server_port"
       fi
     done || true
     # All others from the start, so that most of them are most of all.

@@ -5,6 +5,19 @@ own="127.0.0.1:${MIDSHIPS_PORT:-<< brokerPort >>}"
 advertised_host="${MIDSHIPS_HOST:-}"
 MIDSHIPS_HOST="${MIDSHIPS_SERVICE_HOST:-$advertised_host}"
 
+# A broker that is named by its role keeps the variables of that role after its volume has been converted for controllers.
+group_hosts=
+[ -z "${MIDSHIPS_BROKER_ID:-}" ] || group_hosts="$(echo "$MIDSHIPS_HOST" | sed -E 's/(master|replica-[0-9]+)\..*//')"
+apply_mode() {
+  [ -n "$group_hosts" ] || return 0
+  if [ -e /data/elected ]; then
+    MIDSHIPS_BROKER_ID='' MIDSHIPS_STARTS_CLOSED='' MIDSHIPS_GROUP_HOSTS="$group_hosts"
+  else
+    MIDSHIPS_GROUP_HOSTS=
+  fi
+}
+apply_mode
+
 # Whether the pod's hook binary, which may be older than the chart, supports a request code.
 hook_supports() {
   /midships/midships-hook send --help | grep -q " $1:"

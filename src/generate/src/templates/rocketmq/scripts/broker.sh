@@ -9,11 +9,13 @@
 . /scripts/epoch.sh
 . /scripts/orders.sh
 . /scripts/continuity.sh
+. /scripts/mode.sh
 # As process 1, the shell would ignore the signal while it waits.
 trap 'exit 143' TERM
 require_data_node brokers
 check_volume /data
 record_usage /data /var/rocketmq/volume-usage
+choose_mode
 load_replacement
 await_restored_peers
 hold_empty_member
@@ -76,6 +78,7 @@ configuration=/var/rocketmq/broker.conf
   printf 'pullMessageThreadPoolNums=%s\nendTransactionThreadPoolNums=%s\n' "$(threads 25)" "$(threads 64)"
   cat /config/brokers/broker.conf
   echo
+  mode_settings
   file_size_settings
   # Since 5.4.0, crash recovery otherwise indexes only the ten newest files.
   [ ! -e /data/reindex ] || echo commitLogRecoverMaxNum=2147483647
@@ -100,6 +103,8 @@ configuration=/var/rocketmq/broker.conf
     echo "$broker_version" ><< versionFile >>
     : ><< closedMark >>
     echo 'brokerPermission=4'
+  else
+    rm -f << closedMark >>
   fi
   # The file is of this moment, the Secret that of the pod: where the keys are no longer wanted, a broker would not start with them.
   if reads_accounts; then

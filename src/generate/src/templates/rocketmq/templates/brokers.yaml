@@ -86,14 +86,24 @@
             - name: MIDSHIPS_PORT
               value: {{ $port | quote }}
             {{- end }}
+            {{- $isNumbered := include "rocketmq.numbersBrokers" $ }}
+            {{- if and $.Values.controllers.enabled (not $isNumbered) }}
+            # Older hooks would take these brokers for fixed masters and replicas. They refuse a rollback when they see this reference.
+            - name: CONTROLLERS_NEED_CHART_0_6_OR_LATER
+              value: {{ include "rocketmq.clusterName" $ | quote }}
+            - name: MIDSHIPS_CLUSTER
+              value: $(CONTROLLERS_NEED_CHART_0_6_OR_LATER)
+            {{- else }}
             - name: MIDSHIPS_CLUSTER
               value: {{ include "rocketmq.clusterName" $ | quote }}
+            {{- end }}
             - name: MIDSHIPS_BROKER
               value: {{ printf "%s-%d" ($.Values.brokers.namePrefix | default (printf "%s_%s" $.Release.Namespace $service)) $group | quote }}
             {{- if $.Values.controllers.enabled }}
             - name: MIDSHIPS_GROUP_HOSTS
               value: {{ printf "%s-%d-" $service $group | quote }}
-            {{- else }}
+            {{- end }}
+            {{- if not $isNumbered }}
             - name: MIDSHIPS_BROKER_ID
               value: {{ $number | quote }}
             {{- end }}

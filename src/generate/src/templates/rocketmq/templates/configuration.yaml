@@ -31,7 +31,10 @@ authorizationProvider=<< authorization >>.provider.DefaultAuthorizationProvider
 authorizationMetadataProvider=<< authorization >>.provider.LocalAuthorizationMetadataProvider
 {{- end }}
 {{- if .Values.controllers.enabled }}
+<# A broker that is named by its role gets this from mode.sh, once its volume is converted. #>
+{{- if include "rocketmq.numbersBrokers" . }}
 enableControllerMode=true
+{{- end }}
 controllerAddr={{ include "rocketmq.controllerList" . }}
 <# Until the controllers have said who is the master, nobody is. #>
 brokerId=-1
@@ -63,7 +66,7 @@ kind: ConfigMap
 data:
   namespace: {{ .Release.Namespace | quote }}
 <# Indented by hand: of an empty line, nindent would make one of spaces. #>
-<% for script in ["asking.sh", "broker.sh", "cli.sh", "continuity.sh", "controller.sh", "credentials.sh", "damage.sh", "drain.sh", "empty-master.sh", "epoch.sh", "java.sh", "memory.sh", "name-server.sh", "namespace.sh", "opening.sh", "orders.sh", "proxy.sh", "registration.sh", "remoting.bash", "remoting.sh", "salvage.sh", "store.sh", "volume.sh"] %>
+<% for script in ["asking.sh", "broker.sh", "cli.sh", "continuity.sh", "controller.sh", "credentials.sh", "damage.sh", "drain.sh", "empty-master.sh", "epoch.sh", "java.sh", "memory.sh", "mode.sh", "name-server.sh", "namespace.sh", "opening.sh", "orders.sh", "proxy.sh", "registration.sh", "remoting.bash", "remoting.sh", "salvage.sh", "store.sh", "volume.sh"] %>
   << script >>: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/<< script >>" | trimSuffix "\n") "    ${1}" }}
 <% endfor %>
@@ -86,7 +89,7 @@ data:
     {{- end }}
   # The replicas that an empty master asks before it starts.
   replicas: |
-    {{- if not .Values.controllers.enabled }}
+    {{- if not (include "rocketmq.numbersBrokers" .) }}
     {{- range $group := until (int .Values.brokers.groups) }}
     {{- range $number := untilStep 1 (add (int $.Values.brokers.replicasPerGroup) 1 | int) 1 }}
     {{- $role := include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}

@@ -1,7 +1,7 @@
 <% from "shared/macros" import hook_job %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules, volume_rules %>
 <% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, pinning_rules, removals %>
-<% macro brokers(before, after, is_elected="$.Values.controllers.enabled") %>
+<% macro brokers(before, after, is_elected='(include "rocketmq.numbersBrokers" $)') %>
 <% filter helper("rbac", "brokerNames", "Every broker that a release can have, as a YAML list. The values alone do not name those that a scale-in removes.", prefix=before | expression, suffix=after | expression, isElected=is_elected) %>
       {{- range $group := until << mostGroups >> }}
       {{- if $.isElected }}
@@ -40,6 +40,11 @@
 <%- endmacro %>
 {{/* The hook Jobs that run operations before and after an upgrade, with exactly the rights that they need. */}}
 {{- $name := include "rocketmq.fullName" . }}
+{{- if and .Values.brokers.enabled (or .midships.hasOlderHook (has .midships.hookVersion (list "0.3" "0.4" "0.5"))) }}
+{{- if or .Values.accessControl.users (and .Values.controllers.enabled (not (include "rocketmq.numbersBrokers" .))) }}
+{{- fail "hook.image.tag: the hook image is too old for brokers.naming and accessControl.users. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+{{- end }}
+{{- end }}
 << no_pods() >>
 {{- if eq .Values.nameServers.source "Own" }}
 << add_pod("nameServer") >>

@@ -13,6 +13,8 @@ features:
   proxies: {{ gt $proxies 0 }}
 sizes:
   groupCount: {{ $groups }}
+  {{- /* Alerts about masters skip the pods that can only be replicas. Any pod can be elected, and none has the ordinal 1. */}}
+  fixedReplicaOrdinal: {{ ternary 1 0 (and (gt $controllers 0) (not (include "rocketmq.numbersBrokers" .))) }}
   serverCount: {{ $brokers }}
   nameServerCount: {{ $nameServers }}
   controllerCount: {{ $controllers }}

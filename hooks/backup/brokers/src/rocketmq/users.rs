@@ -1,0 +1,281 @@
+//! Gives a broker exactly the declared users and permissions.
+//!
+//! The ACL of a declared user has an entry that names its release. Only users with that entry are ever deleted. The record therefore
+//! stays with the users when a store is copied or restored.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use midships_backup::Result;
+use midships_client_rocketmq::{Client, Credentials};
+use midships_model::manifest::values::DeclaredUser;
+use secrecy::{ExposeSecret, SecretString};
+use serde_json::{Value, json};
+
+use super::accounts::{AccountStore, Accounts};
+
+const CREATE_USER: i32 = 3001;
+const UPDATE_USER: i32 = 3002;
+const DELETE_USER: i32 = 3003;
+/// Creates the ACL if necessary, and replaces only the entries that it names.
+const UPDATE_ACL: i32 = 3007;
+const DELETE_ACL: i32 = 3008;
+const POLICY: &str = "Custom";
+
+/// A declared user.
+pub struct User {
+    name: String,
+    secret_key: SecretString,
+    /// The allowed actions, by resource.
+    grants: BTreeMap<String, BTreeSet<&'static str>>,
+}
+
+impl User {
+    /// Combines an entry of the values with the content of its Secret.
+    #[must_use]
+    pub fn new(declared: &DeclaredUser, secret_key: SecretString) -> Self {
+        let mut grants = BTreeMap::<_, BTreeSet<_>>::new();
+        for (kind, names, action) in [
+            ("Topic", &declared.publish, "Pub"),
+            ("Topic", &declared.subscribe, "Sub"),
+            ("Group", &declared.groups, "Sub"),
+        ] {
+            for name in names {
+                grants
+                    .entry(format!("{kind}:{name}"))
+                    .or_default()
+                    .insert(action);
+            }
+        }
+        Self {
+            name: declared.name.clone(),
+            secret_key,
+            grants,
+        }
+    }
+}
+
+/// One request to a broker. It can hold a secret key, so it is never logged.
+struct Edit {
+    code: i32,
+    fields: Vec<(&'static str, String)>,
+    record: Value,
+    summary: String,
+}
+
+/// The entries of an ACL, each with the type of its policy.
+fn entries(acl: Option<&Value>) -> impl Iterator<Item = (&str, &Value)> {
+    let list = |value| Value::as_array(value).into_iter().flatten();
+    acl.into_iter()
+        .flat_map(move |acl| list(&acl["policies"]))
+        .flat_map(move |policy| {
+            let kind = policy["policyType"].as_str().unwrap_or(POLICY);
+            list(&policy["entries"]).map(move |entry| (kind, entry))
+        })
+}
+
+/// Whether a broker's entry has the same effect as a wanted one.
+fn is_same(found: &Value, wanted: &Value) -> bool {
+    ["resource", "actions", "decision"]
+        .iter()
+        .all(|key| found[key] == wanted[key])
+        && found["sourceIps"].as_array().is_none_or(Vec::is_empty)
+}
+
+/// The declared users of one release.
+pub struct Declaration {
+    /// The resource of the entry that marks them.
+    mark: String,
+    users: Vec<User>,
+}
+
+impl Declaration {
+    /// `owner` identifies the release, and consists of letters and digits.
+    #[must_use]
+    pub fn new(owner: &str, users: Vec<User>) -> Self {
+        Self {
+            mark: format!("Topic:midships-declared-by-{owner}"),
+            users,
+        }
+    }
+
+    /// Whether it has no users.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.users.is_empty()
+    }
+
+    /// Changes what differs on the broker at `address`, and describes each change.
+    ///
+    /// # Errors
+    /// When the broker does not respond, or rejects a request. Repeating the call continues from there.
+    pub async fn apply(
+        &self,
+        client: &Client,
+        credentials: &Credentials,
+        address: &str,
+    ) -> Result<Vec<String>> {
+        let store = AccountStore {
+            client,
+            credentials,
+            address,
+        };
+        let (mut accounts, mut summaries) = (Accounts::default(), Vec::new());
+        store.export(&mut accounts).await?;
+        for edit in self.edits(&accounts, credentials.access_key()) {
+            let fields: Vec<_> = edit
+                .fields
+                .iter()
+                .map(|(key, value)| (*key, value.as_str()))
+                .collect();
+            store.send(edit.code, &fields, &edit.record).await?;
+            summaries.push(edit.summary);
+        }
+        Ok(summaries)
+    }
+
+    fn edits(&self, accounts: &Accounts, administrator: &str) -> Vec<Edit> {
+        let acl = |name: &str| accounts.acls.get(&format!("User:{name}"));
+        let is_removed = |name: &&String| {
+            *name != administrator
+                && self.users.iter().all(|user| user.name != **name)
+                && entries(acl(name)).any(|(_, entry)| entry["resource"] == self.mark)
+        };
+        let deletions = accounts.users.keys().filter(is_removed).map(|name| Edit {
+            code: DELETE_USER,
+            fields: vec![("username", name.clone())],
+            record: Value::Null,
+            summary: format!("deleted user {name}"),
+        });
+        let mut edits: Vec<_> = deletions.collect();
+        for user in &self.users {
+            edits.extend(login(user, accounts.users.get(&user.name)));
+            edits.extend(self.permissions(user, acl(&user.name)));
+        }
+        edits
+    }
+
+    /// Grants come first, so that a client whose permission moves to another entry is never rejected.
+    fn permissions(&self, user: &User, acl: Option<&Value>) -> Vec<Edit> {
+        let subject = format!("User:{}", user.name);
+        let grant = |(resource, actions)| json!({"resource": resource, "actions": actions, "decision": "Allow"});
+        let mut wanted: Vec<_> = user.grants.iter().map(grant).collect();
+        wanted.push(json!({"resource": self.mark, "actions": ["Get"], "decision": "Deny"}));
+        let has =
+            |wanted| entries(acl).any(|(kind, found)| kind == POLICY && is_same(found, wanted));
+        let mut edits = Vec::from_iter((!wanted.iter().all(has)).then(|| Edit {
+            code: UPDATE_ACL,
+            fields: vec![("subject", subject.clone())],
+            record: json!({"subject": subject, "policies": [{"policyType": POLICY, "entries": wanted}]}),
+            summary: format!("set the permissions of user {}", user.name),
+        }));
+        for (kind, found) in entries(acl) {
+            let resource = found["resource"].as_str().unwrap_or_default();
+            // Without a resource, the request would delete the whole ACL.
+            if !resource.is_empty()
+                && (kind != POLICY || wanted.iter().all(|it| it["resource"] != resource))
+            {
+                let fields = [
+                    ("subject", &*subject),
+                    ("policyType", kind),
+                    ("resource", resource),
+                ];
+                edits.push(Edit {
+                    code: DELETE_ACL,
+                    fields: fields.map(|(key, value)| (key, value.to_owned())).into(),
+                    record: Value::Null,
+                    summary: format!("revoked {resource} from user {}", user.name),
+                });
+            }
+        }
+        edits
+    }
+}
+
+/// A user that was disabled by hand stays disabled.
+fn login(user: &User, found: Option<&Value>) -> Option<Edit> {
+    let record = json!({"username": user.name, "password": user.secret_key.expose_secret(), "userType": "Normal"});
+    let (code, verb) = match found {
+        None => (CREATE_USER, "created"),
+        Some(found)
+            if ["password", "userType"]
+                .iter()
+                .any(|key| found[key] != record[key]) =>
+        {
+            (UPDATE_USER, "updated")
+        }
+        Some(_) => return None,
+    };
+    Some(Edit {
+        code,
+        fields: vec![("username", user.name.clone())],
+        record,
+        summary: format!("{verb} user {}", user.name),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn declaration(owner: &str, users: &[(&str, &str, &[&str])]) -> Declaration {
+        let user = |(name, key, topics): &(&str, &str, &[&str])| {
+            let declared = json!({"name": name, "secretName": "s", "publish": topics});
+            User::new(&serde_json::from_value(declared).unwrap(), (*key).into())
+        };
+        Declaration::new(owner, users.iter().map(user).collect())
+    }
+
+    /// The accounts after a first declaration.
+    fn created(declaration: &Declaration) -> Accounts {
+        let mut accounts = Accounts::default();
+        for mut edit in declaration.edits(&Accounts::default(), "admin") {
+            let table = if edit.code == CREATE_USER {
+                &mut accounts.users
+            } else {
+                &mut accounts.acls
+            };
+            table.insert(edit.fields.remove(0).1, edit.record);
+        }
+        accounts
+    }
+
+    #[test]
+    fn only_differences_are_sent_and_only_own_users_are_deleted() {
+        let mut accounts = created(&declaration("a", &[("shop", "1", &["orders", "bills"])]));
+        accounts.users.insert("manual".to_owned(), json!({}));
+        let summaries = |declaration: Declaration, administrator| -> Vec<_> {
+            let edits = declaration.edits(&accounts, administrator);
+            edits.into_iter().map(|it| it.summary).collect()
+        };
+        assert!(
+            summaries(
+                declaration("a", &[("shop", "1", &["bills", "orders"])]),
+                "admin"
+            )
+            .is_empty()
+        );
+        assert_eq!(
+            summaries(
+                declaration("a", &[("shop", "2", &["orders", "news"])]),
+                "admin"
+            ),
+            [
+                "updated user shop",
+                "set the permissions of user shop",
+                "revoked Topic:bills from user shop"
+            ]
+        );
+        assert_eq!(
+            summaries(declaration("a", &[]), "admin"),
+            ["deleted user shop"]
+        );
+        assert!(
+            summaries(declaration("a", &[]), "shop").is_empty(),
+            "it has become the administrator"
+        );
+        assert!(
+            summaries(declaration("b", &[]), "admin").is_empty(),
+            "it was restored from another release"
+        );
+    }
+}

@@ -1,0 +1,71 @@
+//! Finds the broker groups that have not been converted for controllers yet.
+
+use std::time::{Duration, Instant};
+
+use futures::future::join_all;
+use midships_client_kubernetes::{Answer, Client, Query};
+use midships_operations_rocketmq::Desired;
+
+use crate::families::rocketmq::backup::groups;
+use crate::families::rocketmq::store::files::Files;
+use crate::families::rocketmq::store::volume;
+use crate::output::failure::Failure;
+use crate::output::log;
+
+/// What the brokers' volumes show.
+#[derive(Default)]
+pub struct Survey {
+    /// Whether any volume still has a fixed role.
+    pub is_due: bool,
+    /// Whether a volume could not be read.
+    pub has_silent_pod: bool,
+    /// Whether no volume of some group could be read.
+    has_unknown_group: bool,
+    /// The groups in which the conversion has touched no volume that could be read.
+    pub fixed_groups: Vec<String>,
+}
+
+/// Reads each volume once.
+pub async fn survey(client: &Client, desired: &Desired) -> Survey {
+    let mut survey = Survey::default();
+    for group in groups(desired) {
+        let reports = join_all(
+            group
+                .iter()
+                .map(|broker| Files(client, broker).run(&["volume"])),
+        )
+        .await;
+        let volumes: Vec<_> = reports.iter().flatten().map(volume::parse).collect();
+        survey.is_due |= volumes.iter().any(|it| it.has_fixed_role);
+        survey.has_silent_pod |= volumes.len() < group.len();
+        survey.has_unknown_group |= volumes.is_empty();
+        if !volumes.is_empty()
+            && volumes
+                .iter()
+                .all(|it| it.has_fixed_role && it.held.is_none())
+        {
+            survey.fixed_groups.push(group[0].name.clone());
+        }
+    }
+    survey
+}
+
+/// Waits until each group has a running pod, as after an install or a start. The other operations report a group that stays down.
+pub async fn await_survey(client: &Client, desired: &Desired) -> Survey {
+    let started = Instant::now();
+    loop {
+        let found = survey(client, desired).await;
+        if !found.has_unknown_group || started.elapsed().as_secs() > desired.patience_seconds {
+            return found;
+        }
+        log::note("waiting for a pod of each broker group to run");
+        tokio::time::sleep(Duration::from_secs(5)).await;
+    }
+}
+
+/// Whether the apply enables or disables the controllers of existing brokers.
+pub async fn changes_mode(client: &Client, desired: &Desired) -> Result<bool, Failure> {
+    let cluster = desired.full_name.clone();
+    let answer = client.ask(&Query::StatefulSets { cluster }).await?;
+    Ok(matches!(answer, Answer::StatefulSets(sets) if desired.changes_mode(&sets)))
+}

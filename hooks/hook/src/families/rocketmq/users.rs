@@ -1,0 +1,180 @@
+//! Reads `accessControl.users` and their Secrets, and applies them to every broker.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use midships_backup_brokers::rocketmq::users::{Declaration, User};
+use midships_engine::journal::hash;
+use midships_engine::step::Problem;
+use midships_model::manifest::values::DeclaredUser;
+use midships_model::rocketmq::access_control::{ACCOUNTS_KEY, SECRET_KEY};
+use midships_operations_rocketmq::Broker;
+
+use super::adapter::Rocketmq;
+use super::wanted::Cluster;
+use crate::families::registration::Context;
+use crate::input::arguments::Phase;
+use crate::input::late_secrets;
+use crate::output::log;
+
+/// Has one file for each user, with its secret key.
+const MOUNT: &str = "/etc/midships-users";
+/// How long new brokers may take to start before the operations go on without them.
+const START: Duration = Duration::from_mins(5);
+
+fn refusal(user: &DeclaredUser, why: impl Into<String>, remedy: &str) -> Problem {
+    Problem::new(
+        format!("accessControl.users: {}", user.name),
+        why.into(),
+        remedy,
+    )
+}
+
+/// Whether a `plain_acl.yml` has an account. Brokers import those at each start.
+fn lists(accounts: &str, name: &str) -> bool {
+    let mut names = accounts.lines().filter_map(|line| {
+        let value = line
+            .trim_start_matches([' ', '-'])
+            .strip_prefix("accessKey:")?;
+        Some(value.split(" #").next()?.trim().trim_matches(['"', '\'']))
+    });
+    names.any(|listed| listed == name)
+}
+
+fn secret_key(user: &DeclaredUser) -> Option<String> {
+    let text = std::fs::read_to_string(Path::new(MOUNT).join(&user.name)).ok()?;
+    Some(text.trim_end_matches('\n').to_owned()).filter(|key| !key.trim().is_empty())
+}
+
+/// The declared users of a release whose brokers store users.
+pub struct Users {
+    declaration: Declaration,
+    servers: Rocketmq,
+    brokers: Vec<Broker>,
+}
+
+impl Users {
+    /// Refuses a user that has no secret key, or whose name has another source.
+    pub fn read(
+        file: &Cluster,
+        servers: &Rocketmq,
+        context: &Context<'_>,
+    ) -> Result<Option<Self>, Problem> {
+        let (values, declared) = (&file.values, &file.manifest.access_control.users);
+        let (Some(administrator), Some(mount)) =
+            (servers.credentials(), &context.access.credentials)
+        else {
+            return Ok(None);
+        };
+        if values
+            .access_control
+            .reads_accounts(&values.brokers.image.tag)
+        {
+            return Ok(None);
+        }
+        // The apply may create the Secrets.
+        let is_early = context.phase == Some(Phase::Before) && file.creates_secrets;
+        if file.creates_secrets && !is_early {
+            let missing = || declared.iter().find(|user| secret_key(user).is_none());
+            late_secrets::wait(|| missing().map(|user| format!("Secret {}", user.secret_name)));
+        }
+        let accounts = std::fs::read_to_string(mount.join(ACCOUNTS_KEY)).unwrap_or_default();
+        let mut users = Vec::new();
+        for user in declared {
+            if user.name == administrator.access_key() || lists(&accounts, &user.name) {
+                let why = format!(
+                    "the Secret in accessControl.secretName has this user too, as `accessKey` or in `{ACCOUNTS_KEY}`"
+                );
+                return Err(refusal(user, why, "remove it from one of the two"));
+            }
+            match secret_key(user) {
+                Some(key) => users.push(User::new(user, key.into())),
+                None if is_early => {}
+                None => {
+                    let key = if user.secret_key.is_empty() {
+                        SECRET_KEY
+                    } else {
+                        &user.secret_key
+                    };
+                    let why = format!(
+                        "Secret {} does not exist, or its key `{key}` is missing or empty",
+                        user.secret_name
+                    );
+                    return Err(refusal(
+                        user,
+                        why,
+                        "create it in the release's namespace, or correct the entry",
+                    ));
+                }
+            }
+        }
+        let owner = hash(&format!("{}/{}", file.namespace, file.full_name));
+        Ok(Some(Self {
+            declaration: Declaration::new(&owner, users),
+            servers: servers.clone(),
+            brokers: file.desired().brokers,
+        }))
+    }
+
+    /// Whether the values declare any.
+    pub fn are_declared(&self) -> bool {
+        !self.declaration.is_empty()
+    }
+
+    async fn apply_to(&self, broker: &Broker) -> Result<(), Problem> {
+        let Some(administrator) = self.servers.credentials() else {
+            return Ok(());
+        };
+        let changes = self
+            .declaration
+            .apply(self.servers.client(), administrator, &broker.address)
+            .await?;
+        for change in changes {
+            log::note(&format!("{}: {change}", broker.pod));
+        }
+        Ok(())
+    }
+
+    /// Applies them to each broker once it has started. A broker that stores no users yet gets them after its restart.
+    pub async fn offer(&self) {
+        let started = Instant::now();
+        for broker in &self.brokers {
+            while self.servers.is_master(broker).await.is_err() && started.elapsed() < START {
+                log::note(&format!(
+                    "waiting for {} to start, to give it its users",
+                    broker.pod
+                ));
+                tokio::time::sleep(Duration::from_secs(5)).await;
+            }
+            let _ = self.apply_to(broker).await;
+        }
+    }
+
+    /// Applies them to every broker, and reports the first failure. Self-healing leaves out the brokers that are down.
+    pub async fn apply(&self, is_scheduled: bool) -> Result<(), Problem> {
+        let mut result = Ok(());
+        for broker in &self.brokers {
+            if !is_scheduled || self.servers.is_master(broker).await.is_ok() {
+                result = result.and(self.apply_to(broker).await);
+            }
+        }
+        result
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_imported_account_is_found_however_it_is_written() {
+        for text in [
+            "- accessKey: shop",
+            "  - accessKey: 'shop' # note",
+            "  - admin: false\n    accessKey: \"shop\"",
+        ] {
+            assert!(lists(text, "shop") && !lists(text, "sho"), "{text}");
+        }
+        assert!(!lists("# - accessKey: shop", "shop"));
+    }
+}

@@ -1,0 +1,94 @@
+//! `enable_controllers`: converts the broker groups that run with fixed roles, one at a time.
+//!
+//! The conversion is a registration whose master is the fixed one. This module adds the checks before it, and the drain.
+
+use midships_engine::remedy::Remedy::Upgrade;
+use midships_engine::step::{Problem, Verdict};
+use midships_operations_workloads::verdict::{act, remembering};
+
+use super::vocabulary::{Assessment, Command, Facts, Gap, available};
+use crate::desired::Broker;
+
+const CLOSED_SINCE: &str = "closedSince";
+
+/// Whether a broker of the group is known to have a fixed role. A converted group may have brokers that are down.
+pub(super) fn is_due(group: &[&Broker], facts: Facts<'_>) -> Result<bool, Gap> {
+    for broker in group {
+        if available(facts.volume(broker))?.is_some_and(|it| it.has_fixed_role) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// The conversion restarts containers and not pods, so the rules have checked only a version that runs already.
+pub(super) fn other_version(
+    group: &[&Broker],
+    tag: &str,
+    facts: Facts<'_>,
+) -> Result<Option<Problem>, Gap> {
+    for broker in group {
+        let volume = facts.volume(broker)?;
+        let series = |version: &str| {
+            version
+                .split('.')
+                .take(2)
+                .map(str::to_owned)
+                .collect::<Vec<_>>()
+        };
+        let is_known =
+            !volume.version.is_empty() && tag.starts_with(|it: char| it.is_ascii_digit());
+        if volume.has_fixed_role && is_known && series(tag) != series(&volume.version) {
+            return Ok(Some(Problem::new(
+                "controllers.enabled",
+                format!(
+                    "pod {} runs RocketMQ {}, and not {tag}",
+                    broker.pod, volume.version
+                ),
+                format!("{Upgrade} to that version without controllers first"),
+            )));
+        }
+    }
+    Ok(None)
+}
+
+/// The refusal to disable the controllers, unless the conversion has not touched this broker.
+pub(super) fn irreversible(broker: &Broker, facts: Facts<'_>) -> Result<Option<Problem>, Gap> {
+    let volume = facts.volume(broker)?;
+    Ok((!volume.has_fixed_role || volume.held.is_some()).then(|| {
+        Problem::new(
+            "controllers.enabled",
+            format!("pod {} has been converted for controllers, so the pod named master may lack messages", broker.pod),
+            format!(
+                "keep `controllers.enabled: true` and `brokers.naming: Roles`, and {Upgrade} to finish the conversion. For fixed roles, \
+                 transfer the topics to a new release"
+            ),
+        )
+    }))
+}
+
+/// Closes a master, and gives producers `seconds` to move to other groups.
+pub(super) fn drain(master: &Broker, seconds: u64, facts: Facts<'_>) -> Assessment {
+    if facts.volume(master)?.held.is_some() {
+        return Ok(Verdict::Done);
+    }
+    // It must not stay closed while the kubelet is late.
+    facts.require_conversion_scripts(master)?;
+    if facts.is_open(master)? {
+        return Ok(act(
+            [Command::Close(master.clone())],
+            format!("routing producers away from {}", master.pod),
+        ));
+    }
+    let now = i64::try_from(facts.0.now).unwrap_or(i64::MAX);
+    let since = facts.0.memory.get(CLOSED_SINCE).copied().unwrap_or(now);
+    Ok(if now.abs_diff(since) < seconds * 1000 {
+        remembering(
+            format!("waiting {seconds} s for producers to leave {}", master.pod),
+            CLOSED_SINCE,
+            since,
+        )
+    } else {
+        Verdict::Done
+    })
+}

@@ -1,0 +1,140 @@
+//! What an upgrade that enables controllers may change, and which changes of the brokers' names are refused.
+
+use serde_json::Value;
+
+use crate::change::{Change, Effect};
+use crate::description::is_within;
+use crate::risk::{Assessment, RiskKind};
+
+const ENABLED: &str = "controllers.enabled";
+const NAMING: &str = "brokers.naming";
+/// The sections whose operations would need the controllers before they exist, or whose change the old pods would miss.
+const SERVER_SECTIONS: [&str; 6] = [
+    "accessControl",
+    "brokers",
+    "clusterDomain",
+    "nameServers",
+    "outside",
+    "tls",
+];
+
+/// The paths of the changes that need an upgrade of their own, if `changes` enable controllers.
+#[must_use]
+pub fn conflicts(changes: &[Change]) -> Vec<String> {
+    if !changes
+        .iter()
+        .any(|it| it.path == ENABLED && it.new == true)
+    {
+        return Vec::new();
+    }
+    let conflicting = changes.iter().filter(|it| {
+        matches!(it.effect, Effect::Restart | Effect::Operation(_))
+            && it.path != "brokers.replication"
+            && SERVER_SECTIONS
+                .iter()
+                .any(|section| is_within(&it.path, section))
+    });
+    conflicting.map(|it| it.path.clone()).collect()
+}
+
+/// Adds the refusals and the downtime. `old` and `new` are complete values.
+pub(crate) fn assess(old: &Value, new: &Value, assessment: &mut Assessment) {
+    let is_elected = |values: &Value| values["controllers"]["enabled"] == true;
+    let is_numbered = |values: &Value| is_elected(values) && values["brokers"]["naming"] != "Roles";
+    if is_elected(old) && !is_elected(new) {
+        return assessment.refuse(
+            &[ENABLED],
+            (
+                "Controllers cannot be disabled once a broker group has registered with them.",
+                "Broker 组在 Controller 注册后，不能再关闭 Controller。",
+            ),
+        );
+    }
+    if is_numbered(old) != is_numbered(new) {
+        return assessment.refuse(
+            &[if is_elected(old) { NAMING } else { ENABLED }],
+            (
+                "This would rename the brokers' volumes. A release that was installed without controllers needs brokers.naming: \
+                 Roles with them. Any other keeps its value.",
+                "此更改会重命名 Broker 的存储卷。安装时未启用 Controller 的 Release，启用后须设置 brokers.naming: Roles；\
+                 其他 Release 须保持原值。",
+            ),
+        );
+    }
+    if is_elected(old) || !is_elected(new) {
+        return;
+    }
+    // The controllers are new, so their create-only fields are free.
+    assessment
+        .changes
+        .retain(|it| it.path == ENABLED || !is_within(&it.path, "controllers"));
+    assessment.refuse(
+        &conflicts(&assessment.changes),
+        (
+            "Make this change in another upgrade than the one that enables controllers.",
+            "请在启用 Controller 之外的另一次升级中进行此更改。",
+        ),
+    );
+    if new["brokers"]["allowRestart"] == false {
+        assessment.refuse(
+            &[ENABLED],
+            (
+                "This restarts the brokers. Set brokers.allowRestart to true to allow it.",
+                "此更改会重启 Broker。如需允许，请将 brokers.allowRestart 设为 true。",
+            ),
+        );
+    }
+    assessment.warn(
+        RiskKind::Downtime,
+        &[ENABLED],
+        (
+            "Each broker group stops for one broker start. Its consumers pause, and so do the producers of topics on only that group.",
+            "每个 Broker 组会停止一次，时长为一次 Broker 启动。其消费者将暂停，仅位于该组的主题的生产者也将暂停。",
+        ),
+    );
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn controllers_are_enabled_alone_and_without_a_rename() {
+        let model = crate::charts::model("rocketmq").unwrap();
+        let description = model.description().unwrap();
+        let values = |(enabled, naming, groups): (bool, &str, u32)| {
+            let mut values = description.defaults().clone();
+            values["controllers"]["enabled"] = json!(enabled);
+            values["controllers"]["count"] = json!(if enabled { 5 } else { 3 });
+            values["brokers"]["naming"] = json!(naming);
+            values["brokers"]["groups"] = json!(groups);
+            values
+        };
+        for (old, new, expected) in [
+            ((false, "Auto", 2), (true, "Roles", 2), None),
+            ((false, "Auto", 2), (false, "Roles", 2), None),
+            ((false, "Auto", 2), (true, "Auto", 2), Some(ENABLED)),
+            (
+                (false, "Auto", 2),
+                (true, "Roles", 3),
+                Some("brokers.groups"),
+            ),
+            ((true, "Roles", 2), (true, "Roles", 3), None),
+            ((true, "Roles", 2), (true, "Auto", 2), Some(NAMING)),
+            ((true, "Auto", 2), (true, "Roles", 2), Some(NAMING)),
+            ((true, "Roles", 2), (false, "Roles", 2), Some(ENABLED)),
+        ] {
+            let changes = model
+                .assess(&values(old), &values(new), &description)
+                .changes;
+            let refused = changes.iter().find(|it| it.effect == Effect::Refused);
+            assert_eq!(
+                refused.map(|it| it.path.as_str()),
+                expected,
+                "{old:?} {new:?}"
+            );
+        }
+    }
+}

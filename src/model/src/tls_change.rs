@@ -1,0 +1,135 @@
+//! The changes of TLS that need a stop, and those that even a stop does not allow.
+
+use serde_json::Value;
+
+use crate::risk::{Assessment, RiskKind};
+
+/// Why `tls` cannot change across a stop, in English and in Chinese. `old` and `new` are complete values.
+#[must_use]
+pub fn obstacle(old: &Value, new: &Value) -> Option<(&'static str, &'static str)> {
+    let is_linked = |values: &Value| {
+        let differs = |pointer, own| values.pointer(pointer).is_some_and(|value| value != own);
+        differs("/replication/role", "None")
+            || differs("/nameServers/source", "Own")
+            || values["takeover"]["enabled"] == true
+    };
+    if is_linked(old) || is_linked(new) {
+        return Some((
+            "The servers at the other end of replication, takeover or nameServers keep running, and could not connect afterward. \
+             Unlink the release first.",
+            "replication、takeover 或 nameServers 另一端的服务器仍在运行，更改后将无法连接。请先解除关联。",
+        ));
+    }
+    // Elected masters are closed before a stop, which needs the TLS settings that they run with.
+    (new["controllers"]["enabled"] == true && old["stopped"] != true).then_some((
+        "With controllers, stop the release first, and change TLS in the next upgrade.",
+        "使用 Controller 时，请先停止 Release，再在下一次升级中更改 TLS。",
+    ))
+}
+
+/// Adds the refusals that depend on whether the release is stopped.
+pub(crate) fn assess(chart: &str, old: &Value, new: &Value, assessment: &mut Assessment) {
+    if old["stopped"] == true || new["stopped"] == true {
+        // The hook does not see the other fields, which only describe the issued certificate.
+        let paths = ["secretName", "enforced", "verifyClients", "interNode"];
+        if let Some(reason) = obstacle(old, new) {
+            assessment.refuse(&paths.map(|name| format!("tls.{name}")), reason);
+        }
+        return;
+    }
+    let has = |values: &Value, pointer| values.pointer(pointer).is_some_and(|name| name != "");
+    let (had_tls, has_tls) = (has(old, "/tls/secretName"), has(new, "/tls/secretName"));
+    let splits_servers = match chart {
+        "redis-sentinel" | "redis-cluster" => !had_tls && has_tls,
+        "rocketmq" => had_tls && !has_tls && old["controllers"]["enabled"] == true,
+        _ => false,
+    };
+    if splits_servers {
+        assessment.refuse(
+            &["tls.secretName", "tls.issuerRef"],
+            (
+                "Servers with and without TLS cannot connect to each other. Make this change while the release is stopped.",
+                "启用与未启用 TLS 的服务器无法互相连接。请在 Release 停止期间进行此更改。",
+            ),
+        );
+    } else if has(old, "/tls/issuerRef/name") && has(new, "/tls/issuerRef/name") {
+        assessment.warn(
+            RiskKind::Precondition,
+            &["tls.issuerRef"],
+            (
+                "The running servers trust only the current CA. Change the issuer together with `stopped`.",
+                "运行中的服务器只信任当前的 CA。请与 stopped 一起更改签发者。",
+            ),
+        );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use crate::change::Effect;
+
+    /// Whether a change is refused. Each side lists the values that differ from the defaults.
+    fn is_refused(
+        chart: &str,
+        old: &[(&str, serde_json::Value)],
+        new: &[(&str, serde_json::Value)],
+    ) -> bool {
+        let model = crate::charts::model(chart).unwrap();
+        let description = model.description().unwrap();
+        let mut values = description.defaults().clone();
+        let [old, new] = [old, new].map(|changes| {
+            for (pointer, value) in changes {
+                *values.pointer_mut(pointer).unwrap() = value.clone();
+            }
+            values.clone()
+        });
+        let changes = model.assess(&old, &new, &description).changes;
+        changes.iter().any(|it| it.effect == Effect::Refused)
+    }
+
+    #[test]
+    fn tls_between_servers_changes_only_across_a_stop() {
+        let (secret, stop) = (("/tls/secretName", json!("a")), ("/stopped", json!(true)));
+        for (chart, start, change) in [
+            ("redis-sentinel", vec![], secret.clone()),
+            ("redis-cluster", vec![], secret.clone()),
+            ("rabbitmq", vec![secret], ("/tls/interNode", json!(true))),
+        ] {
+            assert!(is_refused(chart, &start, std::slice::from_ref(&change)));
+            assert!(!is_refused(chart, &start, &[change.clone(), stop.clone()]));
+            let stopped = [start, vec![stop.clone()]].concat();
+            assert!(!is_refused(
+                chart,
+                &stopped,
+                &[change, ("/stopped", json!(false))]
+            ));
+        }
+    }
+
+    #[test]
+    fn a_stop_does_not_help_while_other_servers_need_the_old_settings() {
+        let (secret, stop) = (("/tls/secretName", json!("a")), ("/stopped", json!(true)));
+        let (both, controllers) = (
+            [secret, stop.clone()],
+            ("/controllers/enabled", json!(true)),
+        );
+        assert!(is_refused(
+            "redis",
+            &[("/replication/role", json!("Primary"))],
+            &both
+        ));
+        assert!(is_refused(
+            "rocketmq",
+            &[("/nameServers/source", json!("Release"))],
+            &both
+        ));
+        assert!(is_refused(
+            "rocketmq",
+            std::slice::from_ref(&controllers),
+            &both
+        ));
+        assert!(!is_refused("rocketmq", &[controllers, stop], &both));
+    }
+}
