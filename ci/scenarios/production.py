@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 from .authority import Authority
-from .bed import command_result, program
+from .bed import command_result, output, program
 from .chart_release import ChartRelease, Helm
 from .compatibility import released_chart
 from .guide import Guide
@@ -82,7 +82,7 @@ def redis(trial: Trial) -> None:
         old.succeed("upgrade")
         expect_notices(old, "no-failover", "no-backup")
         guide = Guide(old, PAGE)
-        values = guide.save("sentinel.yaml", "takeover:")
+        values = guide.save("sentinel.yaml", "takeover:", {"haproxy": {"image": {"tag": "3.0"}}})
         guide.run("helm install orders-ha")
         guide.run("takeover.sourceWrites=Stop")
         new = RedisRelease(trial, namespace, old.version, name="orders-ha", values=values, chart_name=SENTINEL)
@@ -90,6 +90,7 @@ def redis(trial: Trial) -> None:
         pods = new.pod_names()
         ask = 'REDISCLI_AUTH="$(cat /config/password/password)" redis-cli -h orders-redis role'
         until("the old address leads to the master", lambda: new.run(pods[0], f"{ask} || true").startswith("master"), 60, every=2)
+        guide.run("replication.role=None")
         create_certificate(guide)
         guide.run("tls.enforced=true")
         new.change({"tls": {"enforced": True}})
@@ -113,7 +114,8 @@ def rabbitmq(trial: Trial) -> None:
             release.api(*queue)
             expect_notices(release, "no-backup", "queues-unreplicated")
             said = guide.run("defaultQueueType=quorum", succeeds=False)
-            trial.check('"jobs"' in said, f"the refusal does not name the queue: {said}")
+            trial.check("jobs" in said, f"the refusal does not name the queue: {said}")
+            reproduce_rejection(release)
             release.api(queue[0], "DELETE")
             guide.run("defaultQueueType=quorum")
             release.api(*queue)
@@ -126,6 +128,18 @@ def rabbitmq(trial: Trial) -> None:
             expect_notices(release)
             kill(release, release.pod(0), "beam.smp")
             release.check_one_cluster(300)
+
+
+def reproduce_rejection(release: RabbitMQ) -> None:
+    """The reason for the refusal: after such a change, the server rejects the declaration that has created a queue."""
+    release.api("vhosts/trial", "PUT", {})
+    queue = ("queues/trial/jobs", "PUT", {"durable": True})
+    release.api(*queue)
+    release.api(*queue)
+    release.api("vhosts/trial", "PUT", {"default_queue_type": "quorum"})
+    said = str(release.request(*queue))
+    release.trial.check("inequivalent arg 'x-queue-type'" in said, f"the same declaration is still accepted: {said}")
+    release.api("vhosts/trial", "DELETE")
 
 
 def brokers(release: Release) -> dict[str, Server]:
@@ -151,6 +165,7 @@ def rocketmq(trial: Trial) -> None:
             expect_notices(release, "no-failover")
             trial.check("brokers.naming: Roles" in release.refused("upgrade", {"controllers": {"enabled": True}}), "no remedy is named")
             skip_hooks(release)
+            roll_back_while_draining(release, fixed)
             load, guide, begun = Load(release, watched=1, rate=50), Guide(release, PAGE), datetime.now(UTC)
             upgrade = guide.start("brokers.naming=Roles")
             until("a master registers", lambda: upgrade.poll() is not None or "as the master" in release.hook_logs(begun), 1200, every=1)
@@ -181,6 +196,20 @@ def skip_hooks(release: Release) -> None:
     kill(release, f"{stem}-master-0", "java")
     release.trial.equal(with_setting(release, "enableControllerMode=true"), [], "brokers with controllers, without hooks")
     release.trial.check(f"{stem}-master-0" in with_setting(release, "brokerId=0"), "the master has lost its role")
+
+
+def roll_back_while_draining(release: Release, revision: int) -> None:
+    """A rollback before any broker has stopped succeeds, and leaves no master read-only."""
+    begun = datetime.now(UTC)
+    upgrade = Guide(release, PAGE).start("brokers.naming=Roles")
+    until("a master is closed", lambda: upgrade.poll() is not None or "for producers to leave" in release.hook_logs(begun), 900, every=1)
+    output([*release.bed.kubectl, "delete", "job", f"{release.full_name}-after", "-n", release.namespace, "--cascade=foreground"])
+    upgrade.terminate()
+    upgrade.communicate()
+    result = Helm.rollback(release, revision).finish()
+    release.trial.check(result.returncode == 0, f"the rollback is refused: {result.stderr[-2000:]}")
+    release.trial.equal(with_setting(release, "brokerPermission=4"), [], "read-only brokers after the rollback")
+    release.trial.equal(with_setting(release, "enableControllerMode=true"), [], "brokers with controllers after the rollback")
 
 
 def refuse_rollback(release: Release, revision: int, phrase: str) -> None:

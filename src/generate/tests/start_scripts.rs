@@ -970,24 +970,43 @@ fn the_memory_settings_of_redis_overwrite_no_variable_of_another_script() {
 fn a_broker_that_is_named_by_role_uses_controllers_only_on_a_converted_volume() {
     const USED: (&str, &str) = ("data/store/lock", "");
     const CONVERTED: (&str, &str) = ("data/elected", "");
-    let (fixed, elected) = ("0||brokerRole=ASYNC_MASTER", "|r-broker-0-|enableControllerMode=true");
+    let (fixed, elected) = (
+        "0||brokerRole=ASYNC_MASTER",
+        "|r-broker-0-|enableControllerMode=true",
+    );
     for (files, has_controllers, record, expected) in [
         (&[USED][..], true, "", Some(fixed)),
         (&[], true, "", Some(fixed)),
         (&[], true, "inSyncReplicas", Some(elected)),
         (&[USED, CONVERTED], true, "", Some(elected)),
-        (&[USED], true, "inSyncReplicas", Some("99||brokerRole=ASYNC_MASTER")),
+        (
+            &[USED],
+            true,
+            "inSyncReplicas",
+            Some("99||brokerRole=ASYNC_MASTER"),
+        ),
         (&[USED], false, "", Some("0||")),
         (&[USED, CONVERTED], false, "", None),
     ] {
-        let settings = if has_controllers { "controllerAddr=c:1\n" } else { "" };
-        let configuration = [("config/brokers/broker.conf", settings), ("config/brokers/masters", ""), ("data/a", "")];
+        let settings = if has_controllers {
+            "controllerAddr=c:1\n"
+        } else {
+            ""
+        };
+        let configuration = [
+            ("config/brokers/broker.conf", settings),
+            ("config/brokers/masters", ""),
+            ("data/a", ""),
+        ];
         let pod = Pod::new(&[files, &configuration].concat());
-        let asking = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../charts/rocketmq/scripts/asking.sh");
+        let asking =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("../../charts/rocketmq/scripts/asking.sh");
         let setup = format!(
             "MIDSHIPS_HOST=r-broker-0-master.shop.svc MIDSHIPS_BROKER=g MIDSHIPS_BROKER_ID=0 MIDSHIPS_GROUP_HOSTS=r-broker-0-\n{}\n\
-             find_leader() {{ elections='{record}'; }}; await_leader() {{ find_leader; }}; await_registration() {{ :; }}",
-            fs::read_to_string(asking).unwrap().replace("/data", "./data")
+             find_leader() {{ elections='{record}'; }}; await_leader() {{ find_leader; }}; await_registration() {{ :; }}; sleep() {{ exit 1; }}; tee() {{ cat; }}",
+            fs::read_to_string(asking)
+                .unwrap()
+                .replace("/data", "./data")
         );
         let commands = r#"choose_mode >/dev/null; printf %s "$MIDSHIPS_BROKER_ID|$MIDSHIPS_GROUP_HOSTS|$(mode_settings)""#;
         let output = pod.run_with(&setup, "charts/rocketmq/scripts/mode.sh", None, commands);

@@ -126,9 +126,21 @@ impl Model {
         release: Option<&Release>,
         description: &Description,
     ) -> Result<Vec<Finding>, serde_json::Error> {
-        let mut findings = (self.check)(values, release, description)?;
+        let check = |release: Option<&Release>| {
+            let mut findings = (self.check)(values, release, description)?;
+            if values["brokers"]["naming"] == "Roles" {
+                // Typed values lack that field. The brokers then have the names that they have without controllers.
+                let mut fixed = values.clone();
+                fixed["controllers"]["enabled"] = false.into();
+                let names = (self.check)(&fixed, release, description)?.into_iter();
+                findings.retain(|finding| finding.rule != "names-fit");
+                findings.extend(names.filter(|finding| finding.rule == "names-fit"));
+            }
+            Ok::<_, serde_json::Error>(findings)
+        };
+        let mut findings = check(release)?;
         if let Some((field, renamed)) = name_override(values, release) {
-            let with_override = (self.check)(values, Some(&renamed), description)?;
+            let with_override = check(Some(&renamed))?;
             rules::manifest::attribute_to_override(field, &mut findings, with_override);
         }
         findings.extend(rules::manifest::check(&self.rules(), values, description));

@@ -11,13 +11,15 @@ pub fn obstacle(old: &Value, new: &Value) -> Option<(&'static str, &'static str)
         let differs = |pointer, own| values.pointer(pointer).is_some_and(|value| value != own);
         differs("/replication/role", "None")
             || differs("/nameServers/source", "Own")
+            || values["brokers"]["enabled"] == false
+            || values.pointer("/nameServers/extraAddresses/0").is_some()
             || values["takeover"]["enabled"] == true
     };
     if is_linked(old) || is_linked(new) {
         return Some((
             "The servers at the other end of replication, takeover or nameServers keep running, and could not connect afterward. \
-             Unlink the release first.",
-            "replication、takeover 或 nameServers 另一端的服务器仍在运行，更改后将无法连接。请先解除关联。",
+             Unlink the release first, for example with replication.role: None.",
+            "replication、takeover 或 nameServers 另一端的服务器仍在运行，更改后将无法连接。请先解除关联，例如设置 replication.role: None。",
         ));
     }
     // Elected masters are closed before a stop, which needs the TLS settings that they run with.
@@ -34,6 +36,15 @@ pub(crate) fn assess(chart: &str, old: &Value, new: &Value, assessment: &mut Ass
         let paths = ["secretName", "enforced", "verifyClients", "interNode"];
         if let Some(reason) = obstacle(old, new) {
             assessment.refuse(&paths.map(|name| format!("tls.{name}")), reason);
+        } else if chart == "rocketmq" {
+            assessment.warn(
+                RiskKind::Precondition,
+                &["tls.secretName", "tls.enforced"],
+                (
+                    "Brokers of other releases that use these name servers need matching TLS settings.",
+                    "使用这些 NameServer 的其他 Release 的 Broker 需要匹配的 TLS 设置。",
+                ),
+            );
         }
         return;
     }

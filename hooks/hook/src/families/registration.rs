@@ -9,6 +9,7 @@ use midships_client_kubernetes::Store;
 use midships_engine::step::{Problem, Step};
 use midships_model::change::Change;
 use midships_model::manifest::values::ManifestValues;
+use midships_model::manifest::values::ManifestValues;
 use midships_model::model::ChartValues;
 use midships_operations_guards::Workload;
 use midships_operations_members::Request;
@@ -259,7 +260,12 @@ pub trait Release {
     }
 
     /// Checks the fields that an upgrade changes. After the apply, `changes` is empty.
-    fn check_changes(&self, _changes: &[Change], _access: &Access) -> Result<(), Failure> {
+    fn check_changes(
+        &self,
+        _changes: &[Change],
+        _applied: Option<&ManifestValues>,
+        _access: &Access,
+    ) -> Result<(), Failure> {
         Ok(())
     }
 

@@ -108,6 +108,12 @@ pub fn repairs(desired: &Desired) -> Vec<OnRelease> {
     repairs
 }
 
+/// The operation that makes the masters writable that another one has left read-only.
+#[must_use]
+pub fn reopening(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
+    vec![recovery(Task::ReopenBrokers, desired, phase)]
+}
+
 /// The operations that give failing pods the template that lets them start.
 #[must_use]
 pub fn renewal(desired: &Desired, phase: Phase) -> Vec<OnRelease> {

@@ -206,7 +206,7 @@ mod tests {
     fn each_field_has_the_path_and_default_that_the_templates_store() {
         let charts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../charts");
         let mut stored = Vec::new();
-        for chart in ["redis", "redis-cluster", "rocketmq"] {
+        for chart in ["rabbitmq", "redis", "redis-cluster", "rocketmq"] {
             let text = std::fs::read_to_string(format!("{charts}/{chart}/fields.json")).unwrap();
             let file: Value = serde_json::from_str(&text).unwrap();
             for field in file["manifest"].as_array().unwrap() {
@@ -228,6 +228,14 @@ mod tests {
             let value = match default {
                 Value::Bool(is_set) => json!(!is_set),
                 Value::Array(_) if path == "brokers.discardGroups" => json!([1]),
+                Value::Array(_) if path == "accessControl.users" => {
+                    let user = json!({"name": "shop", "secretName": "keys"});
+                    json!([
+                        serde_json::from_value::<crate::manifest::values::DeclaredUser>(user)
+                            .unwrap()
+                    ])
+                }
+                Value::String(_) if path == "brokers.naming" => json!("Roles"),
                 Value::Array(_) => json!(["host:9876"]),
                 Value::String(text) => match text.as_str() {
                     "None" => json!("Primary"),

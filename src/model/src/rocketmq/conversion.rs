@@ -28,7 +28,9 @@ pub fn conflicts(changes: &[Change]) -> Vec<String> {
         return Vec::new();
     }
     let conflicting = changes.iter().filter(|it| {
-        matches!(it.effect, Effect::Restart | Effect::Operation(_))
+        // New replicas need no operation, but the conversion would wait for them.
+        (matches!(it.effect, Effect::Restart | Effect::Operation(_))
+            || it.path == "brokers.replicasPerGroup")
             && it.path != "brokers.replication"
             && SERVER_SECTIONS
                 .iter()

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_backup::Result;
 use midships_client_rocketmq::{Client, Credentials};
+use midships_engine::step::Problem;
 use midships_model::manifest::values::DeclaredUser;
 use secrecy::{ExposeSecret, SecretString};
 use serde_json::{Value, json};
@@ -20,6 +21,8 @@ const DELETE_USER: i32 = 3003;
 const UPDATE_ACL: i32 = 3007;
 const DELETE_ACL: i32 = 3008;
 const POLICY: &str = "Custom";
+/// The start of the resource that marks a declared user.
+const MARK: &str = "Topic:midships-declared-by-";
 
 /// A declared user.
 pub struct User {
@@ -86,6 +89,8 @@ pub struct Declaration {
     /// The resource of the entry that marks them.
     mark: String,
     users: Vec<User>,
+    /// The declared users that are neither changed nor deleted.
+    kept: Vec<String>,
 }
 
 impl Declaration {
@@ -93,9 +98,54 @@ impl Declaration {
     #[must_use]
     pub fn new(owner: &str, users: Vec<User>) -> Self {
         Self {
-            mark: format!("Topic:midships-declared-by-{owner}"),
+            mark: format!("{MARK}{owner}"),
             users,
+            kept: Vec::new(),
         }
+    }
+
+    /// Leaves these users as they are.
+    #[must_use]
+    pub fn keeping(self, kept: Vec<String>) -> Self {
+        Self { kept, ..self }
+    }
+
+    /// The refusal that [`Self::apply`] would give for a user that someone else has made. None if the broker does not respond.
+    pub async fn conflict_at(
+        &self,
+        client: &Client,
+        credentials: &Credentials,
+        address: &str,
+    ) -> Option<Problem> {
+        let store = AccountStore {
+            client,
+            credentials,
+            address,
+        };
+        let mut accounts = Accounts::default();
+        store.export(&mut accounts).await.ok()?;
+        self.conflict(&accounts)
+    }
+
+    /// Only an existing user's own password shows that its declaration is intended, and not a coincidence of names.
+    fn conflict(&self, accounts: &Accounts) -> Option<Problem> {
+        let is_foreign = |user: &&User| {
+            let mut acl = entries(accounts.acls.get(&format!("User:{}", user.name)));
+            let found = accounts.users.get(&user.name);
+            found.is_some()
+                && login(user, found).is_some()
+                && !acl.any(|(_, entry)| {
+                    entry["resource"]
+                        .as_str()
+                        .is_some_and(|it| it.starts_with(MARK))
+                })
+        };
+        let user = self.users.iter().find(is_foreign)?;
+        Some(Problem::new(
+            format!("accessControl.users: {}", user.name),
+            "a user of that name exists but was never declared, and it has another secret key or is an administrator",
+            "choose another name. To take that user over, declare it with its current key first, or delete it with `mqadmin deleteUser`",
+        ))
     }
 
     /// Whether it has no users.
@@ -121,6 +171,7 @@ impl Declaration {
         };
         let (mut accounts, mut summaries) = (Accounts::default(), Vec::new());
         store.export(&mut accounts).await?;
+        self.conflict(&accounts).map_or(Ok(()), Err)?;
         for edit in self.edits(&accounts, credentials.access_key()) {
             let fields: Vec<_> = edit
                 .fields
@@ -137,6 +188,7 @@ impl Declaration {
         let acl = |name: &str| accounts.acls.get(&format!("User:{name}"));
         let is_removed = |name: &&String| {
             *name != administrator
+                && !self.kept.contains(name)
                 && self.users.iter().all(|user| user.name != **name)
                 && entries(acl(name)).any(|(_, entry)| entry["resource"] == self.mark)
         };
@@ -277,5 +329,27 @@ mod tests {
             summaries(declaration("b", &[]), "admin").is_empty(),
             "it was restored from another release"
         );
+        let kept = declaration("a", &[]).keeping(vec!["shop".to_owned()]);
+        assert!(summaries(kept, "admin").is_empty(), "its Secret is missing");
+    }
+
+    #[test]
+    fn a_user_that_others_made_is_taken_over_only_with_its_own_key() {
+        let mut accounts = created(&declaration("other", &[("shop", "1", &[])]));
+        for (name, kind) in [("manual", "Normal"), ("root", "Super")] {
+            accounts
+                .users
+                .insert(name.to_owned(), json!({"password": "1", "userType": kind}));
+        }
+        for (name, key, is_refused) in [
+            ("shop", "2", false),
+            ("new", "2", false),
+            ("manual", "1", false),
+            ("manual", "2", true),
+            ("root", "1", true),
+        ] {
+            let conflict = declaration("a", &[(name, key, &[])]).conflict(&accounts);
+            assert_eq!(conflict.is_some(), is_refused, "{name} {key}");
+        }
     }
 }

@@ -24,7 +24,7 @@ pub struct Wanted {
     /// The old and the new default of the other virtual hosts, if the upgrade changes it.
     setting: Option<[String; 2]>,
     /// Whether the upgrade changes a default, so that it must not go unchecked.
-    is_changed: bool,
+    pub is_changed: bool,
 }
 
 impl Wanted {
@@ -88,7 +88,7 @@ impl Wanted {
                 ),
                 format!(
                     "list it in topology.vhosts with `defaultQueueType: {old}`, or set `topology.allowDefaultQueueTypeChange: true` if all \
-                     those clients set the type"
+                     those clients set the type. It counts only in the upgrade that turns it on"
                 ),
             )
         })

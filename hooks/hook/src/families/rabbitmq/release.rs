@@ -6,6 +6,7 @@ use std::rc::Rc;
 use midships_engine::runner::Surveys;
 use midships_engine::step::{Operation, Problem};
 use midships_model::change::Change;
+use midships_model::manifest::values::ManifestValues;
 use midships_model::rabbitmq;
 use midships_operations_guards::Workload;
 use midships_operations_rabbitmq::Desired;
@@ -94,9 +95,17 @@ impl Release for RabbitmqRelease {
         self.check_tls(access, true)
     }
 
-    fn check_changes(&self, changes: &[Change], access: &Access) -> Result<(), Failure> {
+    fn check_changes(
+        &self,
+        changes: &[Change],
+        applied: Option<&ManifestValues>,
+        access: &Access,
+    ) -> Result<(), Failure> {
         let wanted = queue_types::Wanted::of(&self.file.values, changes);
-        if self.allows_type_change || wanted.is_empty() {
+        // Reused values must not consent to a later change.
+        let is_stale = wanted.is_changed
+            && applied.is_some_and(|it| it.topology.allow_default_queue_type_change);
+        if self.allows_type_change && !is_stale || wanted.is_empty() {
             return Ok(());
         }
         let nodes = self.nodes(Credentials::read(

@@ -7,6 +7,7 @@ use std::rc::Rc;
 use midships_engine::runner::Surveys;
 use midships_engine::step::Problem;
 use midships_model::change::Change;
+use midships_model::manifest::values::ManifestValues;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
 use midships_model::rocketmq::conversion;
 use midships_operations_guards::Workload;
@@ -105,7 +106,12 @@ impl Release for Wanted {
         Ok(())
     }
 
-    fn check_changes(&self, changes: &[Change], _: &Access) -> Result<(), Failure> {
+    fn check_changes(
+        &self,
+        changes: &[Change],
+        _: Option<&ManifestValues>,
+        _: &Access,
+    ) -> Result<(), Failure> {
         let paths = conversion::conflicts(changes);
         if !paths.is_empty() {
             Err(Problem::new(
@@ -212,10 +218,13 @@ impl Release for Wanted {
         let stores = store_operations(&desired, family.clone(), Some(context));
         let users = match &desired {
             Wanted::Rocketmq { file } if context.is_run && !is_delete => {
-                Users::read(file, &family, context)?
+                Users::read(file, &family, context)
             }
             _ => None,
         };
+        if let Some(users) = users.as_ref().filter(|_| phase == Some(Phase::Before)) {
+            block_on(users.check())??;
+        }
         let session = context.session((&namespace, &full_name), family, move |phase| {
             work(&desired, phase, consents_to_loss)
         })?;

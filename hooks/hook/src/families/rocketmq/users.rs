@@ -12,7 +12,7 @@ use midships_operations_rocketmq::Broker;
 
 use super::adapter::Rocketmq;
 use super::wanted::Cluster;
-use crate::families::registration::Context;
+use crate::families::registration::{Context, Scope};
 use crate::input::arguments::Phase;
 use crate::input::late_secrets;
 use crate::output::log;
@@ -51,41 +51,40 @@ pub struct Users {
     declaration: Declaration,
     servers: Rocketmq,
     brokers: Vec<Broker>,
+    /// Why a declared user is left as it is.
+    fault: Option<Problem>,
 }
 
 impl Users {
-    /// Refuses a user that has no secret key, or whose name has another source.
-    pub fn read(
-        file: &Cluster,
-        servers: &Rocketmq,
-        context: &Context<'_>,
-    ) -> Result<Option<Self>, Problem> {
+    /// Leaves out a user that has no secret key, or whose name has another source. [`Self::check`] and [`Self::apply`] report it.
+    pub fn read(file: &Cluster, servers: &Rocketmq, context: &Context<'_>) -> Option<Self> {
         let (values, declared) = (&file.values, &file.manifest.access_control.users);
         let (Some(administrator), Some(mount)) =
             (servers.credentials(), &context.access.credentials)
         else {
-            return Ok(None);
+            return None;
         };
         if values
             .access_control
             .reads_accounts(&values.brokers.image.tag)
         {
-            return Ok(None);
+            return None;
         }
         // The apply may create the Secrets.
         let is_early = context.phase == Some(Phase::Before) && file.creates_secrets;
-        if file.creates_secrets && !is_early {
+        if file.creates_secrets && !is_early && context.scope == Scope::Usual {
             let missing = || declared.iter().find(|user| secret_key(user).is_none());
             late_secrets::wait(|| missing().map(|user| format!("Secret {}", user.secret_name)));
         }
         let accounts = std::fs::read_to_string(mount.join(ACCOUNTS_KEY)).unwrap_or_default();
-        let mut users = Vec::new();
+        let (mut users, mut faults) = (Vec::new(), Vec::new());
         for user in declared {
             if user.name == administrator.access_key() || lists(&accounts, &user.name) {
                 let why = format!(
                     "the Secret in accessControl.secretName has this user too, as `accessKey` or in `{ACCOUNTS_KEY}`"
                 );
-                return Err(refusal(user, why, "remove it from one of the two"));
+                faults.push((user, refusal(user, why, "remove it from one of the two")));
+                continue;
             }
             match secret_key(user) {
                 Some(key) => users.push(User::new(user, key.into())),
@@ -100,20 +99,32 @@ impl Users {
                         "Secret {} does not exist, or its key `{key}` is missing or empty",
                         user.secret_name
                     );
-                    return Err(refusal(
-                        user,
-                        why,
-                        "create it in the release's namespace, or correct the entry",
-                    ));
+                    let remedy = "create it in the release's namespace, or correct the entry";
+                    faults.push((user, refusal(user, why, remedy)));
                 }
             }
         }
         let owner = hash(&format!("{}/{}", file.namespace, file.full_name));
-        Ok(Some(Self {
-            declaration: Declaration::new(&owner, users),
+        let kept = faults.iter().map(|(user, _)| user.name.clone()).collect();
+        Some(Self {
+            declaration: Declaration::new(&owner, users).keeping(kept),
             servers: servers.clone(),
             brokers: file.desired().brokers,
-        }))
+            fault: faults.into_iter().next().map(|(_, problem)| problem),
+        })
+    }
+
+    /// Before the apply, refuses a user that could not be applied. A broker that is down is checked afterward.
+    pub async fn check(&self) -> Result<(), Problem> {
+        self.fault.clone().map_or(Ok(()), Err)?;
+        let administrator = self.servers.credentials().filter(|_| self.are_declared());
+        for (administrator, broker) in administrator.into_iter().cycle().zip(&self.brokers) {
+            let conflict =
+                self.declaration
+                    .conflict_at(self.servers.client(), administrator, &broker.address);
+            conflict.await.map_or(Ok(()), Err)?;
+        }
+        Ok(())
     }
 
     /// Whether the values declare any.
@@ -152,7 +163,7 @@ impl Users {
 
     /// Applies them to every broker, and reports the first failure. Self-healing leaves out the brokers that are down.
     pub async fn apply(&self, is_scheduled: bool) -> Result<(), Problem> {
-        let mut result = Ok(());
+        let mut result = self.fault.clone().map_or(Ok(()), Err);
         for broker in &self.brokers {
             if !is_scheduled || self.servers.is_master(broker).await.is_ok() {
                 result = result.and(self.apply_to(broker).await);

@@ -106,7 +106,12 @@ fn perform(
         Stage::Preflight => {
             release.preflight(values, access)?;
             if !installation.is_new() {
-                release.check_changes(&installation.changes().unwrap_or_default(), access)?;
+                let applied = rollout.applied.as_ref().map(|it| &it.rendering.values);
+                release.check_changes(
+                    &installation.changes().unwrap_or_default(),
+                    applied,
+                    access,
+                )?;
             }
         }
         Stage::RecordInSync => members::record_in_sync(run),

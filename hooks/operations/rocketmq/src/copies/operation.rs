@@ -139,6 +139,9 @@ impl CopyOperation {
                 }
             }),
             Task::CheckMode if desired.is_elected() => self.each_group(|group| {
+                if conversion::has_begun(group, facts)? {
+                    return nothing();
+                }
                 let version = conversion::other_version(group, &desired.broker_tag, facts)?;
                 Ok(refusing(version.or(registration::sole_copy(group, facts)?)))
             }),

@@ -35,7 +35,14 @@ pub(super) fn queries(desired: &Desired) -> Vec<Query> {
 pub(super) fn plan(desired: &Desired, view: View<'_>) -> Planned {
     let (sets, pods) = view.sets_and_pods(&desired.full_name)?;
     let exists = |broker: &Broker| {
-        sets.iter().any(|set| set.name == broker.stateful_set())
+        // With another `brokers.naming`, the group's StatefulSets have other names. A later check explains that refusal.
+        let is_of_group = |set| {
+            desired
+                .standing_broker(set)
+                .is_some_and(|it| it.name == broker.name)
+        };
+        sets.iter()
+            .any(|set| set.name == broker.stateful_set() || is_of_group(set))
             || pods.iter().any(|pod| pod.name == broker.pod)
     };
     for server in &desired.name_servers {

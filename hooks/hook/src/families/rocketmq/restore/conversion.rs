@@ -25,7 +25,8 @@ pub struct Survey {
     pub fixed_groups: Vec<String>,
 }
 
-/// Reads each volume once.
+/// Reads each volume once. If a master has lost its volume before its group was converted, it lets the held replicas start again with
+/// their fixed roles, because only they can restore it.
 pub async fn survey(client: &Client, desired: &Desired) -> Survey {
     let mut survey = Survey::default();
     for group in groups(desired) {
@@ -39,11 +40,21 @@ pub async fn survey(client: &Client, desired: &Desired) -> Survey {
         survey.is_due |= volumes.iter().any(|it| it.has_fixed_role);
         survey.has_silent_pod |= volumes.len() < group.len();
         survey.has_unknown_group |= volumes.is_empty();
-        if !volumes.is_empty()
-            && volumes
+        let is_unconverted = !volumes.is_empty() && volumes.iter().all(|it| it.has_fixed_role);
+        let mut is_held = volumes.iter().any(|it| it.held.is_some());
+        let has_empty_master =
+            matches!(reports.first(), Some(Ok(lines)) if lines.contains("empty"));
+        if is_unconverted && is_held && has_empty_master && volumes.len() == group.len() {
+            log::note(&format!(
+                "{} has lost its volume, so its replicas keep their fixed roles until it is restored",
+                group[0].pod
+            ));
+            let releases = group
                 .iter()
-                .all(|it| it.has_fixed_role && it.held.is_none())
-        {
+                .map(|broker| Files(client, broker).run(&["release"]));
+            is_held = join_all(releases).await.iter().any(Result::is_err);
+        }
+        if is_unconverted && !is_held {
             survey.fixed_groups.push(group[0].name.clone());
         }
     }

@@ -19,6 +19,7 @@ use midships_engine::world::{StoreFault, World};
 use midships_operations_members::Request;
 use midships_operations_rocketmq::copies::{CopyOperation, Task};
 use midships_operations_rocketmq::restore_masters::{RestoreMasters, restorable};
+use midships_operations_rocketmq::steps::RocketmqStep;
 use midships_operations_rocketmq::{Broker, Desired, Phase, release};
 
 use self::adapter::Stores;
@@ -306,6 +307,18 @@ impl StoreOperations {
 
     /// After the apply, replaces the failing pods that have an outdated template.
     fn renew_pods(&self, execution: &Execution<'_>) -> Result<(), Failure> {
+        self.run(
+            release::renewal(&self.restores.desired, Phase::After),
+            execution,
+        )
+    }
+
+    /// Runs operations in the release's main journal.
+    fn run(
+        &self,
+        operations: Vec<Box<dyn Operation<Step = RocketmqStep>>>,
+        execution: &Execution<'_>,
+    ) -> Result<(), Failure> {
         let desired = &self.restores.desired;
         let store = |client| Store::new(client, &desired.full_name);
         let world = RealWorld::connect(
@@ -315,7 +328,7 @@ impl StoreOperations {
             self.servers.clone(),
         )?;
         let work = Work {
-            operations: release::renewal(desired, Phase::After),
+            operations,
             repairs: Vec::new(),
             surveys: Surveys::InTurn,
         };
@@ -358,6 +371,10 @@ impl StoreOperations {
             conversion::changes_mode(client, desired).await
         })? {
             self.finish(Task::CheckMode, execution)?;
+            if !desired.is_elected() {
+                // An interrupted conversion may have closed a master, and nothing restarts that pod now.
+                self.run(release::reopening(desired, Phase::Before), execution)?;
+            }
         }
         Ok(())
     }
@@ -441,9 +458,12 @@ impl Session for Restoring {
         if execution.phase != arguments::Phase::After {
             return Ok(());
         }
-        if let Some(users) = &self.users {
-            block_on(users.apply(execution.is_scheduled))??;
-        }
+        // A fault of the users must not keep the data from being repaired.
+        let users = self
+            .users
+            .as_ref()
+            .map(|users| block_on(users.apply(execution.is_scheduled)))
+            .transpose()?;
         let has_partial_replica = || {
             Ok::<_, Failure>(
                 (has_replicas || is_elected)
@@ -462,7 +482,12 @@ impl Session for Restoring {
                 }
             }
         }
-        Ok(())
+        match users {
+            Some(Err(problem)) if self.scope == Scope::Refill => {
+                Failure::from(problem).into_warning()
+            }
+            users => Ok(users.transpose().map(drop)?),
+        }
     }
 
     fn plan(self: Box<Self>, phases: &[arguments::Phase]) -> Exit {

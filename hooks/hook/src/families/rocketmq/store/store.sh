@@ -205,6 +205,7 @@ case "$command" in
     done
     if is_database store/consumequeue || is_database store/consumequeue_rocksdb; then echo database; fi
     if has_fixed_role; then echo fixed-role; fi
+    [ -n "$(ls -A store 2>/dev/null)" ] || echo empty
     if [ -f /scripts/mode.sh ] && grep -q -s '^controllerAddr=' /config/brokers/broker.conf; then echo converts; fi
     echo "version $(cat store/midships-version 2>/dev/null)"
     if is_held; then echo "held $(cat held)"; fi
@@ -400,6 +401,9 @@ case "$command" in
     echo "$1" >"$data/hold.new"
     mv "$data/hold.new" "$data/hold"
     restart
+    ;;
+  release)
+    if has_fixed_role; then rm -f "$data/hold" "$data/held"; fi
     ;;
   register)
     is_held || exit 0

@@ -35,7 +35,10 @@ fn outcome(start: &Group, task: Task, desired: Desired) -> (Outcome, Group) {
 
 fn assert_converted(end: &Group) {
     assert_equal_copies(end);
-    assert!(end.servers[0].is_master && end.servers.iter().all(|it| it.volume.id.is_some()), "{end:?}");
+    assert!(
+        end.servers[0].is_master && end.servers.iter().all(|it| it.volume.id.is_some()),
+        "{end:?}"
+    );
 }
 
 #[test]
@@ -47,7 +50,16 @@ fn the_fixed_master_is_drained_and_elected_whatever_crashes() {
     start.servers.extend(vec![Server::new(0..0); 3]);
     start.servers[3..].iter_mut().for_each(|it| it.boot = None);
     let operation = CopyOperation::new(Task::EnableControllers, desired);
-    exercise_operation(&start, &operation, &["master_drained", "broker_held", "master_registered", "replica_registered"]);
+    exercise_operation(
+        &start,
+        &operation,
+        &[
+            "master_drained",
+            "broker_held",
+            "master_registered",
+            "replica_registered",
+        ],
+    );
     let (_, mut end) = run_operation(&start, &operation);
     end.servers.truncate(3);
     assert_converted(&end);
@@ -55,7 +67,10 @@ fn the_fixed_master_is_drained_and_elected_whatever_crashes() {
 
 #[test]
 fn the_fixed_master_stays_the_master_whichever_brokers_a_deleted_job_has_held() {
-    for (ends, held) in [[0; 3], [9; 3], [9, 0, 5]].into_iter().flat_map(|ends| (0..8).map(move |held| (ends, held))) {
+    for (ends, held) in [[0; 3], [9; 3], [9, 0, 5]]
+        .into_iter()
+        .flat_map(|ends| (0..8).map(move |held| (ends, held)))
+    {
         let mut start = fixed(ends);
         for index in (0..3).filter(|index| held >> index & 1 == 1) {
             let broker = start.brokers[index].clone();
@@ -76,7 +91,12 @@ fn a_volume_from_before_the_conversion_joins_as_a_replica() {
 
 #[test]
 fn an_unfit_group_is_refused_before_any_broker_stops() {
-    for phrase in ["ahead", "diverged", "runs RocketMQ 4.9.7", "get the pod running"] {
+    for phrase in [
+        "ahead",
+        "diverged",
+        "runs RocketMQ 4.9.7",
+        "get the pod running",
+    ] {
         let mut start = fixed([9; 3]);
         let replica = &mut start.servers[1];
         match phrase {
@@ -87,8 +107,14 @@ fn an_unfit_group_is_refused_before_any_broker_stops() {
         }
         for task in [Task::CheckMode, Task::EnableControllers] {
             let (outcome, end) = outcome(&start, task, release(true, 1));
-            assert!(matches!(outcome, Outcome::Refused(_)), "{phrase}: {outcome}");
-            assert!(task != Task::CheckMode || outcome.to_string().contains(phrase), "{outcome}");
+            assert!(
+                matches!(outcome, Outcome::Refused(_)),
+                "{phrase}: {outcome}"
+            );
+            assert!(
+                task != Task::CheckMode || outcome.to_string().contains(phrase),
+                "{outcome}"
+            );
             assert_eq!(end.servers, start.servers);
         }
     }

@@ -111,7 +111,11 @@ fn file(offset: u64) -> String {
 
 impl Group {
     fn server(&mut self, broker: &Broker) -> &mut Server {
-        &mut self.servers[self.brokers.iter().position(|it| it.pod == broker.pod).unwrap()]
+        &mut self.servers[self
+            .brokers
+            .iter()
+            .position(|it| it.pod == broker.pod)
+            .unwrap()]
     }
 
     fn running(&mut self, broker: &Broker, now: Moment) -> Result<&mut Server, Unanswered> {
@@ -125,14 +129,19 @@ impl Group {
 
     pub fn hold(&mut self, broker: &Broker, now: Moment) {
         let (drain, server) = (self.drain, self.server(broker));
-        let is_drained = drain.is_none_or(|time| server.closed.is_some_and(|since| since + time <= now));
+        let is_drained =
+            drain.is_none_or(|time| server.closed.is_some_and(|since| since + time <= now));
         let is_rude = server.is_master && server.volume.has_fixed_role && !is_drained;
         let log = server.report();
         (server.volume.held, server.boot, server.is_master) = (Some(log), None, false);
         let late = log.end..log.end + std::mem::take(&mut server.late_writes);
-        server.log.extend(late.clone().map(|offset| (offset, offset)));
+        server
+            .log
+            .extend(late.clone().map(|offset| (offset, offset)));
         self.precious.extend(late);
-        self.fault = self.fault.or(is_rude.then_some("a master stops before its producers have left"));
+        self.fault = self
+            .fault
+            .or(is_rude.then_some("a master stops before its producers have left"));
     }
 
     fn election(&self, now: Moment) -> Option<Election> {
@@ -263,7 +272,9 @@ impl Simulation for Group {
             Command::Close(broker) => {
                 self.server(broker).closed.get_or_insert(now);
             }
-            Command::Hold(broker, boot) if self.server(broker).boot == Some(*boot) => self.hold(broker, now),
+            Command::Hold(broker, boot) if self.server(broker).boot == Some(*boot) => {
+                self.hold(broker, now)
+            }
             Command::Forget(..)
                 if self
                     .election(now)
