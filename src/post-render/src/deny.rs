@@ -8,7 +8,7 @@ use crate::document::{Document, Id};
 use crate::field::Field;
 use crate::image::Reference;
 use crate::object::Object;
-use crate::policy::{Check, Deny, Policy};
+use crate::policy::{Check, Deny, ImageCheck, Policy};
 
 /// What is wrong with an object.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -107,7 +107,6 @@ fn check_images(
     object: &Object<'_>,
     found: &mut Vec<String>,
 ) {
-    let check = &rule.images;
     if !rule.checks_images() {
         return;
     }
@@ -118,23 +117,33 @@ fn check_images(
     };
     let pods = object.pods(document);
     for place in pods.iter().flat_map(|pod| pod.images(document)) {
-        let reference = Reference::read(document.text(place.id).unwrap_or_default());
-        let (path, image) = (&place.path, reference.full());
-        for pattern in &check.forbidden {
-            if reference.matches(pattern) || reference.names_tag_of(pattern) {
-                found.push(format!(
-                    "`{path}`: the image `{image}` is forbidden by `{pattern}`{remark}"
-                ));
-            }
-        }
-        let is_allowed = |pattern: &String| reference.matches(pattern);
-        if !check.allowed.is_empty() && !check.allowed.iter().any(is_allowed) {
-            let allowed = check.allowed.join("`, `");
-            found.push(format!(
-                "`{path}`: the image `{image}` does not match any of `{allowed}`{remark}"
-            ));
+        let faults = image_faults(&rule.images, document.text(place.id).unwrap_or_default());
+        found.extend(
+            faults
+                .iter()
+                .map(|fault| format!("`{}`: {fault}{remark}", place.path)),
+        );
+    }
+}
+
+/// Why a check refuses an image.
+pub(crate) fn image_faults(check: &ImageCheck, image: &str) -> Vec<String> {
+    let reference = Reference::read(image);
+    let image = reference.full();
+    let mut faults = Vec::new();
+    for pattern in &check.forbidden {
+        if reference.matches(pattern) || reference.names_tag_of(pattern) {
+            faults.push(format!("the image `{image}` is forbidden by `{pattern}`"));
         }
     }
+    let is_allowed = |pattern: &String| reference.matches(pattern);
+    if !check.allowed.is_empty() && !check.allowed.iter().any(is_allowed) {
+        let allowed = check.allowed.join("`, `");
+        faults.push(format!(
+            "the image `{image}` does not match any of `{allowed}`"
+        ));
+    }
+    faults
 }
 
 fn check_fields(
@@ -178,7 +187,8 @@ fn check_fields(
     }
 }
 
-fn places(
+/// The path and the value, if any, of each place that a check applies to.
+pub(crate) fn places(
     check: &Check,
     document: &Document<'_>,
     object: &Object<'_>,

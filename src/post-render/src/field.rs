@@ -1,22 +1,18 @@
 //! Paths of fields in objects: what stands there, and how the place is named.
 
 use crate::document::{Document, Id};
+use crate::kubernetes;
 use crate::object::{Object, joined};
-
-const POD_FIELDS: &str = "activeDeadlineSeconds affinity automountServiceAccountToken containers dnsConfig dnsPolicy enableServiceLinks
-    ephemeralContainers hostAliases hostIPC hostNetwork hostPID hostUsers hostname hostnameOverride imagePullSecrets initContainers nodeName
-    nodeSelector os overhead preemptionPolicy priority priorityClassName readinessGates resourceClaims resources restartPolicy
-    runtimeClassName schedulerName schedulingGates securityContext serviceAccount serviceAccountName setHostnameAsFQDN
-    shareProcessNamespace subdomain terminationGracePeriodSeconds tolerations topologySpreadConstraints volumes";
-const CONTAINER_FIELDS: &str = "args command env envFrom image imagePullPolicy lifecycle livenessProbe name ports readinessProbe
-    resizePolicy resources restartPolicy restartPolicyRules securityContext startupProbe stdin stdinOnce targetContainerName
-    terminationMessagePath terminationMessagePolicy tty volumeDevices volumeMounts workingDir";
+use crate::policy::Selector;
 
 /// One part of a path.
 #[derive(Clone, Debug, Eq, PartialEq)]
-enum Part {
+pub(crate) enum Part {
+    /// A key of a mapping.
     Name(String),
+    /// An index of a list.
     Item(usize),
+    /// `[*]`.
     EveryItem,
 }
 
@@ -80,31 +76,23 @@ impl Field {
         Some(Self { start, parts })
     }
 
-    /// What to write instead of a path that no object has.
-    pub(crate) fn correction(&self) -> Option<String> {
-        let Part::Name(first) = self.parts.first()? else {
-            return None;
-        };
-        let (start, known) = match self.start {
-            Start::Pod => ("pod", POD_FIELDS),
-            Start::Container => ("container", CONTAINER_FIELDS),
+    /// What to write instead of a path that no selected object has.
+    pub(crate) fn correction(&self, selector: &Selector) -> Option<String> {
+        let mismatch = match self.start {
+            Start::Pod => kubernetes::in_pod(&self.parts),
+            Start::Container => kubernetes::in_container(&self.parts),
             Start::Object => {
-                let meant = ["pod", "container"]
-                    .into_iter()
-                    .find(|start| first.trim_end_matches('s').eq_ignore_ascii_case(start))?;
-                return Some(format!("start it with `{meant}`"));
+                if let Some(Part::Name(first)) = self.parts.first()
+                    && let Some(meant) = ["pod", "container"]
+                        .into_iter()
+                        .find(|start| first.trim_end_matches('s').eq_ignore_ascii_case(start))
+                {
+                    return Some(format!("start it with `{meant}`"));
+                }
+                kubernetes::in_object(selector, &self.parts)
             }
         };
-        match known
-            .split_whitespace()
-            .find(|name| name.eq_ignore_ascii_case(first))
-        {
-            Some(name) if name == first => None,
-            Some(name) => Some(format!("write `{start}.{name}`")),
-            None => Some(format!(
-                "`{start}` is followed by a field of the {start}'s spec, and `{first}` is not a known one"
-            )),
-        }
+        mismatch.map(|mismatch| mismatch.advice)
     }
 
     /// Whether the path starts at `pod` or `container`.

@@ -14,6 +14,7 @@ mod document;
 mod edit;
 mod field;
 mod image;
+mod kubernetes;
 mod lock;
 mod object;
 mod pattern;
@@ -22,6 +23,7 @@ mod scalar;
 mod schema;
 mod simple;
 mod stream;
+mod unchecked;
 mod warnings;
 mod yaml;
 

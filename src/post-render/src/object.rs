@@ -122,6 +122,40 @@ impl Object<'_> {
         found
     }
 
+    /// The images that a custom resource names outside pod specs, at keys such as `image`, `imageName` and `exporterImage`.
+    pub(crate) fn other_images(&self, document: &Document<'_>) -> Vec<Place> {
+        let spec = document.get(self.id, "spec");
+        let Some(id) = spec.filter(|_| self.template_path().is_none()) else {
+            return Vec::new();
+        };
+        let pods = self.pods(document);
+        let checked: Vec<Id> = pods
+            .iter()
+            .flat_map(|pod| pod.images(document))
+            .map(|image| image.id)
+            .collect();
+        let mut found = Vec::new();
+        let path = "spec".to_owned();
+        let mut open = vec![Place { path, id }];
+        while let Some(place) = open.pop() {
+            for (key, id) in document.entries(place.id) {
+                let key = document.text(key).unwrap_or_default();
+                if (["image", "imageName"].contains(&key) || key.ends_with("Image"))
+                    && document
+                        .value(id)
+                        .as_str()
+                        .is_some_and(|text| !text.is_empty())
+                    && !checked.contains(&id)
+                {
+                    let path = joined(&place.path, key);
+                    found.push(Place { path, id });
+                }
+            }
+            open.extend(place.members(document).into_iter().rev());
+        }
+        found
+    }
+
     /// Calls a function with what selectors look at.
     pub(crate) fn identified<R>(
         &self,

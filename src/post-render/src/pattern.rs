@@ -27,6 +27,30 @@ pub(crate) fn matches_any(patterns: &[String], text: &str) -> bool {
     patterns.is_empty() || patterns.iter().any(|pattern| matches(pattern, text))
 }
 
+/// Whether a pattern is written as a regular expression. In `nginx:1.*`, the dot is part of the name.
+pub(crate) fn is_regex(pattern: &str) -> bool {
+    pattern.contains(['^', '$', '|', '(', '[', '{', '+', '?', '\\'])
+        || pattern.starts_with(".*")
+        || ["/.*", ":.*", "@.*", "-.*"]
+            .iter()
+            .any(|part| pattern.contains(*part))
+}
+
+/// The known name that a name is probably a misspelling of.
+pub(crate) fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+    let name = name.to_lowercase();
+    known
+        .map(|candidate| {
+            (
+                strsim::osa_distance(&name, &candidate.to_lowercase()),
+                candidate,
+            )
+        })
+        .min()
+        .filter(|(distance, _)| *distance <= (name.len() / 5).min(3))
+        .map(|(_, candidate)| candidate)
+}
+
 #[cfg(test)]
 mod tests {
     use super::matches;

@@ -15,7 +15,7 @@ use crate::edit::{Edit, Editor, OddLayout, apply};
 use crate::lock::Lock;
 use crate::object::{Object, objects};
 use crate::policy::Policy;
-use crate::{simple, warnings};
+use crate::{simple, unchecked, warnings};
 
 /// How long a part of the stream is at least for which another processor is worth the trouble, in bytes.
 const LEAST_PART: usize = 256 * 1024;
@@ -198,7 +198,13 @@ impl PostRenderer {
         if self.idle() {
             return vec!["the policy is empty, so nothing is changed or denied".to_owned()];
         }
-        warnings::of(&self.policy, self.namespace.is_some(), stream)
+        let mut found = warnings::of(&self.policy, self.namespace.is_some(), stream);
+        if !self.policy.deny.is_empty()
+            && let Ok(text) = std::str::from_utf8(stream)
+        {
+            found.extend(unchecked::of(&self.policy, self.namespace.as_deref(), text));
+        }
+        found
     }
 
     /// Turns a stream into what is to be deployed. A stream that is not touched comes back as it is.
@@ -536,7 +542,7 @@ fn has_directives(text: &str) -> bool {
 }
 
 /// The pieces of a text between the markers `---`, each but the first with its marker.
-fn chunks(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn chunks(text: &str) -> impl Iterator<Item = &str> {
     let mut rest = Some(text);
     let whole = has_directives(text);
     std::iter::from_fn(move || {

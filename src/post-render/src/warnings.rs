@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use crate::field::Field;
-use crate::pattern::matches;
+use crate::image::{Mirror, Reference, has_registry};
+use crate::pattern::{is_regex, matches, nearest};
 use crate::policy::{Deny, Policy, Selector};
 
 /// The built-in kinds that have pods.
@@ -39,6 +40,8 @@ const WITHOUT_PODS: [&str; 17] = [
     "StorageClass",
 ];
 
+const NO_REGEX: &str = "patterns are not regular expressions; use `*` for any text, and one list item for each alternative";
+
 /// One message for each entry of the policy that selects or checks nothing.
 pub(crate) fn of(policy: &Policy, has_namespace: bool, stream: &[u8]) -> Vec<String> {
     let mut warnings = Vec::new();
@@ -57,8 +60,22 @@ pub(crate) fn of(policy: &Policy, has_namespace: bool, stream: &[u8]) -> Vec<Str
         .chain(kinds_in(&text))
         .collect();
     for (entry, selector) in selectors {
+        let patterns = [
+            &selector.api_versions,
+            &selector.names,
+            &selector.namespaces,
+        ];
+        let patterns = patterns
+            .into_iter()
+            .flatten()
+            .chain(selector.labels.values());
+        for pattern in patterns.filter(|pattern| is_regex(pattern)) {
+            warnings.push(format!(
+                "{entry}: the pattern `{pattern}` selects nothing; {NO_REGEX}"
+            ));
+        }
         for pattern in &selector.kinds {
-            if let Some(problem) = wrong_case(pattern, &kinds) {
+            if let Some(problem) = wrong_kind(pattern, &kinds) {
                 warnings.push(format!(
                     "{entry}: the kind `{pattern}` selects nothing; {problem}"
                 ));
@@ -77,7 +94,7 @@ pub(crate) fn of(policy: &Policy, has_namespace: bool, stream: &[u8]) -> Vec<Str
     }
     for rule in &policy.deny {
         warnings.extend(
-            of_checks(rule)
+            of_checks(rule, &policy.images.mirrors)
                 .into_iter()
                 .map(|problem| format!("`deny`, rule `{}`: {problem}", rule.name)),
         );
@@ -86,22 +103,47 @@ pub(crate) fn of(policy: &Policy, has_namespace: bool, stream: &[u8]) -> Vec<Str
 }
 
 /// The checks of a rule that find nothing.
-fn of_checks(rule: &Deny) -> Vec<String> {
+fn of_checks(rule: &Deny, mirrors: &[Mirror]) -> Vec<String> {
     let mut problems = Vec::new();
     if checks_absent_pods(rule) {
         problems.push("it checks pods, but the selected kinds have none; select workloads, or remove `match.kinds`".to_owned());
     }
     for check in rule.forbidden.iter().chain(&rule.required) {
-        let fix = Field::read(&check.path).and_then(|field| field.correction());
+        let fix = Field::read(&check.path).and_then(|field| field.correction(&rule.selector));
         problems.extend(fix.map(|fix| format!("the path `{}` finds nothing; {fix}", check.path)));
     }
     for pattern in rule.images.allowed.iter().chain(&rule.images.forbidden) {
-        let fix = image_correction(pattern);
-        problems.extend(
-            fix.map(|fix| format!("the image pattern `{pattern}` matches nothing; write `{fix}`")),
-        );
+        let fix = if is_regex(pattern) {
+            Some(NO_REGEX.to_owned())
+        } else {
+            image_correction(pattern).map(|fix| format!("write `{fix}`"))
+        };
+        problems
+            .extend(fix.map(|fix| format!("the image pattern `{pattern}` matches nothing; {fix}")));
+    }
+    let forbidden = &rule.images.forbidden;
+    for pattern in forbidden {
+        if let Some(fix) = mirrored_pattern(pattern, mirrors)
+            && !forbidden.iter().any(|other| matches(other, &fix))
+        {
+            problems.push(format!("the image pattern `{pattern}` misses mirrored images, because rules see the rewritten name; add `{fix}`"));
+        }
     }
     problems
+}
+
+/// A valid pattern as it would be named under its mirror. Forbidding a whole registry only forbids bypassing the mirror.
+fn mirrored_pattern(pattern: &str, mirrors: &[Mirror]) -> Option<String> {
+    let host = pattern.strip_suffix("/*");
+    let is_registry = host.is_some_and(|host| !host.contains('/') && has_registry(host));
+    if is_registry
+        || pattern.starts_with('*')
+        || is_regex(pattern)
+        || image_correction(pattern).is_some()
+    {
+        return None;
+    }
+    Some(Reference::read(pattern).mirrored(mirrors)?.short())
 }
 
 /// The pattern that is meant by a URL, a registry, a directory or a tag alone.
@@ -157,17 +199,26 @@ fn kinds_in(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// The fix for a pattern that can match a kind only in another letter case or in the plural.
-fn wrong_case(pattern: &str, kinds: &BTreeSet<&str>) -> Option<String> {
+/// Whether a text mentions a kind that is not one of the common built-in ones.
+pub(crate) fn has_custom_kind(text: &str) -> bool {
+    kinds_in(text).any(|kind| !WORKLOADS.contains(&kind) && !WITHOUT_PODS.contains(&kind))
+}
+
+/// The fix for a kind that is a regular expression, misspelled, in another letter case or in the plural.
+fn wrong_kind(pattern: &str, kinds: &BTreeSet<&str>) -> Option<String> {
+    if is_regex(pattern) || pattern.contains(".*") {
+        return Some(NO_REGEX.to_owned());
+    }
     if kinds.iter().any(|kind| matches(pattern, kind)) {
         return None;
     }
     let lower = pattern.to_lowercase();
-    match kinds.iter().find(|kind| {
+    let alike = kinds.iter().copied().find(|kind| {
         [kind.to_lowercase(), kind.to_lowercase() + "s"]
             .iter()
             .any(|kind| matches(&lower, kind))
-    }) {
+    });
+    match alike.or_else(|| nearest(pattern, kinds.iter().copied())) {
         Some(kind) => Some(format!("write `{kind}`")),
         None => pattern
             .starts_with(char::is_lowercase)
@@ -227,9 +278,88 @@ mod tests {
     }
 
     #[test]
+    fn paths_are_checked_to_their_full_depth() {
+        for (kinds, path, advice) in [
+            (
+                "",
+                "container.securityContext.priviledged",
+                "write `privileged`",
+            ),
+            (
+                "",
+                "pod.securityContext.privileged",
+                "of PodSecurityContext",
+            ),
+            ("", "pod.volumes.hostPath.pathh", "write `path`"),
+            ("", "pod.hostPID[*]", "not a list"),
+            (
+                "",
+                "metadata.annotations.example.org/debug",
+                "key with dots",
+            ),
+            (
+                "",
+                "container.resources.limits.nvidia.com/gpu",
+                "key with dots",
+            ),
+            ("", "spec.template.spec.hostNetwrok", "write `hostNetwork`"),
+            ("Deployment", "spec.hostNetwork", "of DeploymentSpec"),
+            ("", "container", ""),
+            ("", "container.resources.limits.memory", ""),
+            ("", "container.securityContext.capabilities.add[*]", ""),
+            ("", "pod.volumes[0].hostPath", ""),
+            ("", "metadata.labels[\"example.org/team\"]", ""),
+            ("", "spec.endpoints[*].interval", ""),
+            ("Deployment, Pod", "spec.hostNetwork", ""),
+            ("Deployment, Rollout", "spec.strategy.canary", ""),
+            ("Secret", "data.password", ""),
+        ] {
+            let found = warnings(&format!(
+                "deny: [{{name: a, match: {{kinds: [{kinds}]}}, forbidden: [{{path: '{path}'}}]}}]"
+            ));
+            assert_eq!(
+                found.len(),
+                usize::from(!advice.is_empty()),
+                "{path}: {found:?}"
+            );
+            assert!(found.concat().contains(advice), "{path}: {found:?}");
+        }
+    }
+
+    #[test]
+    fn a_pattern_behind_a_mirror_gets_a_fix_that_draws_no_warning() {
+        let with = |patterns: &str| {
+            warnings(&format!(
+                "images: {{mirrors: [{{from: docker.io, to: m.test/hub}}]}}\ndeny: [{{name: a, images: {{forbidden: [{patterns}]}}}}]"
+            ))
+        };
+        for (pattern, fix) in [
+            ("old/*", "m.test/hub/old/*"),
+            ("nginx:1.*", "m.test/hub/library/nginx:1.*"),
+        ] {
+            let found = with(&format!("'{pattern}', '*:latest'"));
+            assert!(
+                found.len() == 1 && found[0].ends_with(&format!("add `{fix}`")),
+                "{found:?}"
+            );
+            assert_eq!(with(&format!("'{pattern}', '{fix}'")), [""; 0]);
+        }
+        assert_eq!(with("'docker.io/*', 'quay.io/old/*', '*/old/*'"), [""; 0]);
+    }
+
+    #[test]
     fn other_rules_that_cannot_apply_are_reported() {
         for (rule, count) in [
             ("match: {kinds: [rollout]}", 1),
+            (
+                "match: {kinds: [Deploymnet, ServiceMontior, 'Job|Pod', 'Cron.*']}",
+                4,
+            ),
+            ("match: {names: ['^web', 'web-.*', 'web-*']}", 2),
+            (
+                "images: {forbidden: ['.*:latest', 'old/.*', 'nginx:1.*']}",
+                2,
+            ),
             (
                 "match: {kinds: [Deployments], apiVersions: [apps, v1, 'batch/*']}",
                 2,

@@ -1,0 +1,208 @@
+//! Checks field paths against the typed Kubernetes objects.
+//!
+//! Each type passes its field names to the deserializer that reads it. Following a path with such a deserializer needs no schema, which
+//! would add every field's documentation to the binary.
+
+use std::{fmt, iter};
+
+use k8s_openapi::Resource;
+use k8s_openapi::api::core::v1 as core_v1;
+use k8s_openapi::api::{apps, autoscaling, batch, networking, policy, rbac, storage};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use serde::de::value::{MapDeserializer, SeqDeserializer};
+use serde::de::{self, DeserializeOwned, Deserializer, IntoDeserializer, Visitor};
+
+use crate::field::Part;
+use crate::pattern::{matches_any, nearest};
+use crate::policy::Selector;
+
+/// A built-in kind.
+struct Kind {
+    api_version: &'static str,
+    name: &'static str,
+    follow: fn(&[Part]) -> Option<Mismatch>,
+}
+
+const fn kind<T: Resource + DeserializeOwned>() -> Kind {
+    Kind {
+        api_version: T::API_VERSION,
+        name: T::KIND,
+        follow: follow::<T>,
+    }
+}
+
+const KINDS: &[Kind] = &[
+    kind::<apps::v1::DaemonSet>(),
+    kind::<apps::v1::Deployment>(),
+    kind::<apps::v1::ReplicaSet>(),
+    kind::<apps::v1::StatefulSet>(),
+    kind::<autoscaling::v1::HorizontalPodAutoscaler>(),
+    kind::<autoscaling::v2::HorizontalPodAutoscaler>(),
+    kind::<batch::v1::CronJob>(),
+    kind::<batch::v1::Job>(),
+    kind::<core_v1::ConfigMap>(),
+    kind::<core_v1::Namespace>(),
+    kind::<core_v1::PersistentVolume>(),
+    kind::<core_v1::PersistentVolumeClaim>(),
+    kind::<core_v1::Pod>(),
+    kind::<core_v1::PodTemplate>(),
+    kind::<core_v1::ReplicationController>(),
+    kind::<core_v1::Secret>(),
+    kind::<core_v1::Service>(),
+    kind::<core_v1::ServiceAccount>(),
+    kind::<networking::v1::Ingress>(),
+    kind::<networking::v1::NetworkPolicy>(),
+    kind::<policy::v1::PodDisruptionBudget>(),
+    kind::<rbac::v1::ClusterRole>(),
+    kind::<rbac::v1::ClusterRoleBinding>(),
+    kind::<rbac::v1::Role>(),
+    kind::<rbac::v1::RoleBinding>(),
+    kind::<storage::v1::StorageClass>(),
+];
+
+/// Why a type does not have a path.
+#[derive(Debug)]
+pub(crate) struct Mismatch {
+    /// The problem and its fix.
+    pub(crate) advice: String,
+    /// The number of parts that were not followed.
+    left: usize,
+    /// Whether a field has nearly the same name.
+    is_typo: bool,
+}
+
+/// Checks a path that starts at a pod spec.
+pub(crate) fn in_pod(parts: &[Part]) -> Option<Mismatch> {
+    follow::<core_v1::PodSpec>(parts)
+}
+
+/// Checks a path that starts at a container. An ephemeral container has all fields of the others.
+pub(crate) fn in_container(parts: &[Part]) -> Option<Mismatch> {
+    follow::<core_v1::EphemeralContainer>(parts)
+}
+
+/// Checks a path that starts at the selected objects.
+pub(crate) fn in_object(selector: &Selector, parts: &[Part]) -> Option<Mismatch> {
+    if let [Part::Name(first), rest @ ..] = parts
+        && first == "metadata"
+    {
+        return follow::<ObjectMeta>(rest);
+    }
+    let selected = KINDS.iter().filter(|kind| {
+        matches_any(&selector.kinds, kind.name)
+            && matches_any(&selector.api_versions, kind.api_version)
+    });
+    let is_built_in = |name: &String| selected.clone().any(|kind| kind.name == name.as_str());
+    let only_built_in = !selector.kinds.is_empty() && selector.kinds.iter().all(is_built_in);
+    let mismatches: Option<Vec<Mismatch>> = selected.map(|kind| (kind.follow)(parts)).collect();
+    // A custom resource can have any field, so only a likely typo is reported if the rule can select one.
+    mismatches?
+        .into_iter()
+        .min_by_key(|mismatch| (mismatch.left, !mismatch.is_typo))
+        .filter(|mismatch| only_built_in || mismatch.is_typo)
+}
+
+fn follow<T: DeserializeOwned>(parts: &[Part]) -> Option<Mismatch> {
+    T::deserialize(Probe(parts)).err()?.0
+}
+
+/// Ends a probe, without a mismatch if the whole path exists.
+#[derive(Debug)]
+struct Stop(Option<Mismatch>);
+
+impl fmt::Display for Stop {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("end of the path")
+    }
+}
+
+impl std::error::Error for Stop {}
+
+impl de::Error for Stop {
+    fn custom<T: fmt::Display>(_: T) -> Self {
+        Self(None)
+    }
+}
+
+/// Presents the rest of a path as a value that has only that path.
+#[derive(Clone, Copy)]
+struct Probe<'a>(&'a [Part]);
+
+impl Probe<'_> {
+    fn mismatch(self, advice: String, is_typo: bool) -> Stop {
+        Stop(Some(Mismatch {
+            advice,
+            left: self.0.len(),
+            is_typo,
+        }))
+    }
+}
+
+impl IntoDeserializer<'_, Stop> for Probe<'_> {
+    type Deserializer = Self;
+
+    fn into_deserializer(self) -> Self {
+        self
+    }
+}
+
+impl<'de> Deserializer<'de> for Probe<'_> {
+    type Error = Stop;
+
+    fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, Stop> {
+        let advice = match self.0.first() {
+            None => return Err(Stop(None)),
+            Some(Part::Name(name)) => format!(
+                "the value before `{name}` has no fields; write a key with dots as `[\"a.b/c\"]`"
+            ),
+            Some(_) => "remove the index from the field that is not a list".to_owned(),
+        };
+        Err(self.mismatch(advice, false))
+    }
+
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
+        visitor.visit_some(self)
+    }
+
+    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
+        // A name after a list applies to each item.
+        let item = match self.0 {
+            [Part::Item(_) | Part::EveryItem, rest @ ..] => Probe(rest),
+            _ => self,
+        };
+        visitor.visit_seq(SeqDeserializer::<_, Stop>::new(iter::once(item)))
+    }
+
+    fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
+        let [Part::Name(name), rest @ ..] = self.0 else {
+            return self.deserialize_any(visitor);
+        };
+        let entry = iter::once((name.as_str(), Probe(rest)));
+        visitor.visit_map(MapDeserializer::<_, Stop>::new(entry))
+    }
+
+    fn deserialize_struct<V: Visitor<'de>>(
+        self,
+        owner: &'static str,
+        fields: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value, Stop> {
+        match self.0.first() {
+            Some(Part::Name(name)) if !fields.contains(&name.as_str()) => {
+                let near = nearest(name, fields.iter().copied());
+                let owner = owner.replace("EphemeralContainer", "Container");
+                let advice = match near {
+                    Some(near) => format!("write `{near}` instead of `{name}`"),
+                    None => format!("`{name}` is not a known field of {owner}"),
+                };
+                Err(self.mismatch(advice, near.is_some()))
+            }
+            _ => self.deserialize_map(visitor),
+        }
+    }
+
+    serde::forward_to_deserialize_any! {
+        bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf unit unit_struct
+        newtype_struct tuple tuple_struct enum identifier ignored_any
+    }
+}

@@ -1,0 +1,130 @@
+//! Finds values that pass a deny rule although its author probably meant to refuse them.
+
+use serde_json::Value;
+
+use crate::deny::{image_faults, places};
+use crate::document::{Document, Reader};
+use crate::object::{Object, objects};
+use crate::policy::{Deny, Policy};
+use crate::simple;
+use crate::stream::chunks;
+use crate::warnings::has_custom_kind;
+
+/// One warning for each such value.
+pub(crate) fn of(policy: &Policy, namespace: Option<&str>, text: &str) -> Vec<String> {
+    let checks_images = policy.deny.iter().any(Deny::checks_images);
+    let requires = policy.deny.iter().any(|rule| !rule.required.is_empty());
+    // Rendering parses every document again, so skip those that cannot have such a value.
+    let candidates = chunks(text).filter(|chunk| {
+        (requires
+            && ["{}", "[]", "\"\"", "''"]
+                .iter()
+                .any(|empty| chunk.contains(*empty)))
+            || (checks_images && chunk.contains("mage") && has_custom_kind(chunk))
+    });
+    let mut warnings = Vec::new();
+    let mut inspect = |document: &Document<'_>| {
+        for object in objects(document) {
+            for rule in &policy.deny {
+                if object.identified(document, namespace, |identity| {
+                    rule.selector.selects(identity)
+                }) {
+                    let start = format!(
+                        "`deny`, rule `{}`: {} {}",
+                        rule.name, object.kind, object.name
+                    );
+                    let found = problems(rule, document, &object);
+                    warnings.extend(found.iter().map(|problem| format!("{start}: {problem}")));
+                }
+            }
+        }
+    };
+    for chunk in candidates {
+        let mut document = Document::default();
+        if simple::read(chunk, &mut document).is_some() {
+            inspect(&document);
+        } else {
+            // Rendering reports a syntax error.
+            let mut reader = Reader::new(chunk);
+            while let Ok(Some(document)) = reader.next_document() {
+                inspect(&document);
+            }
+        }
+    }
+    warnings
+}
+
+fn problems(rule: &Deny, document: &Document<'_>, object: &Object<'_>) -> Vec<String> {
+    let mut found = Vec::new();
+    for place in object.other_images(document) {
+        let image = document.text(place.id).unwrap_or_default();
+        for fault in image_faults(&rule.images, image) {
+            found.push(format!(
+                "`{}`: {fault}, but only the images of containers are denied; add a `forbidden` or `required` check for this path",
+                place.path
+            ));
+        }
+    }
+    for check in rule.required.iter().filter(|check| check.values.is_empty()) {
+        for (path, id) in places(check, document, object) {
+            let is_empty = match id.map(|id| document.value(id)) {
+                Some(Value::String(text)) => text.is_empty(),
+                Some(Value::Array(items)) => items.is_empty(),
+                Some(Value::Object(members)) => members.is_empty(),
+                _ => false,
+            };
+            if is_empty {
+                found.push(format!("`{path}` is empty, which satisfies `required`; require a field inside it, or list `values`"));
+            }
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Policy, PostRenderer};
+
+    fn warnings(rule: &str, stream: &str) -> Vec<String> {
+        let policy = Policy::read(&format!("deny: [{{name: a, {rule}}}]")).unwrap();
+        let renderer = PostRenderer::new(policy, None, None);
+        assert!(renderer.render(stream.into()).is_ok(), "{stream}");
+        renderer.warnings(stream.as_bytes())
+    }
+
+    #[test]
+    fn an_empty_required_value_passes_with_a_warning() {
+        for (value, count) in [
+            ("{}", 1),
+            ("[]", 1),
+            ("''", 1),
+            ("\"\"", 1),
+            ("{a: ''}", 0),
+            ("0", 0),
+        ] {
+            let stream = format!("apiVersion: a.test/v1\nkind: Cache\nspec:\n  owner: {value}\n");
+            let found = warnings("required: [{path: spec.owner}]", &stream);
+            assert_eq!(found.len(), count, "{value}: {found:?}");
+        }
+    }
+
+    #[test]
+    fn a_refused_image_of_a_custom_resource_passes_with_a_warning() {
+        for (spec, count) in [
+            ("{image: 'old/a:1'}", 1),
+            (
+                "{imageName: 'old/a:1', pools: [{exporterImage: 'old/b:1'}]}",
+                2,
+            ),
+            ("{image: 'new/a:1', imagePullPolicy: Always}", 0),
+        ] {
+            let stream = format!("apiVersion: a.test/v1\nkind: Cache\nspec: {spec}\n");
+            for rule in [
+                "images: {forbidden: ['old/*']}",
+                "images: {allowed: ['new/*']}",
+            ] {
+                assert_eq!(warnings(rule, &stream).len(), count, "{rule} {spec}");
+            }
+        }
+    }
+}
