@@ -5,6 +5,7 @@ use midships_model::rocketmq::properties;
 use midships_model::rules::{Finding, Suggestion};
 use serde_json::Value;
 
+use super::locked::without_locked;
 use super::merge::{BYTE_ORDER_MARK, laid_over};
 use super::nearest::nearest;
 use super::places::placed;
@@ -70,7 +71,10 @@ pub fn rejected_directives(chart: &str, text: &str) -> Result<Vec<Finding>, Vali
 }
 
 pub(crate) fn rejected_directives_of(target: &Target<'_>, text: &str) -> Vec<Finding> {
-    locate(target, text, super::redis::findings)
+    let findings = locate(target, text, super::redis::findings).into_iter();
+    findings
+        .map(|finding| without_locked(target, finding))
+        .collect()
 }
 
 fn locate(target: &Target<'_>, text: &str, find: impl Fn(&Value) -> Vec<Finding>) -> Vec<Finding> {

@@ -4,6 +4,7 @@ pub(crate) mod advisories;
 mod bitnami;
 mod ignored;
 mod judge;
+mod locked;
 mod merge;
 mod misread;
 mod nearest;
@@ -25,6 +26,7 @@ use crate::normalize::globals;
 use crate::yaml;
 use crate::yaml::{Lines, Node};
 use ignored::NO_EFFECT;
+use locked::without_locked;
 use merge::BYTE_ORDER_MARK;
 use places::placed;
 use refusals::kind_of;
@@ -88,7 +90,16 @@ pub(crate) fn check(
     });
     let found = found.chain(size::error(&merged));
     findings.extend(found.map(|finding| placed(finding, &root, defaults)));
-    Ok(sorted(findings))
+    Ok(finished(target, findings.into_iter()))
+}
+
+/// The findings in the order of the text, with hints that the target's users can follow.
+fn finished(target: &Target<'_>, findings: impl Iterator<Item = Finding>) -> Vec<Finding> {
+    sorted(
+        findings
+            .map(|finding| without_locked(target, finding))
+            .collect(),
+    )
 }
 
 /// Finds the values of a file that have no effect: of fields that do not matter with the others, and those that violate an
@@ -134,7 +145,7 @@ pub(crate) fn idle(target: &Target<'_>, text: &str) -> Vec<Finding> {
     let findings = findings.chain(
         size::warning(&values).map(|finding| placed(finding, &root, target.described().defaults())),
     );
-    sorted(findings.chain(advisories::warnings(target, text)).collect())
+    finished(target, findings.chain(advisories::warnings(target, text)))
 }
 
 /// Finds the changes from old values of a release to new ones that would be refused, in the text of the new ones.
@@ -199,10 +210,9 @@ pub(crate) fn forbidden(target: &Target<'_>, old: &str, new: &str) -> Vec<Findin
         }
         placed(finding, &root, target.described().defaults())
     });
-    sorted(
-        findings
-            .chain(advisories::introduced(target, &before, new))
-            .collect(),
+    finished(
+        target,
+        findings.chain(advisories::introduced(target, &before, new)),
     )
 }
 

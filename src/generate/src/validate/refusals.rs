@@ -271,6 +271,9 @@ impl Refusals<'_> {
                 ..finding
             };
         }
+        if let Some(hint) = image_hint(&group, name) {
+            return Finding { hint, ..finding };
+        }
         let near = nearest(name, &known);
         let elsewhere = self.groups_with(name);
         finding.hint = match near {
@@ -404,7 +407,7 @@ impl Refusals<'_> {
             && here["enum"].is_array()
             && let Some((scalar, _)) = self.scalar(steps)
         {
-            return self.wrong_choice(steps, here, &scalar.text.as_str().into());
+            return self.wrong_version(steps, here, &scalar.text);
         }
         let allowed = match schema::allowed(here) {
             words if words.is_empty() => types(kind),
@@ -485,6 +488,23 @@ impl Refusals<'_> {
         finding
     }
 
+    /// A version that is written as a number. JSON and YAML drop a trailing zero, so 8.1 can stand for two products.
+    fn wrong_version(&self, steps: &[String], here: &Value, number: &str) -> Finding {
+        let mut finding = self.wrong_choice(steps, here, &number.into());
+        let longer = format!(" {number}0");
+        if finding
+            .allowed
+            .split(", ")
+            .any(|choice| choice.ends_with(&longer))
+        {
+            finding.hint = format!(
+                "write the full name, because the number {number}0 is also read as {number}"
+            );
+            finding.suggestion = None;
+        }
+        finding
+    }
+
     fn wrong_choice(&self, steps: &[String], here: &Value, instance: &Value) -> Finding {
         let choices: Vec<&str> = here["enum"]
             .as_array()
@@ -554,6 +574,19 @@ impl Refusals<'_> {
             place,
             text: text.to_owned(),
         })
+    }
+}
+
+/// The fix for an image field of other charts. Removing or renaming it would select another image.
+fn image_hint(group: &str, name: &str) -> Option<String> {
+    match (group.rsplit('.').next()?, name) {
+        ("image", "digest" | "sha") => Some(format!(
+            "append the digest to {group}.tag, as in TAG@sha256:DIGEST"
+        )),
+        ("image", "registry") => Some(format!(
+            "set imageRegistry, or start {group}.repository with the registry"
+        )),
+        _ => None,
     }
 }
 
