@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_model::description::Description;
+use midships_model::description::{Description, is_empty};
 use serde_json::{Value, json};
 
 use crate::forms::{self, Language};
@@ -56,6 +56,40 @@ impl PortalForm {
         }
     }
 
+    /// The paths of the required fields that have no default and that the portal cannot draw. Its users must set them in YAML.
+    #[must_use]
+    pub fn missing_inputs(self, fields: &Description) -> Vec<&str> {
+        let form = self.dialect().map(|dialect| forms::portal::Form {
+            dialect,
+            language: Language::English,
+            fields,
+            is_short: false,
+            essentials: Vec::new(),
+            defaults: fields.defaults(),
+            omitted: &[],
+        });
+        let is_drawn = |schema: &Value| match &form {
+            Some(form) => form.input(schema).is_some(),
+            None => forms::question_type(schema).is_some(),
+        };
+        let all = fields.fields().into_iter();
+        all.filter(|field| {
+            field.is_required() && is_empty(field.default) && !is_drawn(field.schema)
+        })
+        .map(|field| field.path)
+        .collect()
+    }
+
+    /// How the portal reads `values.schema.json`, or `None` if it reads `questions.yaml`.
+    fn dialect(self) -> Option<forms::portal::Dialect> {
+        match self.portal {
+            Portal::OpenShift => Some(forms::portal::Dialect::OpenShift),
+            Portal::KubeSphere => Some(forms::portal::Dialect::KubeSphere),
+            Portal::KubeGems => Some(forms::portal::Dialect::KubeGems),
+            Portal::Rancher => None,
+        }
+    }
+
     /// Puts the form into the chart's `values.schema.json` or `questions.yaml`.
     pub(crate) fn apply(
         self,
@@ -69,18 +103,13 @@ impl PortalForm {
             Language::English
         };
         let short = source.short.filter(|_| !self.is_full);
-        let dialect = match self.portal {
-            Portal::OpenShift => forms::portal::Dialect::OpenShift,
-            Portal::KubeSphere => forms::portal::Dialect::KubeSphere,
-            Portal::KubeGems => forms::portal::Dialect::KubeGems,
-            Portal::Rancher => {
-                let questions = match short {
-                    Some(short) => forms::short_questions(short, language),
-                    None => forms::questions(source.full, language),
-                };
-                texts.insert("questions.yaml", questions);
-                return;
-            }
+        let Some(dialect) = self.dialect() else {
+            let questions = match short {
+                Some(short) => forms::short_questions(short, language),
+                None => forms::questions(source.full, language),
+            };
+            texts.insert("questions.yaml", questions);
+            return;
         };
         let essentials = source.short.map(Description::fields).unwrap_or_default();
         let form = forms::portal::Form {

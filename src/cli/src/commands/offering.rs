@@ -125,6 +125,13 @@ pub fn run(options: &arguments::Offering, printer: &mut Printer<'_>) -> Result<V
             return Ok(Verdict::Refused);
         }
     };
+    if let Some(form) = options.portal.form() {
+        for path in form.missing_inputs(offering.form()) {
+            printer.note(format_args!(
+                "warning: the portal cannot draw the required field `{path}`, so users must set it in YAML; add a preset, or make it optional"
+            ));
+        }
+    }
     let name = offering.name();
     let wanted = offering.outputs().context(ChartsSnafu)?;
     let (file, out) = (

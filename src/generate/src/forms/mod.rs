@@ -19,7 +19,7 @@ use midships_model::description::Description;
 use serde_json::Value;
 
 pub(crate) use prose::plain_descriptions;
-pub(crate) use rancher::{questions, short_questions};
+pub(crate) use rancher::{kind as question_type, questions, short_questions};
 pub(crate) use texts::Language;
 
 /// The schemas and descriptions of every dialect that is JSON, by the last part of the file's name.

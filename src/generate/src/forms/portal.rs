@@ -131,6 +131,7 @@ impl Form<'_> {
         }
         if !is_group {
             member["default"] = default.clone();
+            help = self.language.with_unmaintained(&help, schema);
             self.adapt_input(&mut member, &mut help);
         }
         if self.dialect != Dialect::OpenShift {
@@ -151,7 +152,7 @@ impl Form<'_> {
     }
 
     /// The input for a value, or `None` if only the portal's YAML editor can set it.
-    fn input(&self, schema: &Value) -> Option<Value> {
+    pub(crate) fn input(&self, schema: &Value) -> Option<Value> {
         // A quantity may also be a number, but what is typed is text.
         let is_text = schema["type"]
             .as_array()

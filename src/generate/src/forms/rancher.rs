@@ -30,13 +30,9 @@ pub(crate) fn questions(description: &Description, language: Language) -> String
                     tab = format!("{tab} – {}", language.level(level));
                 }
                 let label = language.long_title(description, field.path);
-                question(
-                    &mut text,
-                    field,
-                    &label,
-                    &language.help_and_change(field.schema),
-                    &tab,
-                );
+                let help = language.help_and_change(field.schema);
+                let help = language.with_unmaintained(&help, field.schema);
+                question(&mut text, field, &label, &help, &tab);
             }
         }
     }
@@ -53,6 +49,7 @@ pub(crate) fn short_questions(description: &Description, language: Language) -> 
     let mut text = String::from(HEADER);
     for field in description.fields() {
         let (label, help) = (language.title(field.schema), language.help(field.schema));
+        let help = language.with_unmaintained(&help, field.schema);
         question(&mut text, &field, &label, &help, language.level(LEVELS[0]));
     }
     text
@@ -116,7 +113,7 @@ fn flow(value: &Value) -> String {
 }
 
 /// Rancher's type of a field, where it has one.
-fn kind(schema: &Value) -> Option<&'static str> {
+pub(crate) fn kind(schema: &Value) -> Option<&'static str> {
     if schema["enum"].is_array() {
         return Some("enum");
     }

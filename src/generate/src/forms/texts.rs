@@ -3,6 +3,7 @@
 use midships_model::change::{field_words, words};
 use midships_model::condition::word;
 use midships_model::description::{Description, GENERAL};
+use midships_model::redis::version::Version;
 use serde_json::Value;
 
 use super::prose::plain_text;
@@ -79,6 +80,42 @@ impl Language {
         }
     }
 
+    /// Appends the sentence "name: text." to a help text.
+    pub(crate) fn with_entry(self, help: &str, name: &str, text: &str) -> String {
+        let sentence = |text: &str| {
+            let text = text.trim();
+            let is_ended = text.is_empty() || text.ends_with(['.', '!', '?', '。', '！', '？']);
+            format!(
+                "{text}{}",
+                if is_ended {
+                    ""
+                } else {
+                    self.choose(".", "。")
+                }
+            )
+        };
+        let (space, colon) = (self.choose(" ", ""), self.choose(": ", "："));
+        format!("{}{space}{name}{colon}{}", sentence(help), sentence(text))
+    }
+
+    /// Appends the choices of a field that get no security fixes, because portals show a choice without its help.
+    pub(super) fn with_unmaintained(self, help: &str, schema: &Value) -> String {
+        let choices = schema["enum"].as_array().into_iter().flatten();
+        let names: Vec<&str> = choices
+            .filter_map(Value::as_str)
+            .filter(|name| {
+                Version::SUPPORTED
+                    .iter()
+                    .any(|version| version.name() == *name && !version.is_maintained())
+            })
+            .collect();
+        if names.is_empty() {
+            return help.to_owned();
+        }
+        let label = self.choose("Without security fixes", "已无安全修复");
+        self.with_entry(help, label, &names.join(self.choose(", ", "、")))
+    }
+
     /// The choices of a field, each with what it means.
     pub(crate) fn choices(self, schema: &Value) -> Vec<String> {
         let help = self.choose("x-enum-help", "x-enum-help-zh");
@@ -115,17 +152,19 @@ impl Language {
         }
     }
 
-    /// The title of a field with those of the groups that it is in below the one at the root.
+    /// The title of a field after those of its groups below the root, except for groups that the title already names.
     pub(crate) fn long_title(self, description: &Description, path: &str) -> String {
-        let mut titles = Vec::new();
-        for (index, _) in path.match_indices('.').skip(1) {
-            titles.extend(description.schema_at(&path[..index]));
-        }
-        titles.extend(description.schema_at(path));
-        let titles: Vec<String> = titles
-            .into_iter()
-            .map(|schema| self.title(schema))
+        let title = |path: &str| description.schema_at(path).map(|schema| self.title(schema));
+        let own = title(path).unwrap_or_default();
+        let groups = path.match_indices('.').skip(1);
+        let mut titles: Vec<String> = groups
+            .filter_map(|(index, _)| title(&path[..index]))
+            .filter(|group| {
+                let singular = group.strip_suffix('s').unwrap_or(group);
+                !own.to_lowercase().contains(&singular.to_lowercase())
+            })
             .collect();
+        titles.push(own);
         titles.join(self.choose(": ", "："))
     }
 }

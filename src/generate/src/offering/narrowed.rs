@@ -8,6 +8,7 @@ use serde_json::{Map, Value, json};
 use super::completion::put;
 use super::file::{Exposed, File, bounds};
 use super::states::{State, States, simplified};
+use crate::forms::Language;
 
 /// Which fields a description is for.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -32,9 +33,19 @@ pub(super) fn narrowed(
             sizes.choices.iter().map(|size| json!(text(size))).collect()
         };
         put(&mut defaults, &sizes.field, &json!(sizes.default));
+        // Portals and the README show no help for a choice, so the field's help includes it.
+        let mut help = (sizes.help.clone(), sizes.help_zh.clone());
+        for size in &sizes.choices {
+            let chinese = if size.help_zh.is_empty() {
+                &size.help
+            } else {
+                &size.help_zh
+            };
+            help.0 = Language::English.with_entry(&help.0, &size.name, &size.help);
+            help.1 = Language::Chinese.with_entry(&help.1, &size.name, chinese);
+        }
         // Its form says what takes the most; the help says the rest.
         let mutabilities = states.mutabilities_of_sizes(base);
-        let mut help = (sizes.help.clone(), sizes.help_zh.clone());
         for mutability in mutabilities.iter().skip(1) {
             let (english, chinese) = words(mutability);
             help.0 = format!("{} {english}", help.0);
