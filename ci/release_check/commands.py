@@ -47,11 +47,18 @@ INVOCATIONS = [
 ]
 
 
+def spellings(text: str) -> Iterator[tuple[str, str, str, str]]:
+    """Each option in a help text, under its name and under each alias, so that the two may change places."""
+    for short, name, value, details in OPTION.findall(text):
+        aliases = re.findall(r"--[\w-]+", "".join(re.findall(r"\[alias(?:es)?:([^]]+)\]", details)))
+        yield from ((short, spelling, value, details) for spelling in (name, *aliases))
+
+
 def options(text: str) -> Iterator[str]:
     """The facts in the help of one command."""
     usage = next(line for line in text.splitlines() if line.startswith("Usage: "))
     yield from (REQUIRES + flag for flag in re.findall(r"--[\w-]+", re.sub(r"\[[^]]*\]|<[^>]*>", "", usage)))
-    for short, name, value, details in OPTION.findall(text):
+    for short, name, value, details in spellings(text):
         yield f"{name} {'takes a value' if value else 'is a switch'}"
         if short:
             yield f"{name} is also {short}"
@@ -106,9 +113,9 @@ def describe(binaries: Path) -> Facts:
             return subprocess.run(command, cwd=name, env=environment, input="", capture_output=True, text=True, check=False)
 
         for binary in BINARIES:
-            # Unlike the help, the completions list the hidden commands, which the charts run.
+            # Unlike the help, the completions can list the hidden commands, which the charts run. Up to 0.5.0, they always did.
             names: dict[str, str] = {}
-            completions = run(f"{binary} completions bash").stdout
+            completions = run(f"{binary} completions bash --include-hidden").stdout or run(f"{binary} completions bash").stdout
             for parent, command, own in re.findall(r'^ +"?(\w*),([\w$-]+)"?\)\n +cmd="(\w+)"', completions, re.M):
                 names[own] = f"{names[parent]} {command}" if parent else binary
             for line in sorted(line for line in names.values() if " help" not in line):

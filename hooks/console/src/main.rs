@@ -206,7 +206,10 @@ fn main() -> ExitCode {
                 "midships-console",
                 &mut script,
             );
-            print(&script)
+            // The Bash generator spells a hyphen in the program's name in two ways, so its case labels would never match.
+            let script = String::from_utf8_lossy(&script)
+                .replace("midships__subcmd__console", "midships__console");
+            print(script.as_bytes())
         }
     };
     match done {

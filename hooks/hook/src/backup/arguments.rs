@@ -68,7 +68,7 @@ pub enum Backup {
         #[command(flatten)]
         selection: Selection,
         /// Directory for the files
-        #[arg(long, value_name = "DIRECTORY")]
+        #[arg(long, visible_alias = "out", value_name = "DIRECTORY")]
         to: PathBuf,
         /// Save the stores of RocketMQ brokers as of a time, `latest` or a window's ID, instead of a backup
         #[arg(long, value_name = "TIME", value_parser = times::moment, conflicts_with = "backup")]
@@ -292,7 +292,7 @@ pub struct Restore {
     #[command(flatten)]
     pub origin: Origin,
     /// Restore the data of a time, such as "2026-01-31 14:03 UTC" or "10m ago"; or `latest`, a window's ID, or `before-delete` with --keys
-    #[arg(long, value_name = "TIME", value_parser = times::moment, conflicts_with_all = ["backup", "file"])]
+    #[arg(long, visible_alias = "at", value_name = "TIME", value_parser = times::moment, conflicts_with_all = ["backup", "file"])]
     pub to: Option<Moment>,
     /// Restore the data from just before an event of `backup history`
     #[arg(long, value_name = "EVENT", value_parser = event, conflicts_with_all = ["backup", "file", "to"])]

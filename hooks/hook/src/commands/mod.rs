@@ -1,9 +1,13 @@
 //! The command line, and the commands that belong to no family.
 
 mod actions;
+mod completion;
 mod contexts;
+#[cfg(test)]
+mod convention_tests;
 mod count_nodes;
 mod doctor;
+mod examples;
 mod help;
 mod logs;
 mod make_password;
@@ -41,7 +45,7 @@ struct Arguments {
     #[command(subcommand)]
     action: Action,
     /// Kubeconfig context to use. Repeat it to query several clusters with `releases`, `operations` or `doctor`
-    #[arg(long, global = true, value_name = "NAME", help_heading = CLUSTER)]
+    #[arg(long, visible_alias = "kube-context", global = true, value_name = "NAME", help_heading = CLUSTER)]
     context: Vec<String>,
     /// Kubeconfig file to use
     #[arg(long, global = true, value_name = "FILE", help_heading = CLUSTER)]
@@ -88,7 +92,7 @@ enum Action {
     Operations(releases::Releases),
     /// Show a release's topology: roles, replication links, lag and slots.
     Topology(releases::TopologyOf),
-    /// Show a release's journal and lease holder.
+    /// Show a release's journal and lease holder. For its health, use `doctor`.
     Status(status::Status),
     /// Print a release's container logs, saved logs or log files, with credentials and user data masked.
     Logs(logs::Logs),
@@ -102,9 +106,15 @@ enum Action {
     #[command(subcommand)]
     Backup(Box<backup::arguments::Backup>),
     /// Print a shell completion script.
+    #[command(
+        after_help = "To complete `kubectl midships`, link this program into PATH as kubectl_complete-midships, and enable kubectl's own completion."
+    )]
     Completions {
         /// Shell to generate the script for
         shell: clap_complete::Shell,
+        /// Also list what only pods run, for the compatibility check of a release
+        #[arg(long, hide = true)]
+        include_hidden: bool,
     },
     /// Create a Secret with a random password if it does not exist.
     #[command(hide = true)]
@@ -133,19 +143,23 @@ enum Action {
 /// The complete command line: the shared subcommands, then those of each family.
 fn command_line() -> Command {
     let command = help::grouped(families::add_commands(Arguments::command()));
-    let own = std::env::args_os().next().unwrap_or_default();
-    if Path::new(&own)
-        .file_stem()
-        .is_some_and(|name| name == "kubectl-midships")
-    {
-        command.bin_name("kubectl midships")
+    if is_started_as("kubectl-midships") {
+        examples::added(command, "kubectl midships").bin_name("kubectl midships")
     } else {
-        command
+        examples::added(command, "midships-hook")
     }
+}
+
+fn is_started_as(name: &str) -> bool {
+    let own = std::env::args_os().next().unwrap_or_default();
+    Path::new(&own).file_stem().is_some_and(|stem| stem == name)
 }
 
 /// Parses the command line and runs its command.
 pub fn dispatch() -> Result<Exit, clap::Error> {
+    if is_started_as(completion::KUBECTL_COMPLETER) {
+        return Ok(complete_for_kubectl());
+    }
     let matches = command_line().try_get_matches()?;
     let mut selection = Selection::default();
     let contexts: Vec<String> = matches
@@ -193,7 +207,10 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
         Action::Watch(arguments) => watch::watch(&arguments),
         Action::Unlock(arguments) => unlock::unlock(&arguments),
         Action::Backup(command) => backup::run(&command),
-        Action::Completions { shell } => completions(shell),
+        Action::Completions {
+            shell,
+            include_hidden,
+        } => completions(shell, include_hidden),
         Action::MakePassword(arguments) => make_password::make(&arguments),
         Action::CountNodes(arguments) => count_nodes::count(&arguments),
         Action::ReportFailure { namespace, jobs } => report_failure::report(&namespace, &jobs),
@@ -201,11 +218,20 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
     })
 }
 
-fn completions(shell: clap_complete::Shell) -> Exit {
-    // Buffered, because the generator panics on a closed pipe.
-    let mut script = Vec::new();
-    clap_complete::generate(shell, &mut command_line(), "midships-hook", &mut script);
-    log::say(String::from_utf8_lossy(&script).trim_end());
+fn completions(shell: clap_complete::Shell, include_hidden: bool) -> Exit {
+    let mut program = command_line();
+    if !include_hidden {
+        program = completion::visible(&program);
+    }
+    log::say(completion::script(shell, program).trim_end());
+    Exit::Done
+}
+
+fn complete_for_kubectl() -> Exit {
+    let words = std::env::args_os().skip(1);
+    let words: Vec<_> = words.map(|it| it.to_string_lossy().into_owned()).collect();
+    let program = completion::visible(&command_line());
+    log::say(&completion::for_kubectl(program, &words));
     Exit::Done
 }
 

@@ -26,7 +26,7 @@ pub struct Report {
     #[command(flatten)]
     named: Named,
     /// The .tar.gz file to create [default: FULLNAME-report-TIME.tar.gz]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, visible_alias = "out", value_name = "FILE")]
     to: Option<PathBuf>,
 }
 

@@ -72,6 +72,9 @@ pub enum Question {
         /// Separator that ends the prefix used to group keys
         #[arg(long, value_name = "TEXT", default_value = ":", value_parser = bytes)]
         prefix_separator: Bytes,
+        /// The same for one character, as in `backup keys`
+        #[arg(long, value_name = "CHARACTER", value_parser = one_character, conflicts_with = "prefix_separator")]
+        separators: Option<Bytes>,
         /// Number of keys to sample across all masters
         #[arg(long, value_name = "NUMBER", default_value_t = 10_000)]
         sample: u64,
@@ -100,7 +103,7 @@ pub enum Question {
         #[arg(long, value_name = "NUMBER", default_value_t = 50)]
         limit: usize,
     },
-    /// Delete a key. Requires `--write`.
+    /// Delete a key. Requires `--yes`.
     Delete {
         /// Key name, escaped as in the output of `keys`. With --servers, omit RELEASE
         #[arg(value_name = "KEY", index = 2)]
@@ -109,10 +112,10 @@ pub enum Question {
         #[command(flatten)]
         common: Common,
         /// Confirm the change
-        #[arg(long)]
+        #[arg(long, short = 'y', visible_alias = "yes")]
         write: bool,
     },
-    /// Set a key's TTL. Requires `--write`.
+    /// Set a key's TTL. Requires `--yes`.
     Expire {
         /// Key name, escaped as in the output of `keys`. With --servers, omit RELEASE
         #[arg(value_name = "KEY", index = 2)]
@@ -124,7 +127,7 @@ pub enum Question {
         #[command(flatten)]
         common: Common,
         /// Confirm the change
-        #[arg(long)]
+        #[arg(long, short = 'y', visible_alias = "yes")]
         write: bool,
     },
 }
@@ -228,6 +231,14 @@ pub struct Pace {
     /// Keys to scan per second across all masters
     #[arg(long, value_name = "NUMBER", default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..))]
     pub rate: u32,
+}
+
+/// `backup keys` reads several characters as alternatives, which a sample cannot do.
+fn one_character(text: &str) -> Result<Bytes, &'static str> {
+    match text.as_bytes() {
+        [byte] => Ok(Bytes(vec![*byte])),
+        _ => Err("use one ASCII character; for a longer separator, use --prefix-separator"),
+    }
 }
 
 fn bytes(text: &str) -> Result<Bytes, String> {

@@ -145,6 +145,7 @@ async fn answered(network: &impl Changing, scope: &Scope, question: &Question, k
         Question::BigKeys {
             common,
             prefix_separator,
+            separators,
             sample,
             limit,
             pace,
@@ -152,7 +153,7 @@ async fn answered(network: &impl Changing, scope: &Scope, question: &Question, k
             let sample = Sample {
                 keys: *sample,
                 rate: Rate::of(pace.rate),
-                separator: prefix_separator.clone(),
+                separator: separators.as_ref().unwrap_or(prefix_separator).clone(),
                 limit: *limit,
             };
             let progress = Progress::new();
@@ -191,7 +192,9 @@ async fn changed(
     output: Output,
 ) -> Exit {
     if !is_wanted {
-        log::complain("this command modifies a key; add --write to confirm; nothing was changed");
+        log::complain(
+            "this command modifies a key; add --yes or --write to confirm; nothing was changed",
+        );
         return Exit::Refused;
     }
     print(&Changed::make(network, scope, change).await, output)

@@ -161,7 +161,7 @@ pub struct ResetOffset {
     #[arg(long, value_name = "NAME", conflicts_with = "offsets")]
     pub topic: Option<String>,
     /// `start`, `end`, or a time: RFC 3339, or such as "10m ago"
-    #[arg(long, value_name = "WHERE", value_parser = target, required_unless_present = "offsets", conflicts_with = "offsets")]
+    #[arg(long, visible_alias = "at", value_name = "WHERE", value_parser = target, required_unless_present = "offsets", conflicts_with = "offsets")]
     pub to: Option<Target>,
     /// Exact offsets, as in the printed undo command
     #[arg(long, value_name = "TOPIC/BROKER/QUEUE=OFFSET", value_delimiter = ',')]

@@ -1,0 +1,159 @@
+//! Shell completion: scripts for `midships-hook`, and responses to kubectl for the plugin.
+
+use clap::{Arg, Command, Id, ValueHint};
+use clap_complete::Shell;
+
+/// The name under which kubectl runs a program to complete `kubectl midships`.
+pub(super) const KUBECTL_COMPLETER: &str = "kubectl_complete-midships";
+
+/// The last line of a response, which tells kubectl whether the shell may offer file names.
+const FILES: &str = ":0";
+const NO_FILES: &str = ":4";
+
+/// A copy without hidden commands and flags, which the script generators would offer.
+pub(super) fn visible(command: &Command) -> Command {
+    let arguments = command.get_arguments().filter(|it| !it.is_hide_set());
+    let subcommands = command.get_subcommands().filter(|it| !it.is_hide_set());
+    let is_visible = |id: &Id| {
+        let mut arguments = command.get_arguments();
+        !arguments.any(|it| it.get_id() == id && it.is_hide_set())
+    };
+    // Clap rejects a group that names an absent flag.
+    let groups = command
+        .get_groups()
+        .filter(|it| it.get_args().all(is_visible));
+    let copy = Command::new(command.get_name().to_owned())
+        .about(command.get_about().cloned().unwrap_or_default())
+        .args(arguments.cloned())
+        .groups(groups.cloned())
+        .subcommands(subcommands.map(visible));
+    match command.get_version() {
+        Some(version) => copy.version(version.to_owned()),
+        None => copy,
+    }
+}
+
+/// The completion script of a shell.
+pub(super) fn script(shell: Shell, mut program: Command) -> String {
+    // Buffered, because the generator panics on a closed pipe.
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut program, "midships-hook", &mut script);
+    // The Bash generator spells a hyphen in the program's name in two ways, so its case labels would never match.
+    String::from_utf8_lossy(&script).replace("midships__subcmd__hook", "midships__hook")
+}
+
+/// The response to kubectl, which passes the words after `kubectl midships`. The last word is the one to complete.
+pub(super) fn for_kubectl(mut program: Command, words: &[String]) -> String {
+    program.build();
+    let (mut typed, earlier) = match words.split_last() {
+        Some((last, earlier)) => (last.as_str(), earlier),
+        None => ("", words),
+    };
+    let (mut command, mut awaits_value) = (&program, None);
+    for word in earlier {
+        if awaits_value.take().is_none() {
+            awaits_value = flag_with_value(command, word);
+            command = command.find_subcommand(word).unwrap_or(command);
+        }
+    }
+    if awaits_value.is_none()
+        && let Some((flag, value)) = typed.split_once('=')
+    {
+        (awaits_value, typed) = (flag_with_value(command, flag), value);
+    }
+    let mut lines: Vec<String> = match awaits_value {
+        Some(flag) => values(flag).collect(),
+        None if typed.starts_with('-') => command.get_arguments().flat_map(spellings).collect(),
+        None => {
+            let names = command.get_subcommands().map(|it| it.get_name().to_owned());
+            names
+                .chain(command.get_positionals().flat_map(values))
+                .collect()
+        }
+    };
+    lines.retain(|line| line.starts_with(typed));
+    let is_path = awaits_value.is_some_and(|flag| flag.get_value_hint() == ValueHint::AnyPath);
+    lines.push(if is_path { FILES } else { NO_FILES }.to_owned());
+    lines.join("\n")
+}
+
+fn flag_with_value<'a>(command: &'a Command, word: &str) -> Option<&'a Arg> {
+    command
+        .get_opts()
+        .find(|flag| spellings(flag).iter().any(|name| name == word))
+}
+
+/// Each way to write a flag, with its dashes.
+pub(super) fn spellings(flag: &Arg) -> Vec<String> {
+    let long = flag.get_long_and_visible_aliases().into_iter().flatten();
+    let short = flag.get_short().map(|letter| format!("-{letter}"));
+    long.map(|name| format!("--{name}")).chain(short).collect()
+}
+
+fn values(argument: &Arg) -> impl Iterator<Item = String> {
+    let values = argument.get_possible_values().into_iter();
+    values
+        .filter(|value| !value.is_hide_set())
+        .map(|value| value.get_name().to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::commands::command_line;
+
+    #[test]
+    fn scripts_offer_nothing_that_only_pods_run() {
+        for shell in [Shell::Bash, Shell::Zsh, Shell::Fish] {
+            let script = script(shell, visible(&command_line()));
+            assert!(script.contains("skip-memory-check"), "{shell}");
+            for hidden in ["make-password", "redis-agent", "sandbox", "on-request"] {
+                assert!(!script.contains(hidden), "{shell}: {hidden}");
+            }
+        }
+    }
+
+    #[test]
+    fn bash_completes_after_the_first_word() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, script(Shell::Bash, visible(&command_line()))).unwrap();
+        let complete = r#". "$0"; COMP_WORDS=(midships-hook "$@") COMP_CWORD=$#
+            _midships__hook midships-hook "${COMP_WORDS[$#]}" "${COMP_WORDS[$# - 1]}"; echo "${COMPREPLY[*]}""#;
+        for (line, expected) in [
+            ("backup res", "restore"),
+            ("doctor --pr", "--probe"),
+            ("redis big-keys r --sa", "--sample"),
+            ("make", ""),
+        ] {
+            let output = std::process::Command::new("bash")
+                .args(["-c", complete])
+                .arg(file.path())
+                .args(line.split(' '))
+                .output()
+                .unwrap();
+            assert_eq!(String::from_utf8_lossy(&output.stdout).trim(), expected);
+        }
+    }
+
+    #[test]
+    fn kubectl_gets_commands_flags_and_values() {
+        for (line, expected) in [
+            ("doc", "doctor :4"),
+            ("make", ":4"),
+            ("backup re", "restore :4"),
+            ("-n redis backup re", "restore :4"),
+            ("doctor shop --pr", "--probe :4"),
+            ("backup list --kube", "--kube-context --kubeconfig :4"),
+            ("backup restore --on", ":4"),
+            ("doctor -o ", "text json :4"),
+            ("doctor --output=j", "json :4"),
+            ("doctor --kubeconfig ", ":0"),
+            ("completions z", "zsh :4"),
+        ] {
+            let words: Vec<_> = line.split(' ').map(str::to_owned).collect();
+            let response = for_kubectl(visible(&command_line()), &words);
+            assert_eq!(response.replace('\n', " "), expected, "{line}");
+        }
+        assert!(for_kubectl(visible(&command_line()), &[]).contains("doctor\n"));
+    }
+}
