@@ -4,7 +4,9 @@ use std::path::PathBuf;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args, Parser, Subcommand, ValueEnum};
-use midships_generate::{DocsUrl, DocsUrlError, Portal, PortalForm};
+use midships_generate::{
+    CONSOLE_IMAGE, DocsUrl, DocsUrlError, HOOK_IMAGE, OwnImage, Portal, PortalForm,
+};
 use midships_import::Source;
 use midships_publish::Timestamp;
 
@@ -49,12 +51,13 @@ pub enum Command {
 }
 
 /// Options of `midships install`.
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 #[command(after_help = "Needs helm and kubectl on PATH.
 
 Examples:
   midships install cache redis    (on a local cluster, such as kind or minikube)
   midships install orders redis-cluster --registry oci://registry.example.org/midships
+  midships install cache --offering team-cache.yaml
 
 Exit codes: 0 installed or nothing to change, 1 refused or failed, 2 usage error")]
 #[allow(
@@ -65,7 +68,18 @@ pub struct Install {
     /// Helm release name
     pub release: String,
     /// Built-in chart, such as redis, redis-sentinel, redis-cluster, rabbitmq or rocketmq
+    #[arg(
+        required_unless_present = "offering",
+        default_value = "",
+        hide_default_value = true
+    )]
     pub chart: String,
+    /// Install the chart generated from this offering file, instead of CHART
+    #[arg(long, value_name = "FILE", conflicts_with = "chart")]
+    pub offering: Option<PathBuf>,
+    /// The version of the chart. An offering has its own.
+    #[arg(skip = env!("CARGO_PKG_VERSION"))]
+    pub chart_version: String,
     /// Release namespace [default: from the kubeconfig context]
     #[arg(short, long, env = "HELM_NAMESPACE", value_name = "NAME")]
     pub namespace: Option<String>,
@@ -75,12 +89,9 @@ pub struct Install {
     /// Values file, as in Helm (repeatable)
     #[arg(short = 'f', long, value_name = "FILE", value_delimiter = ',')]
     pub values: Vec<PathBuf>,
-    /// Set a value, as in Helm (repeatable)
-    #[arg(long, value_name = "KEY=VALUE")]
-    pub set: Vec<String>,
-    /// Set a string value, as in Helm (repeatable)
-    #[arg(long, value_name = "KEY=VALUE")]
-    pub set_string: Vec<String>,
+    /// Values from flags.
+    #[command(flatten)]
+    pub flags: SetFlags,
     /// Change the release if it exists, and keep the values that you do not set
     #[arg(long)]
     pub upgrade: bool,
@@ -123,6 +134,20 @@ pub struct Install {
 
 const IMAGE: &str = "How the hook image reaches the nodes";
 
+/// Helm's flags that set values.
+#[derive(Clone, Debug, Args)]
+pub struct SetFlags {
+    /// Set a value after the files, as in Helm (repeatable)
+    #[arg(long, value_name = "KEY=VALUE")]
+    pub set: Vec<String>,
+    /// Set a string value, as in Helm (repeatable)
+    #[arg(long, value_name = "KEY=VALUE")]
+    pub set_string: Vec<String>,
+    /// Set a JSON value, as in Helm (repeatable)
+    #[arg(long, value_name = "KEY=JSON")]
+    pub set_json: Vec<String>,
+}
+
 /// Options of `midships completions`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: source <(midships completions bash)")]
@@ -133,6 +158,8 @@ pub struct Completions {
 
 /// Options of `midships generate`.
 #[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  midships generate --chart redis --out generated")]
 #[command(group = ArgGroup::new("adapted").arg("portal").requires("out"))]
 pub struct Generate {
     /// Write nothing; list out-of-date files and exit with code 1 if there are any
@@ -208,7 +235,10 @@ impl PortalOptions {
 
 /// Options of `midships form`.
 #[derive(Debug, Args)]
-#[command(after_help = "Needs midships-console, next to this binary or on PATH.")]
+#[command(after_help = "Needs midships-console, next to this binary or on PATH.
+
+Examples:
+  midships form redis")]
 pub struct Form {
     /// Built-in chart to open; omit it to choose in the browser
     #[arg(value_name = "CHART", group = "target")]
@@ -293,7 +323,11 @@ pub enum Format {
 
 /// Options of `midships check`.
 #[derive(Debug, Args)]
-#[command(after_help = "Exit codes: 0 valid, 1 invalid values, 2 the check could not run")]
+#[command(after_help = "Examples:
+  midships check values.yaml --chart redis --release cache
+  midships check --chart redis-cluster --set shards.count=4 -o json
+
+Exit codes: 0 valid, 1 invalid values, 2 the check could not run")]
 pub struct Check {
     /// Values files, merged in order as Helm does; `-` reads standard input
     #[arg(required_unless_present_any = ["values_flags", "set", "set_string", "set_json"])]
@@ -325,32 +359,33 @@ pub struct Check {
     /// Current values of the release, to also report changes that an upgrade would reject
     #[arg(long, value_name = "FILE")]
     pub before: Option<PathBuf>,
-    /// Set a value after the files, as in Helm (repeatable)
-    #[arg(long, value_name = "KEY=VALUE")]
-    pub set: Vec<String>,
-    /// Set a string value, as in Helm (repeatable)
-    #[arg(long, value_name = "KEY=VALUE")]
-    pub set_string: Vec<String>,
-    /// Set a JSON value, as in Helm (repeatable)
-    #[arg(long, value_name = "KEY=JSON")]
-    pub set_json: Vec<String>,
+    /// Values from flags.
+    #[command(flatten)]
+    pub flags: SetFlags,
     /// Output format
-    #[arg(short = 'o', long, visible_alias = "output", value_enum, default_value_t = Format::Text)]
+    #[arg(short = 'o', long = "output", visible_alias = "format", value_enum, default_value_t = Format::Text)]
     pub format: Format,
 }
 
 /// Options of `midships change`.
 #[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  midships change current.yaml values.yaml --chart redis
+  midships change current.yaml --chart redis-cluster --set shards.count=4")]
 pub struct Change {
     /// Current values, such as the output of `helm get values`; `-` reads standard input
     pub old: PathBuf,
-    /// New values
-    pub new: PathBuf,
+    /// New values [default: the current values, with the --set flags applied]
+    #[arg(required_unless_present_any = ["set", "set_string", "set_json"])]
+    pub new: Option<PathBuf>,
+    /// Values from flags, which apply to the new values.
+    #[command(flatten)]
+    pub flags: SetFlags,
     /// What the values are for.
     #[command(flatten)]
     pub target: Target,
     /// Output format
-    #[arg(short = 'o', long, visible_alias = "output", value_enum, default_value_t = Format::Text)]
+    #[arg(short = 'o', long = "output", visible_alias = "format", value_enum, default_value_t = Format::Text)]
     pub format: Format,
     /// Same as --output json
     #[arg(long, conflicts_with = "format")]
@@ -363,6 +398,7 @@ pub struct Change {
 Helm values  Bitnami and CloudPirates (Redis, Valkey, RabbitMQ), the Valkey project's chart, redis-ha\n  \
 Resources    RabbitMQ Cluster and Messaging Topology Operators, RocketMQ Operator, OT-CONTAINER-KIT and Spotahome Redis operators\n  \
 Files        redis.conf or valkey.conf with their includes, sentinel.conf, RabbitMQ definitions\n\n\
+Examples:\n  midships import old-values.yaml --release cache\n\n\
 Values go to standard output and the report to standard error.\n\
 Exit codes: 0 imported, 1 imported without some unsupported keys, 2 nothing was imported")]
 pub struct Import {
@@ -385,7 +421,7 @@ pub struct Import {
     #[arg(long)]
     pub sentinel: bool,
     /// Format of the report
-    #[arg(short = 'o', long, visible_alias = "output", value_enum, default_value_t = Format::Text)]
+    #[arg(short = 'o', long = "output", visible_alias = "format", value_enum, default_value_t = Format::Text)]
     pub format: Format,
 }
 
@@ -410,6 +446,9 @@ pub struct Created {
 
 /// Options of `midships package`.
 #[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  midships package --out site
+  midships package --out site --portal kubesphere --hook-image-ref registry.example.org/midships/hook:TAG")]
 pub struct Package {
     /// Output directory, created if needed
     #[arg(long, value_name = "DIRECTORY")]
@@ -417,6 +456,12 @@ pub struct Package {
     /// Overwrite archives of the same name that are not midships charts
     #[arg(long)]
     pub force: bool,
+    /// Published hook image to use in the charts [default: a placeholder, which Helm refuses to install]
+    #[arg(long, value_name = "REPOSITORY:TAG", value_parser = |text: &str| own_image(HOOK_IMAGE, text))]
+    pub hook_image_ref: Option<OwnImage>,
+    /// Published console image to use in the console chart
+    #[arg(long, value_name = "REPOSITORY:TAG", value_parser = |text: &str| own_image(CONSOLE_IMAGE, text))]
+    pub console_image_ref: Option<OwnImage>,
     /// Which charts.
     #[command(flatten)]
     pub charts: Charts,
@@ -425,8 +470,30 @@ pub struct Package {
     pub created: Created,
 }
 
+/// Parses `REPOSITORY:TAG`, which a digest may follow.
+fn own_image(field: &'static str, text: &str) -> Result<OwnImage, &'static str> {
+    let name = text.split('@').next().unwrap_or_default();
+    let is_plain = text
+        .chars()
+        .all(|it| it.is_ascii_alphanumeric() || "._-/:@".contains(it));
+    match name.rsplit_once(':') {
+        Some((repository, tag))
+            if is_plain && !repository.is_empty() && !tag.is_empty() && !tag.contains('/') =>
+        {
+            Ok(OwnImage {
+                field,
+                repository: repository.to_owned(),
+                tag: text[repository.len() + 1..].to_owned(),
+            })
+        }
+        _ => Err("write REPOSITORY:TAG, such as registry.example.org/midships/hook:1.0.0"),
+    }
+}
+
 /// Options of `midships publish`.
 #[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  midships publish oci://registry.example.org/midships --with-images")]
 #[command(group = ArgGroup::new("hook").args(["with_images", "hook_image"]).multiple(true))]
 #[allow(
     clippy::struct_excessive_bools,
@@ -481,6 +548,8 @@ pub struct Publish {
 
 /// Options of `midships post-render`.
 #[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  midships post-render --policy policy.yaml -n shop")]
 pub struct PostRender {
     /// Policy file with rewrites and deny rules
     #[arg(long, env = "MIDSHIPS_POLICY", value_name = "FILE")]
@@ -489,7 +558,7 @@ pub struct PostRender {
     #[arg(long, env = "MIDSHIPS_LOCK", value_name = "FILE")]
     pub lock: Option<PathBuf>,
     /// Namespace to assume when matching objects that have none
-    #[arg(long, env = "HELM_NAMESPACE", value_name = "NAME")]
+    #[arg(short, long, env = "HELM_NAMESPACE", value_name = "NAME")]
     pub namespace: Option<String>,
     /// Reject input larger than this many MiB
     #[arg(long, env = "MIDSHIPS_MAX_INPUT_MIB", value_name = "MIB", default_value_t = crate::input::LIMIT_MIB, value_parser = clap::value_parser!(u64).range(1..))]
@@ -507,6 +576,8 @@ pub enum Program {
 
 /// Options of `midships image`.
 #[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  midships image --binary midships-hook --out hook.tar")]
 pub struct Image {
     /// Statically linked binary to put in the image
     #[arg(long, value_name = "FILE")]
@@ -535,6 +606,8 @@ pub struct Image {
 
 /// Options of `midships index`.
 #[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  midships index site --url https://charts.example.org/stable")]
 pub struct Index {
     /// Directory of chart archives (*.tgz), which may be one directory down; existing entries in its index.yaml are kept
     pub directory: PathBuf,

@@ -4,6 +4,8 @@
 
 mod arguments;
 mod commands;
+#[cfg(test)]
+mod convention_tests;
 mod input;
 mod printer;
 mod set_values;

@@ -973,3 +973,49 @@ fn the_index_lists_one_directory_down_and_names_what_it_skips() {
         "{index}"
     );
 }
+
+#[test]
+fn completions_offer_chart_names() {
+    for shell in ["bash", "zsh", "fish"] {
+        let script = Stage::new().run(&format!("completions {shell}"));
+        assert!(script.contains("rocketmq-topic-transfer"), "{shell}");
+    }
+}
+
+#[test]
+fn change_applies_set_flags_to_the_new_values_or_else_to_the_current_ones() {
+    let stage = Stage::new();
+    fs::write(stage.path().join("a.yaml"), "brokers: {groups: 2}\n").unwrap();
+    fs::write(stage.path().join("b.yaml"), "brokers: {groups: 3}\n").unwrap();
+    for (arguments, expected) in [
+        ("a.yaml --set brokers.groups=4", "brokers.groups: 2 -> 4"),
+        ("a.yaml b.yaml --set-json brokers.groups=5", "2 -> 5"),
+        ("a.yaml b.yaml --set commonLabels.a=b", "2 -> 3"),
+        ("a.yaml --set commonLabels={}x", "exit 2"),
+        (
+            "a.yaml --set brokers.groups=0",
+            "with --set: invalid values",
+        ),
+    ] {
+        let said = stage.run(&format!("change --chart rocketmq {arguments}"));
+        assert!(said.contains(expected), "{arguments}: {said}");
+    }
+}
+
+#[test]
+fn package_warns_of_a_portal_chart_with_the_placeholder_image() {
+    for (flags, warns) in [
+        ("--chart redis", false),
+        ("--chart redis --portal kubesphere", true),
+        ("--chart midships-console --portal kubesphere", true),
+        ("--chart nfs-storage --portal kubesphere", false),
+        (
+            "--chart redis --portal kubesphere --hook-image-ref example.org/midships/hook:1",
+            false,
+        ),
+    ] {
+        let said = Stage::new().run(&format!("package --out site {flags}"));
+        assert!(said.starts_with("exit 0"), "{flags}: {said}");
+        assert_eq!(said.contains("placeholder"), warns, "{flags}: {said}");
+    }
+}

@@ -109,10 +109,29 @@ impl Laptop {
 fn install_refuses_before_any_change_and_loads_the_image_for_the_nodes() {
     let laptop = Laptop::new();
     refuses_bad_input(&laptop);
+    plans_an_offering_with_its_own_name_and_version(&laptop);
     refuses_releases_that_no_flag_may_change(&laptop);
     loads_the_image_once(&laptop);
     checks_what_minikube_does_not_report(&laptop);
     loads_into_docker_desktop(&laptop);
+}
+
+fn plans_an_offering_with_its_own_name_and_version(laptop: &Laptop) {
+    laptop.write(
+        "offering.yaml",
+        include_str!("../../../docs/offerings/team-cache.yaml"),
+    );
+    let install = "install cache --offering offering.yaml --set-json commonLabels=null --dry-run";
+    let said = laptop.run(install, 0);
+    assert!(
+        said.contains("/charts/team-cache") && said.contains("--set-json"),
+        "{said}"
+    );
+    let history = json!([{"revision": 1, "chart": "team-cache-999.0.0", "status": "deployed"}]);
+    laptop.write("history", history.to_string());
+    laptop.write("values", json!({"hook": {"image": {}}}).to_string());
+    laptop.refuses(install, "newer than the offering");
+    fs::remove_file(laptop.0.path().join("history")).unwrap();
 }
 
 fn refuses_bad_input(laptop: &Laptop) {

@@ -2,11 +2,13 @@
 
 use std::path::Path;
 
-use midships_generate::{Answer, Changes, Effect, RiskKind, Side, render, shown};
+use midships_generate::{Answer, Changes, Effect, RiskKind, Side, ValuesFiles, render, shown};
 use snafu::{ResultExt, ensure};
 
 use super::offering::Target;
-use super::{BothInputSnafu, Error, JsonSnafu, OutputSnafu, Verdict, is_coloured, read_text};
+use super::{
+    BothInputSnafu, Error, JsonSnafu, OutputSnafu, Verdict, is_coloured, read_text, set_flags,
+};
 use crate::arguments::{self, Format};
 use crate::printer::Printer;
 
@@ -16,19 +18,18 @@ use crate::printer::Printer;
 /// When a file cannot be read or no chart has that name.
 pub fn run(options: &arguments::Change, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
     ensure!(
-        options.old != options.new || options.old != Path::new("-"),
+        options.new.as_ref() != Some(&options.old) || options.old != Path::new("-"),
         BothInputSnafu
     );
     let old = read_text(&options.old)?;
-    let new = read_text(&options.new)?;
+    let (new_name, new) = new_values(options, &old)?;
     let target = Target::of(&options.target, printer)?;
     match target.change(&old, &new)? {
         Answer::Refused(side, findings) => {
-            let (path, text) = match side {
-                Side::Old => (&options.old, &old),
-                Side::New => (&options.new, &new),
+            let (file, text) = match side {
+                Side::Old => (options.old.display().to_string(), &old),
+                Side::New => (new_name, &new),
             };
-            let file = path.display().to_string();
             let shown = render(&findings, text, &file, is_coloured());
             printer
                 .data(format_args!("{shown}\n"))
@@ -58,6 +59,27 @@ pub fn run(options: &arguments::Change, printer: &mut Printer<'_>) -> Result<Ver
             }
         }
     }
+}
+
+/// The new values with the `--set` flags applied, after the name that errors give them.
+fn new_values(options: &arguments::Change, old: &str) -> Result<(String, String), Error> {
+    let (path, text) = match &options.new {
+        Some(path) => (path, read_text(path)?),
+        None => (&options.old, old.to_owned()),
+    };
+    let name = path.display().to_string();
+    let settings = set_flags::settings(&options.flags)?;
+    // The comparison reports a file that is not valid YAML.
+    if settings.is_empty() || ValuesFiles::merge(&[text.as_str()]).is_err() {
+        return Ok((name, text));
+    }
+    let layer = set_flags::file(&settings, &[text.as_str()]);
+    let merged = ValuesFiles::merge(&[text.as_str(), layer.as_str()]).map_err(|_| Error::Set {
+        flag: "--set",
+        problem: "the flags do not form valid values; run `midships check` with them for details"
+            .to_owned(),
+    })?;
+    Ok((format!("{name} with --set"), merged.text().to_owned()))
 }
 
 fn tell(changes: &Changes, printer: &mut Printer<'_>) -> Result<(), Error> {

@@ -2,9 +2,7 @@
 
 use std::path::Path;
 
-use midships_generate::{
-    Finding, Release, Report, Severity, ValuesFiles, decode, read_yaml, render, write_yaml,
-};
+use midships_generate::{Finding, Release, Report, Severity, ValuesFiles, decode, render};
 use serde_json::Value;
 use snafu::{ResultExt, ensure};
 
@@ -12,11 +10,10 @@ use super::offering::Target;
 use super::output::shell_word;
 use super::{
     BothInputSnafu, Error, JsonSnafu, OutputSnafu, RefusedBeforeSnafu, Verdict, counted,
-    is_coloured, read_given, read_text,
+    is_coloured, read_given, read_text, set_flags,
 };
 use crate::arguments::{self, Format};
 use crate::printer::Printer;
-use crate::set_values::{self, Syntax};
 
 /// The name under which the values of the `--set` flags are reported.
 const FLAGS: &str = "--set";
@@ -123,19 +120,9 @@ pub fn run(options: &arguments::Check, printer: &mut Printer<'_>) -> Result<Verd
     Ok(Verdict::Done)
 }
 
-/// The values of the `--set` flags as one more file, so that findings can point into them. Helm applies them in this order.
+/// The values of the `--set` flags as one more file, so that findings can point into them.
 fn from_flags(options: &arguments::Check, files: &[File]) -> Result<Option<File>, Error> {
-    let mut settings = Vec::new();
-    for (flag, arguments, syntax) in [
-        ("--set-json", &options.set_json, Syntax::Json),
-        ("--set", &options.set, Syntax::Typed),
-        ("--set-string", &options.set_string, Syntax::Text),
-    ] {
-        for argument in arguments {
-            let parsed = set_values::parse(argument, syntax);
-            settings.extend(parsed.map_err(|problem| Error::Set { flag, problem })?);
-        }
-    }
+    let settings = set_flags::settings(&options.flags)?;
     if settings.is_empty() && !files.is_empty() {
         return Ok(None);
     }
@@ -144,13 +131,9 @@ fn from_flags(options: &arguments::Check, files: &[File]) -> Result<Option<File>
         .iter()
         .filter_map(|file| decode(&file.bytes).ok())
         .collect();
-    let merged = ValuesFiles::merge(&texts).unwrap_or_default();
-    let values = read_yaml(merged.text())
-        .ok()
-        .and_then(|(mut documents, _)| documents.pop());
     Ok(Some(File {
         name: FLAGS.to_owned(),
-        bytes: write_yaml(&set_values::layer(&settings, &values.unwrap_or_default())).into_bytes(),
+        bytes: set_flags::file(&settings, &texts).into_bytes(),
         findings: Vec::new(),
     }))
 }

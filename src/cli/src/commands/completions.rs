@@ -1,6 +1,9 @@
 //! `midships completions`: shell completion scripts.
 
-use clap::CommandFactory;
+use clap::builder::PossibleValuesParser;
+use clap::{Arg, CommandFactory};
+use clap_complete::Shell;
+use midships_generate::models;
 use snafu::ResultExt;
 
 use super::{Error, OutputSnafu, Verdict};
@@ -12,14 +15,34 @@ use crate::printer::Printer;
 /// # Errors
 /// When standard output is closed or full.
 pub fn run(options: &Completions, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+    let charts: Vec<&'static str> = models().map(|model| model.chart).collect();
+    // Only the scripts get the names as possible values. The commands keep their own errors and exit codes for an unknown chart.
+    let mut program = Arguments::command().mut_subcommands(|command| {
+        command.mut_args(|argument| {
+            if is_chart(&argument) {
+                let names = PossibleValuesParser::new(charts.clone());
+                argument.default_value(None::<&str>).value_parser(names)
+            } else {
+                argument
+            }
+        })
+    });
     // Buffered, because the generator panics on a write error.
     let mut script = Vec::new();
-    clap_complete::generate(
-        options.shell,
-        &mut Arguments::command(),
-        "midships",
-        &mut script,
-    );
+    clap_complete::generate(options.shell, &mut program, "midships", &mut script);
+    if options.shell == Shell::Fish {
+        // The fish generator omits the values of positional arguments.
+        let line = format!(
+            "complete -c midships -n '__fish_midships_using_subcommand install form' -f -a '{}'\n",
+            charts.join(" ")
+        );
+        script.extend(line.bytes());
+    }
     printer.bytes(&script).context(OutputSnafu)?;
     Ok(Verdict::Done)
+}
+
+fn is_chart(argument: &Arg) -> bool {
+    let placeholder = argument.get_value_names().and_then(<[_]>::first);
+    argument.get_long() == Some("chart") || placeholder.is_some_and(|name| name.as_str() == "CHART")
 }

@@ -15,6 +15,7 @@ mod own_images;
 pub mod package;
 pub mod post_render;
 pub mod publish;
+mod set_flags;
 
 use std::fs;
 use std::io;

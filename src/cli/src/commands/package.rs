@@ -21,7 +21,12 @@ use crate::printer::Printer;
 /// # Errors
 /// When a chart cannot be packed or a file cannot be written.
 pub fn run(options: &arguments::Package, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
-    let charts = chosen(&options.charts, &[], printer)?;
+    let images = options
+        .hook_image_ref
+        .iter()
+        .chain(&options.console_image_ref);
+    let images: Vec<OwnImage> = images.cloned().collect();
+    let charts = chosen(&options.charts, &images, printer)?;
     let packages = pack(&charts, options.created.timestamp)?;
     for package in &packages {
         let path = options.out.join(package.file_name());
@@ -105,7 +110,32 @@ pub fn chosen(
         );
         chosen.push(chart);
     }
+    if portal.is_some() {
+        warn_of_placeholders(&chosen, printer);
+    }
     Ok(chosen)
+}
+
+/// Helm refuses a placeholder image, and a portal's form has no field to replace it.
+fn warn_of_placeholders(charts: &[Chart], printer: &mut Printer<'_>) {
+    for program in ["hook", "console"] {
+        let placeholders =
+            ["", "docker.io/"].map(|host| format!("image: {host}midships/{program}:"));
+        let affected = charts.iter().filter(|chart| {
+            let metadata = chart
+                .files
+                .get("Chart.yaml")
+                .map(|bytes| String::from_utf8_lossy(bytes));
+            metadata.is_some_and(|text| placeholders.iter().any(|it| text.contains(it.as_str())))
+        });
+        let names: Vec<&str> = affected.map(|chart| chart.name.as_str()).collect();
+        if !names.is_empty() {
+            printer.note(format_args!(
+                "warning: {program}.image is a placeholder in {}, so an install from the portal's form fails; use `package --{program}-image-ref REPOSITORY:TAG` or `publish --with-images`",
+                names.join(", ")
+            ));
+        }
+    }
 }
 
 /// The chart with this name.

@@ -16,13 +16,13 @@ use super::loader::{LOADED_PREFIX, Loader};
 use super::nodes::Nodes;
 use super::tools::{Tools, attempt, problem};
 use crate::arguments::Install;
+use crate::commands::offering::sound;
 use crate::commands::output::shell_word;
 use crate::commands::{
     ChartsSnafu, Error, GenerateSnafu, ImageSnafu, PushSnafu, own_images, package, publish, write,
 };
 use crate::printer::Printer;
 
-const VERSION: &str = env!("CARGO_PKG_VERSION");
 const CONSOLE_CHART: &str = "midships-console";
 
 /// Where Helm will find the charts, and what must happen first. Preparing it changes nothing.
@@ -71,9 +71,10 @@ impl Delivery {
     ) -> Result<Self, Error> {
         let destination = Destination::parse(address).context(PushSnafu)?;
         let connection = publish::connection(options.plain_http, options.ca_file.as_deref())?;
+        let version = options.chart_version.as_str();
         let mut delivery = Self {
             charts: address.trim_end_matches('/').to_owned(),
-            flags: vec!["--version".into(), VERSION.into()],
+            flags: vec!["--version".into(), version.into()],
             generated: Vec::new(),
             work: Work::None,
         };
@@ -91,7 +92,7 @@ impl Delivery {
                 .args(&delivery.flags),
         )? {
             Ok(_) => {
-                printer.note(format_args!("Using the published chart {chart}:{VERSION}"));
+                printer.note(format_args!("Using the published chart {chart}:{version}"));
                 return Ok(delivery);
             }
             Err(why) if why.contains("not found") => {}
@@ -111,7 +112,7 @@ impl Delivery {
         }
         let login = Login::Stored(publish::login_files());
         let registry = Box::new(Registry::new(destination, connection, login).context(PushSnafu)?);
-        delivery.generated = generate(&defaults, options)?;
+        delivery.generated = generate(&defaults, options, printer)?;
         delivery.work = Work::Publish { registry, images };
         Ok(delivery)
     }
@@ -170,7 +171,7 @@ impl Delivery {
         Ok(Self {
             charts: directory.join("charts").display().to_string(),
             flags: Vec::new(),
-            generated: generate(&defaults, options)?,
+            generated: generate(&defaults, options, printer)?,
             work: Work::Load {
                 nodes,
                 loader,
@@ -304,8 +305,16 @@ fn build(
     Ok(images)
 }
 
-/// Every chart that works with these images, so that later `helm install` commands find them too.
-fn generate(defaults: &[OwnImage], options: &Install) -> Result<Vec<Chart>, Error> {
+/// The offering's chart, or else every chart that works with these images, so that later `helm install` commands find them too.
+fn generate(
+    defaults: &[OwnImage],
+    options: &Install,
+    printer: &mut Printer<'_>,
+) -> Result<Vec<Chart>, Error> {
+    if let Some(file) = &options.offering {
+        let offering = sound(file, defaults, None, printer)?;
+        return Ok(vec![offering.chart().context(ChartsSnafu)?]);
+    }
     let mut charts = published_charts(defaults, None).context(ChartsSnafu)?;
     charts.retain(|chart| chart.name != CONSOLE_CHART || options.chart == CONSOLE_CHART);
     Ok(charts)

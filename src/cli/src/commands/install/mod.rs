@@ -22,6 +22,7 @@ use snafu::ResultExt;
 use self::delivery::Delivery;
 use self::release::Existing;
 use self::tools::{Tools, attempt, output, parsed, problem, shown};
+use super::offering::sound;
 use super::output::shell_word;
 use super::{Error, OutputSnafu, ReadSnafu, Verdict, WriteSnafu, package, write};
 use crate::arguments::Install;
@@ -32,6 +33,7 @@ use crate::printer::Printer;
 /// # Errors
 /// When an input is refused, the release may not be changed, or a program fails.
 pub fn run(options: &Install, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+    let options = &with_chart(options, printer)?;
     check_arguments(options)?;
     let tools = Tools::select(options)?;
     let name = options.release.as_str();
@@ -86,9 +88,20 @@ pub fn run(options: &Install, printer: &mut Printer<'_>) -> Result<Verdict, Erro
     Ok(Verdict::Done)
 }
 
+/// The options, with the name and version of the offering's chart if there is one.
+fn with_chart(options: &Install, printer: &mut Printer<'_>) -> Result<Install, Error> {
+    let mut options = options.clone();
+    if let Some(file) = &options.offering {
+        let offering = sound(file, &[], None, printer)?;
+        offering.name().clone_into(&mut options.chart);
+        offering.version().clone_into(&mut options.chart_version);
+    }
+    Ok(options)
+}
+
 fn check_arguments(options: &Install) -> Result<(), Error> {
     let known: Vec<&str> = models().map(|model| model.chart).collect();
-    if !known.contains(&options.chart.as_str()) {
+    if options.offering.is_none() && !known.contains(&options.chart.as_str()) {
         let (name, known) = (options.chart.clone(), known.join(", "));
         return Err(Error::NoChart { name, known });
     }
@@ -139,8 +152,9 @@ impl Plan<'_> {
             helm.arg("--values").arg(path);
         }
         for (flag, values) in [
-            ("--set", &options.set),
-            ("--set-string", &options.set_string),
+            ("--set-json", &options.flags.set_json),
+            ("--set", &options.flags.set),
+            ("--set-string", &options.flags.set_string),
         ] {
             helm.args(values.iter().flat_map(|value| [flag, value]));
         }

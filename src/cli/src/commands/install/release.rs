@@ -6,12 +6,11 @@ use std::fs;
 use midships_generate::read_yaml;
 use serde_json::Value;
 
-use super::tools::{Tools, attempt, items, json, parsed, problem, text, version_numbers};
+use super::tools::{Tools, attempt, items, json, output, parsed, problem, text, version_numbers};
 use crate::arguments::Install;
 use crate::commands::Error;
 use crate::set_values::{self, Syntax};
 
-const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Where the values of a chart name the image of the hook or the console.
 const OWN_IMAGES: [&str; 2] = ["/hook/image", "/console/image"];
 
@@ -28,6 +27,8 @@ pub enum Existing {
 /// The last successful revision.
 pub struct Deployed {
     version: String,
+    /// The chart version that is to be installed.
+    wanted_version: String,
     /// The values that the user has supplied.
     supplied: Value,
     /// Those merged with the chart's defaults.
@@ -81,13 +82,15 @@ impl Existing {
         let successful = with_status("deployed").or_else(|| with_status("superseded"));
         let base = successful.unwrap_or(newest);
         let computed = values(base, &["--all"])?;
-        let version = own_version(base, &computed, options)?;
-        own_version(newest, &computed, options)?;
+        let is_ours = is_generated(tools, &computed, options)?;
+        let version = own_version(base, is_ours, options)?;
+        own_version(newest, is_ours, options)?;
         if successful.is_none() {
             return Ok(Self::FailedInstall);
         }
         Ok(Self::Deployed(Box::new(Deployed {
             version,
+            wanted_version: options.chart_version.clone(),
             supplied: values(base, &[])?,
             computed,
             failed: (status != "deployed")
@@ -97,21 +100,35 @@ impl Existing {
     }
 }
 
+/// Whether midships has generated the release's chart. Other projects have charts named redis or rabbitmq too.
+fn is_generated(tools: &Tools, computed: &Value, options: &Install) -> Result<bool, Error> {
+    let has_image = OWN_IMAGES.iter().any(|at| computed.pointer(at).is_some());
+    if has_image || options.offering.is_none() {
+        return Ok(has_image || options.chart == "nfs-storage");
+    }
+    // An offering can lock the image, which removes it from the values.
+    let manifest = output(&mut tools.helm(&["get", "manifest", &options.release]))?;
+    Ok(manifest.contains("midships"))
+}
+
 /// The chart version of a revision, unless it is of another chart or newer than this program.
-fn own_version(revision: &Value, computed: &Value, options: &Install) -> Result<String, Error> {
+fn own_version(revision: &Value, is_ours: bool, options: &Install) -> Result<String, Error> {
     let (name, chart, installed) = (&options.release, &options.chart, text(revision, "/chart"));
-    // Other projects have charts named redis or rabbitmq too.
-    let is_ours =
-        chart == "nfs-storage" || OWN_IMAGES.iter().any(|at| computed.pointer(at).is_some());
     let version = installed.strip_prefix(&format!("{chart}-"));
     let Some(version) = version.filter(|it| is_ours && it.starts_with(char::is_numeric)) else {
         return Err(problem(format!(
             "release {name} exists with the chart {installed}, which is not the midships chart {chart}; choose another name or namespace"
         )));
     };
-    if version_numbers(version) > version_numbers(VERSION) {
+    let wanted = &options.chart_version;
+    if version_numbers(version) > version_numbers(wanted) {
+        let source = if options.offering.is_some() {
+            "the offering"
+        } else {
+            "midships"
+        };
         return Err(problem(format!(
-            "release {name} has chart version {version}, which is newer than midships {VERSION}; use midships {version} or later, or go back with `helm rollback`"
+            "release {name} has chart version {version}, which is newer than {source} {wanted}; use {source} {version} or later, or go back with `helm rollback`"
         )));
     }
     Ok(version.to_owned())
@@ -131,8 +148,11 @@ impl Deployed {
                 changes.push(at[1..].replace('/', "."));
             }
         }
-        if self.version != VERSION {
-            changes.push(format!("chart version ({} to {VERSION})", self.version));
+        if self.version != self.wanted_version {
+            changes.push(format!(
+                "chart version ({} to {})",
+                self.version, self.wanted_version
+            ));
         }
         if self.failed.is_some() {
             changes.push("status (the last upgrade has failed)".to_owned());
@@ -154,7 +174,13 @@ impl Deployed {
 
 /// The dotted paths of the values that the command line sets. Helm has already accepted them.
 pub fn named(options: &Install) -> Vec<String> {
-    let settings = options.set.iter().chain(&options.set_string);
+    let settings = options.flags.set.iter().chain(&options.flags.set_string);
+    let json_settings = options
+        .flags
+        .set_json
+        .iter()
+        .filter_map(|text| set_values::parse(text, Syntax::Json).ok());
+    let json_layers = json_settings.map(|settings| set_values::layer(&settings, &Value::Null));
     let files = options
         .values
         .iter()
@@ -163,7 +189,11 @@ pub fn named(options: &Install) -> Vec<String> {
     settings
         .flat_map(|text| set_values::parse(text, Syntax::Text).unwrap_or_default())
         .map(|setting| setting.field())
-        .chain(files.flat_map(|values| differing(&Value::Null, &values)))
+        .chain(
+            files
+                .chain(json_layers)
+                .flat_map(|values| differing(&Value::Null, &values)),
+        )
         .collect()
 }
 
@@ -198,9 +228,12 @@ mod tests {
 
     use super::*;
 
+    const VERSION: &str = env!("CARGO_PKG_VERSION");
+
     fn deployed(supplied: Value, failed: Option<Value>) -> Deployed {
         Deployed {
             version: VERSION.to_owned(),
+            wanted_version: VERSION.to_owned(),
             supplied,
             computed: json!({"hook": {"image": {"repository": "r", "tag": "1"}}}),
             failed,

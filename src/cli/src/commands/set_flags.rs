@@ -1,0 +1,35 @@
+//! The values of `--set`, `--set-string` and `--set-json` as one more values file.
+
+use midships_generate::{ValuesFiles, read_yaml, write_yaml};
+
+use super::Error;
+use crate::arguments::SetFlags;
+use crate::set_values::{self, Setting, Syntax};
+
+/// The settings, in the order in which Helm applies them.
+///
+/// # Errors
+/// When an argument is malformed.
+pub(super) fn settings(flags: &SetFlags) -> Result<Vec<Setting>, Error> {
+    let mut settings = Vec::new();
+    for (flag, arguments, syntax) in [
+        ("--set-json", &flags.set_json, Syntax::Json),
+        ("--set", &flags.set, Syntax::Typed),
+        ("--set-string", &flags.set_string, Syntax::Text),
+    ] {
+        for argument in arguments {
+            let parsed = set_values::parse(argument, syntax);
+            settings.extend(parsed.map_err(|problem| Error::Set { flag, problem })?);
+        }
+    }
+    Ok(settings)
+}
+
+/// The YAML that has the effect of the settings when it is merged over `files`. The caller reports the errors of those files.
+pub(super) fn file(settings: &[Setting], files: &[&str]) -> String {
+    let merged = ValuesFiles::merge(files).unwrap_or_default();
+    let values = read_yaml(merged.text())
+        .ok()
+        .and_then(|(mut documents, _)| documents.pop());
+    write_yaml(&set_values::layer(settings, &values.unwrap_or_default()))
+}
