@@ -46,7 +46,7 @@ questions:
     group: "控制台"
     type: "array[string]"
   - variable: console.terminal.enabled
-    label: "终端：启用终端"
+    label: "启用终端"
     description: "允许用户在 Release 的 Pod 中打开 Shell。用户须具有 pods/exec 的 create 和 get 权限。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "控制台"
     type: "boolean"
@@ -62,22 +62,22 @@ questions:
     group: "控制台"
     type: "string"
   - variable: console.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "控制台"
     type: "string"
   - variable: console.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "控制台"
     type: "string"
   - variable: console.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "控制台"
     type: "string"
   - variable: console.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "容器最多使用的内存。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "控制台"
     type: "string"
@@ -126,7 +126,7 @@ questions:
     type: "string"
     max_length: 253
   - variable: console.image.repository
-    label: "镜像：镜像仓库"
+    label: "镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "控制台 – 高级"
     type: "string"
@@ -206,12 +206,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: console.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "控制台 – 专家"
     type: "map[string]"
   - variable: console.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "控制台 – 专家"
     type: "map[string]"
@@ -299,7 +299,7 @@ questions:
     group: "网络策略 – 高级"
     type: "boolean"
   - variable: networkPolicy.egress.enabled
-    label: "出站规则：启用出站规则"
+    label: "启用出站规则"
     description: "仅允许访问 DNS、midships Release 的 Pod 以及下列目标。更改随升级生效，不重启任何 Pod。"
     group: "网络策略 – 专家"
     type: "boolean"

@@ -113,22 +113,22 @@ questions:
     group: "供应程序"
     type: "string"
   - variable: provisioner.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "供应程序"
     type: "string"
   - variable: provisioner.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "供应程序"
     type: "string"
   - variable: provisioner.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "供应程序"
     type: "string"
   - variable: provisioner.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "容器最多使用的内存。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "供应程序"
     type: "string"
@@ -140,7 +140,7 @@ questions:
     min: 1
     max: 2147483647
   - variable: provisioner.image.repository
-    label: "镜像：镜像仓库"
+    label: "镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "供应程序 – 高级"
     type: "string"
@@ -179,12 +179,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: provisioner.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "供应程序 – 专家"
     type: "map[string]"
   - variable: provisioner.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "供应程序 – 专家"
     type: "map[string]"
@@ -199,7 +199,7 @@ questions:
     group: "网络策略 – 高级"
     type: "boolean"
   - variable: networkPolicy.egress.enabled
-    label: "出站规则：启用出站规则"
+    label: "启用出站规则"
     description: "仅允许访问 DNS、midships Release 的 Pod 以及下列目标。更改随升级生效，不重启任何 Pod。"
     group: "网络策略 – 专家"
     type: "boolean"

@@ -291,27 +291,27 @@ questions:
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "容器最多使用的内存。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job"
     type: "string"
   - variable: hook.image.repository
-    label: "镜像：镜像仓库"
+    label: "镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job – 高级"
     type: "string"
@@ -336,12 +336,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: hook.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job – 专家"
     type: "map[string]"
   - variable: hook.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job – 专家"
     type: "map[string]"
@@ -390,7 +390,7 @@ questions:
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: networkPolicy.egress.enabled
-    label: "出站规则：启用出站规则"
+    label: "启用出站规则"
     description: "仅允许访问 DNS、midships Release 的 Pod 以及下列目标。更改随升级生效，不重启任何 Pod。"
     group: "网络策略 – 专家"
     type: "boolean"

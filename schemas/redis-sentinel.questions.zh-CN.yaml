@@ -2,7 +2,7 @@
 questions:
   - variable: version
     label: "版本"
-    description: "Redis 或 Valkey 的版本。不能改为无法读取当前 RDB 和 AOF 格式的版本。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    description: "Redis 或 Valkey 的版本。不能改为无法读取当前 RDB 和 AOF 格式的版本。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。已无安全修复：Redis 5.0.6、Redis 6.0、Redis 7.0、Redis 8.0。"
     group: "常规"
     type: "enum"
     options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 7.2", "Valkey 8.0", "Valkey 8.1", "Valkey 9.0", "Valkey 9.1"]
@@ -121,27 +121,27 @@ questions:
     min: 3
     max: 9
   - variable: sentinels.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改只会触发 Sentinel 的滚动重启。"
     group: "Sentinel"
     type: "string"
   - variable: sentinels.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。更改只会触发 Sentinel 的滚动重启。"
     group: "Sentinel"
     type: "string"
   - variable: sentinels.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。更改只会触发 Sentinel 的滚动重启。"
     group: "Sentinel"
     type: "string"
   - variable: sentinels.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "容器最多使用的内存。更改只会触发 Sentinel 的滚动重启。"
     group: "Sentinel"
     type: "string"
   - variable: sentinels.storage.mode
-    label: "存储：存储类型"
+    label: "存储类型"
     description: "Sentinel 状态卷的类型。不允许 EmptyDir，因为丢失状态的 Sentinel 可能重复投票并导致脑裂。安装后不能更改。"
     group: "Sentinel"
     type: "enum"
@@ -153,7 +153,7 @@ questions:
     type: "string"
     if: "(sentinels.storage.mode == \"EmptyDir\" || sentinels.storage.mode == \"StorageClass\")"
   - variable: sentinels.storage.className
-    label: "存储：存储类"
+    label: "存储类"
     description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC。"
     group: "Sentinel"
     type: "storageclass"
@@ -199,7 +199,7 @@ questions:
     options: ["Retain", "Delete"]
     show_if: "sentinels.storage.mode=StorageClass"
   - variable: sentinels.storage.replaceVolumes
-    label: "存储：更换存储卷"
+    label: "更换存储卷"
     description: "允许更改 className 或缩小 size。升级时逐个为 Pod 更换 PVC，并从其他成员恢复数据。更改随升级生效，不重启任何 Pod。"
     group: "Sentinel – 高级"
     type: "boolean"
@@ -240,12 +240,12 @@ questions:
     min: 1
     max: 8
   - variable: sentinels.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改只会触发 Sentinel 的滚动重启。"
     group: "Sentinel – 专家"
     type: "map[string]"
   - variable: sentinels.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改只会触发 Sentinel 的滚动重启。"
     group: "Sentinel – 专家"
     type: "map[string]"
@@ -288,27 +288,27 @@ questions:
     group: "Sentinel – 专家"
     type: "boolean"
   - variable: server.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "服务器"
     type: "string"
   - variable: server.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "服务器"
     type: "string"
   - variable: server.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "服务器"
     type: "string"
   - variable: server.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "Redis 容器的内存上限。maxmemory 由它和 memory.percent 得出。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "服务器"
     type: "string"
   - variable: server.image.repository
-    label: "镜像：镜像仓库"
+    label: "镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。留空表示官方镜像：library/redis 或 valkey/valkey。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "服务器 – 高级"
     type: "string"
@@ -351,12 +351,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: server.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "服务器 – 专家"
     type: "map[string]"
   - variable: server.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "服务器 – 专家"
     type: "map[string]"
@@ -406,7 +406,7 @@ questions:
     options: ["Always", "EverySecond", "Never"]
     if: "(persistence.mode == \"AppendOnly\" || persistence.mode == \"Both\")"
   - variable: persistence.storage.mode
-    label: "存储：存储类型"
+    label: "存储类型"
     description: "数据卷的类型：存储类（包括 NFS）的 PVC、hostPath 或 emptyDir。安装后不能更改。"
     group: "持久化"
     type: "enum"
@@ -418,7 +418,7 @@ questions:
     type: "string"
     if: "(persistence.storage.mode == \"EmptyDir\" || persistence.storage.mode == \"StorageClass\")"
   - variable: persistence.storage.className
-    label: "存储：存储类"
+    label: "存储类"
     description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC。"
     group: "持久化"
     type: "storageclass"
@@ -438,7 +438,7 @@ questions:
     options: ["Retain", "Delete"]
     show_if: "persistence.storage.mode=StorageClass"
   - variable: persistence.storage.replaceVolumes
-    label: "存储：更换存储卷"
+    label: "更换存储卷"
     description: "允许更改 className 或缩小 size。升级时逐个为 Pod 更换 PVC，并从其他成员恢复数据。更改随升级生效，不重启任何 Pod。"
     group: "持久化 – 高级"
     type: "boolean"
@@ -652,13 +652,13 @@ questions:
     group: "TLS"
     type: "boolean"
   - variable: tls.issuerRef.name
-    label: "签发者：签发者名称"
+    label: "签发者名称"
     description: "使用该签发者签发的证书启用 TLS。证书保存在 tls.secretName 中，未设置时为 FULLNAME-tls。签发者必须提供 ca.crt。更改随升级生效，不重启任何 Pod。"
     group: "TLS – 高级"
     type: "string"
     max_length: 253
   - variable: tls.issuerRef.kind
-    label: "签发者：签发者类型"
+    label: "签发者类型"
     description: "Issuer、ClusterIssuer 或外部签发者的类型。更改随升级生效，不重启任何 Pod。"
     group: "TLS – 高级"
     type: "string"
@@ -669,7 +669,7 @@ questions:
     group: "TLS – 高级"
     type: "array[string]"
   - variable: tls.issuerRef.group
-    label: "签发者：签发者 API 组"
+    label: "签发者 API 组"
     description: "外部签发者的 API 组。更改随升级生效，不重启任何 Pod。"
     group: "TLS – 专家"
     type: "string"
@@ -687,7 +687,7 @@ questions:
     group: "网络策略 – 高级"
     type: "boolean"
   - variable: networkPolicy.egress.enabled
-    label: "出站规则：启用出站规则"
+    label: "启用出站规则"
     description: "仅允许访问 DNS、midships Release 的 Pod 以及下列目标。更改随升级生效，不重启任何 Pod。"
     group: "网络策略 – 专家"
     type: "boolean"
@@ -749,7 +749,7 @@ questions:
     max: 32
     show_if: "haproxy.enabled=true"
   - variable: haproxy.service.type
-    label: "Service：Service 类型"
+    label: "Service 类型"
     description: "HAProxy Service 的类型。各类型的集群内名称相同。更改随升级生效，不重启任何 Pod。"
     group: "HAProxy"
     type: "enum"
@@ -762,25 +762,25 @@ questions:
     type: "string"
     show_if: "haproxy.enabled=true"
   - variable: haproxy.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "HAProxy"
     type: "string"
     show_if: "haproxy.enabled=true"
   - variable: haproxy.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "HAProxy"
     type: "string"
     show_if: "haproxy.enabled=true"
   - variable: haproxy.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "HAProxy"
     type: "string"
     show_if: "haproxy.enabled=true"
   - variable: haproxy.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "容器最多使用的内存。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "HAProxy"
     type: "string"
@@ -846,13 +846,13 @@ questions:
     type: "array[string]"
     show_if: "haproxy.enabled=true&&haproxy.service.type=LoadBalancer"
   - variable: haproxy.service.annotations
-    label: "Service：Service 注解"
+    label: "Service 注解"
     description: "Service 的注解，例如用于配置云负载均衡器。更改随升级生效，不重启任何 Pod。"
     group: "HAProxy – 高级"
     type: "map[string]"
     show_if: "haproxy.enabled=true"
   - variable: haproxy.image.repository
-    label: "镜像：镜像仓库"
+    label: "镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "HAProxy – 高级"
     type: "string"
@@ -891,13 +891,13 @@ questions:
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "haproxy.enabled=true"
   - variable: haproxy.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "HAProxy – 专家"
     type: "map[string]"
     show_if: "haproxy.enabled=true"
   - variable: haproxy.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "HAProxy – 专家"
     type: "map[string]"
@@ -915,25 +915,25 @@ questions:
     type: "string"
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "指标"
     type: "string"
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "指标"
     type: "string"
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "指标"
     type: "string"
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "容器最多使用的内存。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "指标"
     type: "string"
@@ -944,14 +944,14 @@ questions:
     group: "指标 – 高级"
     type: "boolean"
   - variable: metrics.image.repository
-    label: "镜像：镜像仓库"
+    label: "镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "指标 – 高级"
     type: "string"
     max_length: 255
     show_if: "metrics.enabled=true"
   - variable: metrics.serviceMonitor.enabled
-    label: "ServiceMonitor：创建 ServiceMonitor"
+    label: "创建 ServiceMonitor"
     description: "创建 ServiceMonitor，需要 Prometheus Operator 的 CRD。关闭时改为给 Pod 添加 Prometheus 抓取注解。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "指标 – 高级"
     type: "boolean"
@@ -978,13 +978,13 @@ questions:
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "指标 – 专家"
     type: "map[string]"
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "指标 – 专家"
     type: "map[string]"
@@ -1083,7 +1083,7 @@ questions:
     max: 9000
     show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
-    label: "Webhook：启用 Webhook"
+    label: "启用 Webhook"
     description: "为此 Release 的告警创建 Alertmanager 路由和 Webhook 接收器。更改随升级生效，不重启任何 Pod。"
     group: "告警 – 高级"
     type: "boolean"
@@ -1599,7 +1599,7 @@ questions:
     max_length: 64
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.s3.authentication
-    label: "来源：S3：凭据来源"
+    label: "S3：凭据来源"
     description: "凭据的来源。不会使用实例元数据服务提供的节点凭据。更改随升级生效，不重启任何 Pod。"
     group: "恢复"
     type: "enum"
@@ -1719,27 +1719,27 @@ questions:
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "容器最多使用的内存。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job"
     type: "string"
   - variable: hook.image.repository
-    label: "镜像：镜像仓库"
+    label: "镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job – 高级"
     type: "string"
@@ -1764,12 +1764,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: hook.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job – 专家"
     type: "map[string]"
   - variable: hook.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job – 专家"
     type: "map[string]"

@@ -78,7 +78,7 @@ questions:
     group: "网络策略 – 高级"
     type: "boolean"
   - variable: networkPolicy.egress.enabled
-    label: "出站规则：启用出站规则"
+    label: "启用出站规则"
     description: "仅允许访问 DNS、midships Release 的 Pod 以及下列目标。更改随升级生效，不重启任何 Pod。"
     group: "网络策略 – 专家"
     type: "boolean"
@@ -108,31 +108,31 @@ questions:
     type: "string"
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
     group: "NameServer"
     type: "string"
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
     group: "NameServer"
     type: "string"
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
     group: "NameServer"
     type: "string"
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "容器最多使用的内存。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
     group: "NameServer"
     type: "string"
     show_if: "nameServers.source=Own"
   - variable: nameServers.storage.mode
-    label: "存储：存储类型"
+    label: "存储类型"
     description: "数据卷的类型：存储类（包括 NFS）的 PVC、hostPath 或 emptyDir。安装后不能更改。"
     group: "NameServer"
     type: "enum"
@@ -145,7 +145,7 @@ questions:
     type: "string"
     if: "nameServers.source == \"Own\" && (nameServers.storage.mode == \"EmptyDir\" || nameServers.storage.mode == \"StorageClass\")"
   - variable: nameServers.storage.className
-    label: "存储：存储类"
+    label: "存储类"
     description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC。"
     group: "NameServer"
     type: "storageclass"
@@ -199,7 +199,7 @@ questions:
     type: "map[string]"
     show_if: "nameServers.source=Own"
   - variable: nameServers.image.repository
-    label: "镜像：镜像仓库"
+    label: "镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
     group: "NameServer – 高级"
     type: "string"
@@ -234,7 +234,7 @@ questions:
     options: ["Retain", "Delete"]
     show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
   - variable: nameServers.storage.replaceVolumes
-    label: "存储：更换存储卷"
+    label: "更换存储卷"
     description: "允许更改 className 或缩小 size。升级时逐个为 Pod 更换 PVC，并从其他成员恢复数据。更改随升级生效，不重启任何 Pod。"
     group: "NameServer – 高级"
     type: "boolean"
@@ -278,13 +278,13 @@ questions:
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
     group: "NameServer – 专家"
     type: "map[string]"
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
     group: "NameServer – 专家"
     type: "map[string]"
@@ -392,31 +392,31 @@ questions:
     type: "string"
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "Broker"
     type: "string"
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "Broker"
     type: "string"
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "Broker"
     type: "string"
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "容器最多使用的内存。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "Broker"
     type: "string"
     show_if: "brokers.enabled=true"
   - variable: brokers.storage.mode
-    label: "存储：存储类型"
+    label: "存储类型"
     description: "数据卷的类型：存储类（包括 NFS）的 PVC、hostPath 或 emptyDir。安装后不能更改。"
     group: "Broker"
     type: "enum"
@@ -429,7 +429,7 @@ questions:
     type: "string"
     if: "brokers.enabled == true && (brokers.storage.mode == \"EmptyDir\" || brokers.storage.mode == \"StorageClass\")"
   - variable: brokers.storage.className
-    label: "存储：存储类"
+    label: "存储类"
     description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC。"
     group: "Broker"
     type: "storageclass"
@@ -512,7 +512,7 @@ questions:
     type: "map[string]"
     show_if: "brokers.enabled=true"
   - variable: brokers.image.repository
-    label: "镜像：镜像仓库"
+    label: "镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "Broker – 高级"
     type: "string"
@@ -555,7 +555,7 @@ questions:
     options: ["Retain", "Delete"]
     show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
   - variable: brokers.storage.replaceVolumes
-    label: "存储：更换存储卷"
+    label: "更换存储卷"
     description: "允许更改 className 或缩小 size。升级时逐个为 Pod 更换 PVC，并从其他成员恢复数据。更改随升级生效，不重启任何 Pod。"
     group: "Broker – 高级"
     type: "boolean"
@@ -608,13 +608,13 @@ questions:
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "Broker – 专家"
     type: "map[string]"
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "Broker – 专家"
     type: "map[string]"
@@ -694,31 +694,31 @@ questions:
     type: "string"
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Controller"
     type: "string"
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Controller"
     type: "string"
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Controller"
     type: "string"
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "容器最多使用的内存。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Controller"
     type: "string"
     show_if: "controllers.enabled=true"
   - variable: controllers.storage.mode
-    label: "存储：存储类型"
+    label: "存储类型"
     description: "数据卷的类型：存储类（包括 NFS）的 PVC、hostPath 或 emptyDir。安装后不能更改。"
     group: "Controller"
     type: "enum"
@@ -731,7 +731,7 @@ questions:
     type: "string"
     if: "controllers.enabled == true && (controllers.storage.mode == \"EmptyDir\" || controllers.storage.mode == \"StorageClass\")"
   - variable: controllers.storage.className
-    label: "存储：存储类"
+    label: "存储类"
     description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。更改需要启用 replaceVolumes，且数据须另有一份拷贝：将逐个为 Pod 更换 PVC。"
     group: "Controller"
     type: "storageclass"
@@ -751,7 +751,7 @@ questions:
     options: ["DLedger", "JRaft"]
     show_if: "controllers.enabled=true"
   - variable: controllers.image.repository
-    label: "镜像：镜像仓库"
+    label: "镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Controller – 高级"
     type: "string"
@@ -786,7 +786,7 @@ questions:
     options: ["Retain", "Delete"]
     show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
   - variable: controllers.storage.replaceVolumes
-    label: "存储：更换存储卷"
+    label: "更换存储卷"
     description: "允许更改 className 或缩小 size。升级时逐个为 Pod 更换 PVC，并从其他成员恢复数据。更改随升级生效，不重启任何 Pod。"
     group: "Controller – 高级"
     type: "boolean"
@@ -824,13 +824,13 @@ questions:
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Controller – 专家"
     type: "map[string]"
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Controller – 专家"
     type: "map[string]"
@@ -904,7 +904,7 @@ questions:
     max: 32
     show_if: "proxy.enabled=true"
   - variable: proxy.service.type
-    label: "Service：Service 类型"
+    label: "Service 类型"
     description: "Proxy Service 的类型。各类型的集群内名称相同。更改随升级生效，不重启任何 Pod。"
     group: "Proxy"
     type: "enum"
@@ -917,25 +917,25 @@ questions:
     type: "string"
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Proxy"
     type: "string"
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Proxy"
     type: "string"
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Proxy"
     type: "string"
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "容器最多使用的内存。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Proxy"
     type: "string"
@@ -969,7 +969,7 @@ questions:
     max_length: 317
     show_if: "proxy.enabled=true&&proxy.service.type=LoadBalancer"
   - variable: proxy.service.annotations
-    label: "Service：Service 注解"
+    label: "Service 注解"
     description: "Service 的注解，例如用于配置云负载均衡器。更改随升级生效，不重启任何 Pod。"
     group: "Proxy – 高级"
     type: "map[string]"
@@ -982,7 +982,7 @@ questions:
     max_length: 253
     show_if: "proxy.enabled=true"
   - variable: proxy.image.repository
-    label: "镜像：镜像仓库"
+    label: "镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Proxy – 高级"
     type: "string"
@@ -1035,13 +1035,13 @@ questions:
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Proxy – 专家"
     type: "map[string]"
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Proxy – 专家"
     type: "map[string]"
@@ -1088,25 +1088,25 @@ questions:
     type: "string"
     show_if: "console.enabled=true"
   - variable: console.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Dashboard"
     type: "string"
     show_if: "console.enabled=true"
   - variable: console.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Dashboard"
     type: "string"
     show_if: "console.enabled=true"
   - variable: console.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Dashboard"
     type: "string"
     show_if: "console.enabled=true"
   - variable: console.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "容器最多使用的内存。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Dashboard"
     type: "string"
@@ -1119,7 +1119,7 @@ questions:
     options: ["Soft", "Hard", "None"]
     show_if: "console.enabled=true"
   - variable: console.image.repository
-    label: "镜像：镜像仓库"
+    label: "镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Dashboard – 高级"
     type: "string"
@@ -1166,13 +1166,13 @@ questions:
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "console.enabled=true"
   - variable: console.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Dashboard – 专家"
     type: "map[string]"
     show_if: "console.enabled=true"
   - variable: console.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "Dashboard – 专家"
     type: "map[string]"
@@ -1278,13 +1278,13 @@ questions:
     group: "TLS"
     type: "boolean"
   - variable: tls.issuerRef.name
-    label: "签发者：签发者名称"
+    label: "签发者名称"
     description: "使用该签发者签发的证书启用 TLS。证书保存在 tls.secretName 中，未设置时为 FULLNAME-tls。签发者必须提供 ca.crt。更改随升级生效，不重启任何 Pod。"
     group: "TLS – 高级"
     type: "string"
     max_length: 253
   - variable: tls.issuerRef.kind
-    label: "签发者：签发者类型"
+    label: "签发者类型"
     description: "Issuer、ClusterIssuer 或外部签发者的类型。更改随升级生效，不重启任何 Pod。"
     group: "TLS – 高级"
     type: "string"
@@ -1295,7 +1295,7 @@ questions:
     group: "TLS – 高级"
     type: "array[string]"
   - variable: tls.issuerRef.group
-    label: "签发者：签发者 API 组"
+    label: "签发者 API 组"
     description: "外部签发者的 API 组。更改随升级生效，不重启任何 Pod。"
     group: "TLS – 专家"
     type: "string"
@@ -1313,7 +1313,7 @@ questions:
     group: "指标 – 高级"
     type: "boolean"
   - variable: metrics.serviceMonitor.enabled
-    label: "ServiceMonitor：创建 ServiceMonitor"
+    label: "创建 ServiceMonitor"
     description: "创建 ServiceMonitor，需要 Prometheus Operator 的 CRD。关闭时改为给 Pod 添加 Prometheus 抓取注解。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "指标 – 高级"
     type: "boolean"
@@ -1442,7 +1442,7 @@ questions:
     max: 9000
     show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
-    label: "Webhook：启用 Webhook"
+    label: "启用 Webhook"
     description: "为此 Release 的告警创建 Alertmanager 路由和 Webhook 接收器。更改随升级生效，不重启任何 Pod。"
     group: "告警 – 高级"
     type: "boolean"
@@ -1891,7 +1891,7 @@ questions:
     max_length: 64
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.s3.authentication
-    label: "来源：S3：凭据来源"
+    label: "S3：凭据来源"
     description: "凭据的来源。不会使用实例元数据服务提供的节点凭据。更改随升级生效，不重启任何 Pod。"
     group: "元数据恢复"
     type: "enum"
@@ -2011,27 +2011,27 @@ questions:
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.requests.cpu
-    label: "资源：请求：CPU 请求"
+    label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。"
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.requests.memory
-    label: "资源：请求：内存请求"
+    label: "资源：内存请求"
     description: "为容器预留的内存。启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。"
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.limits.cpu
-    label: "资源：上限：CPU 上限"
+    label: "资源：CPU 上限"
     description: "容器最多使用的 CPU。留空表示不限制。启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。"
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.limits.memory
-    label: "资源：上限：内存上限"
+    label: "资源：内存上限"
     description: "容器最多使用的内存。启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。"
     group: "Hook Job"
     type: "string"
   - variable: hook.image.repository
-    label: "镜像：镜像仓库"
+    label: "镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。"
     group: "Hook Job – 高级"
     type: "string"
@@ -2056,12 +2056,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: hook.resources.requests.other
-    label: "资源：请求：其他资源"
+    label: "请求：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。"
     group: "Hook Job – 专家"
     type: "map[string]"
   - variable: hook.resources.limits.other
-    label: "资源：上限：其他资源"
+    label: "上限：其他资源"
     description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。"
     group: "Hook Job – 专家"
     type: "map[string]"

@@ -46,12 +46,12 @@ questions:
     group: "Console"
     type: "array[string]"
   - variable: console.terminal.enabled
-    label: "Terminal: Enable terminal"
+    label: "Enable terminal"
     description: "Let users open a shell in a release's pods. Each user needs create and get permission on pods/exec. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "boolean"
   - variable: console.prometheus.url
-    label: "Prometheus: Prometheus URL"
+    label: "Prometheus URL"
     description: "Base URL of the Prometheus API, such as http://prometheus-operated.monitoring:9090. Leave empty to hide alerts and metrics. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "string"
@@ -62,22 +62,22 @@ questions:
     group: "Console"
     type: "string"
   - variable: console.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "string"
   - variable: console.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "string"
   - variable: console.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "string"
   - variable: console.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the container. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "string"
@@ -206,12 +206,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: console.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Expert"
     type: "map[string]"
   - variable: console.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Expert"
     type: "map[string]"
@@ -299,7 +299,7 @@ questions:
     group: "Network policy – Advanced"
     type: "boolean"
   - variable: networkPolicy.egress.enabled
-    label: "Egress: Enable egress rules"
+    label: "Enable egress rules"
     description: "Limit egress to DNS, the pods of midships releases and the destinations below. Changes apply without a restart."
     group: "Network policy – Expert"
     type: "boolean"

@@ -113,22 +113,22 @@ questions:
     group: "Provisioner"
     type: "string"
   - variable: provisioner.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner"
     type: "string"
   - variable: provisioner.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner"
     type: "string"
   - variable: provisioner.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner"
     type: "string"
   - variable: provisioner.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the container. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner"
     type: "string"
@@ -179,12 +179,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: provisioner.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner – Expert"
     type: "map[string]"
   - variable: provisioner.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner – Expert"
     type: "map[string]"
@@ -199,7 +199,7 @@ questions:
     group: "Network policy – Advanced"
     type: "boolean"
   - variable: networkPolicy.egress.enabled
-    label: "Egress: Enable egress rules"
+    label: "Enable egress rules"
     description: "Limit egress to DNS, the pods of midships releases and the destinations below. Changes apply without a restart."
     group: "Network policy – Expert"
     type: "boolean"

@@ -91,22 +91,22 @@ questions:
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: server.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server"
     type: "string"
   - variable: server.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server"
     type: "string"
   - variable: server.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server"
     type: "string"
   - variable: server.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of each node. The memory high watermark is derived from it. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server"
     type: "string"
@@ -155,12 +155,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: server.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server – Expert"
     type: "map[string]"
   - variable: server.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server – Expert"
     type: "map[string]"
@@ -184,7 +184,7 @@ questions:
     group: "Server – Expert"
     type: "boolean"
   - variable: persistence.storage.mode
-    label: "Storage: Storage type"
+    label: "Storage type"
     description: "Type of the data volume. EmptyDir is allowed only with a single node. Cannot be changed after installation."
     group: "Persistence"
     type: "enum"
@@ -195,7 +195,7 @@ questions:
     group: "Persistence"
     type: "string"
   - variable: persistence.storage.className
-    label: "Storage: Storage class"
+    label: "Storage class"
     description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC."
     group: "Persistence"
     type: "storageclass"
@@ -341,13 +341,13 @@ questions:
     group: "TLS – Advanced"
     type: "boolean"
   - variable: tls.issuerRef.name
-    label: "Issuer: Issuer name"
+    label: "Issuer name"
     description: "Enables TLS with a certificate from this issuer, stored in tls.secretName or else FULLNAME-tls. The issuer must supply ca.crt. Changes apply without a restart."
     group: "TLS – Advanced"
     type: "string"
     max_length: 253
   - variable: tls.issuerRef.kind
-    label: "Issuer: Issuer kind"
+    label: "Issuer kind"
     description: "Issuer, ClusterIssuer, or the kind of an external issuer. Changes apply without a restart."
     group: "TLS – Advanced"
     type: "string"
@@ -358,7 +358,7 @@ questions:
     group: "TLS – Advanced"
     type: "array[string]"
   - variable: tls.issuerRef.group
-    label: "Issuer: Issuer API group"
+    label: "Issuer API group"
     description: "The API group of an external issuer. Changes apply without a restart."
     group: "TLS – Expert"
     type: "string"
@@ -432,7 +432,7 @@ questions:
     group: "Network policy – Advanced"
     type: "boolean"
   - variable: networkPolicy.egress.enabled
-    label: "Egress: Enable egress rules"
+    label: "Enable egress rules"
     description: "Limit egress to DNS, the pods of midships releases and the destinations below. Changes apply without a restart."
     group: "Network policy – Expert"
     type: "boolean"
@@ -527,7 +527,7 @@ questions:
     group: "Metrics – Advanced"
     type: "boolean"
   - variable: metrics.serviceMonitor.enabled
-    label: "ServiceMonitor: Create ServiceMonitor"
+    label: "Create ServiceMonitor"
     description: "Create a ServiceMonitor; requires the Prometheus Operator CRDs. When false, pods get Prometheus scrape annotations instead. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Metrics – Advanced"
     type: "boolean"
@@ -640,7 +640,7 @@ questions:
     max: 9000
     show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
-    label: "Webhook: Enable webhook"
+    label: "Enable webhook"
     description: "Create an Alertmanager route and webhook receiver for this release's alerts. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "boolean"
@@ -1032,7 +1032,7 @@ questions:
     max_length: 64
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.s3.authentication
-    label: "Source: S3: Credentials source"
+    label: "S3: Credentials source"
     description: "Source of the credentials. Node credentials from an instance metadata service are never used. Changes apply without a restart."
     group: "Metadata restore"
     type: "enum"
@@ -1233,32 +1233,32 @@ questions:
     type: "boolean"
     show_if: "migration.enabled=true"
   - variable: agent.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Agent"
     type: "string"
   - variable: agent.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Agent"
     type: "string"
   - variable: agent.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Agent"
     type: "string"
   - variable: agent.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the container. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Agent"
     type: "string"
   - variable: agent.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Agent – Expert"
     type: "map[string]"
   - variable: agent.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Agent – Expert"
     type: "map[string]"
@@ -1268,22 +1268,22 @@ questions:
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the container. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
@@ -1313,12 +1313,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: hook.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "map[string]"
   - variable: hook.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "map[string]"

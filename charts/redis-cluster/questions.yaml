@@ -2,7 +2,7 @@
 questions:
   - variable: version
     label: "Version"
-    description: "Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost. Without security fixes: Redis 5.0.6, Redis 6.0, Redis 7.0, Redis 8.0."
     group: "General"
     type: "enum"
     options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 7.2", "Valkey 8.0", "Valkey 8.1", "Valkey 9.0", "Valkey 9.1"]
@@ -117,22 +117,22 @@ questions:
     group: "Shards – Expert"
     type: "boolean"
   - variable: server.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server"
     type: "string"
   - variable: server.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server"
     type: "string"
   - variable: server.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server"
     type: "string"
   - variable: server.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the Redis container. maxmemory is derived from it and memory.percent. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server"
     type: "string"
@@ -180,12 +180,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: server.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server – Expert"
     type: "map[string]"
   - variable: server.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server – Expert"
     type: "map[string]"
@@ -235,7 +235,7 @@ questions:
     options: ["Always", "EverySecond", "Never"]
     if: "(persistence.mode == \"AppendOnly\" || persistence.mode == \"Both\")"
   - variable: persistence.storage.mode
-    label: "Storage: Storage type"
+    label: "Storage type"
     description: "Type of the data volume. EmptyDir is rejected even without persistence, because nodes.conf must survive pod recreation. Cannot be changed after installation."
     group: "Persistence"
     type: "enum"
@@ -247,7 +247,7 @@ questions:
     type: "string"
     if: "(persistence.storage.mode == \"EmptyDir\" || persistence.storage.mode == \"StorageClass\")"
   - variable: persistence.storage.className
-    label: "Storage: Storage class"
+    label: "Storage class"
     description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC."
     group: "Persistence"
     type: "storageclass"
@@ -481,13 +481,13 @@ questions:
     group: "TLS"
     type: "boolean"
   - variable: tls.issuerRef.name
-    label: "Issuer: Issuer name"
+    label: "Issuer name"
     description: "Enables TLS with a certificate from this issuer, stored in tls.secretName or else FULLNAME-tls. The issuer must supply ca.crt. Changes apply without a restart."
     group: "TLS – Advanced"
     type: "string"
     max_length: 253
   - variable: tls.issuerRef.kind
-    label: "Issuer: Issuer kind"
+    label: "Issuer kind"
     description: "Issuer, ClusterIssuer, or the kind of an external issuer. Changes apply without a restart."
     group: "TLS – Advanced"
     type: "string"
@@ -498,7 +498,7 @@ questions:
     group: "TLS – Advanced"
     type: "array[string]"
   - variable: tls.issuerRef.group
-    label: "Issuer: Issuer API group"
+    label: "Issuer API group"
     description: "The API group of an external issuer. Changes apply without a restart."
     group: "TLS – Expert"
     type: "string"
@@ -516,7 +516,7 @@ questions:
     group: "Network policy – Advanced"
     type: "boolean"
   - variable: networkPolicy.egress.enabled
-    label: "Egress: Enable egress rules"
+    label: "Enable egress rules"
     description: "Limit egress to DNS, the pods of midships releases and the destinations below. Changes apply without a restart."
     group: "Network policy – Expert"
     type: "boolean"
@@ -590,25 +590,25 @@ questions:
     type: "string"
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics"
     type: "string"
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics"
     type: "string"
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics"
     type: "string"
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the container. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics"
     type: "string"
@@ -626,7 +626,7 @@ questions:
     max_length: 255
     show_if: "metrics.enabled=true"
   - variable: metrics.serviceMonitor.enabled
-    label: "ServiceMonitor: Create ServiceMonitor"
+    label: "Create ServiceMonitor"
     description: "Create a ServiceMonitor; requires the Prometheus Operator CRDs. When false, pods get Prometheus scrape annotations instead. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics – Advanced"
     type: "boolean"
@@ -653,13 +653,13 @@ questions:
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics – Expert"
     type: "map[string]"
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics – Expert"
     type: "map[string]"
@@ -758,7 +758,7 @@ questions:
     max: 9000
     show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
-    label: "Webhook: Enable webhook"
+    label: "Enable webhook"
     description: "Create an Alertmanager route and webhook receiver for this release's alerts. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "boolean"
@@ -1215,7 +1215,7 @@ questions:
     max_length: 64
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.s3.authentication
-    label: "Source: S3: Credentials source"
+    label: "S3: Credentials source"
     description: "Source of the credentials. Node credentials from an instance metadata service are never used. Changes apply without a restart."
     group: "Restore"
     type: "enum"
@@ -1335,22 +1335,22 @@ questions:
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the container. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
@@ -1380,12 +1380,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: hook.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "map[string]"
   - variable: hook.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "map[string]"

@@ -192,22 +192,22 @@ questions:
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changes apply without a restart."
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changes apply without a restart."
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changes apply without a restart."
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the container. Changes apply without a restart."
     group: "Hook Job"
     type: "string"
@@ -237,12 +237,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: hook.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Job – Expert"
     type: "map[string]"
   - variable: hook.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Job – Expert"
     type: "map[string]"
@@ -291,7 +291,7 @@ questions:
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: networkPolicy.egress.enabled
-    label: "Egress: Enable egress rules"
+    label: "Enable egress rules"
     description: "Limit egress to DNS, the pods of midships releases and the destinations below. Changes apply without a restart."
     group: "Network policy – Expert"
     type: "boolean"

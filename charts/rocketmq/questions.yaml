@@ -78,7 +78,7 @@ questions:
     group: "Network policy – Advanced"
     type: "boolean"
   - variable: networkPolicy.egress.enabled
-    label: "Egress: Enable egress rules"
+    label: "Enable egress rules"
     description: "Limit egress to DNS, the pods of midships releases and the destinations below. Changes apply without a restart."
     group: "Network policy – Expert"
     type: "boolean"
@@ -108,31 +108,31 @@ questions:
     type: "string"
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers"
     type: "string"
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers"
     type: "string"
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers"
     type: "string"
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the container. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers"
     type: "string"
     show_if: "nameServers.source=Own"
   - variable: nameServers.storage.mode
-    label: "Storage: Storage type"
+    label: "Storage type"
     description: "Type of the data volume: a PVC from a storage class (including NFS), a hostPath or an emptyDir. Cannot be changed after installation."
     group: "Name servers"
     type: "enum"
@@ -145,7 +145,7 @@ questions:
     type: "string"
     if: "nameServers.source == \"Own\" && (nameServers.storage.mode == \"EmptyDir\" || nameServers.storage.mode == \"StorageClass\")"
   - variable: nameServers.storage.className
-    label: "Storage: Storage class"
+    label: "Storage class"
     description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC."
     group: "Name servers"
     type: "storageclass"
@@ -278,13 +278,13 @@ questions:
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers – Expert"
     type: "map[string]"
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers – Expert"
     type: "map[string]"
@@ -392,31 +392,31 @@ questions:
     type: "string"
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers"
     type: "string"
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers"
     type: "string"
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers"
     type: "string"
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the container. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers"
     type: "string"
     show_if: "brokers.enabled=true"
   - variable: brokers.storage.mode
-    label: "Storage: Storage type"
+    label: "Storage type"
     description: "Type of the data volume: a PVC from a storage class (including NFS), a hostPath or an emptyDir. Cannot be changed after installation."
     group: "Brokers"
     type: "enum"
@@ -429,7 +429,7 @@ questions:
     type: "string"
     if: "brokers.enabled == true && (brokers.storage.mode == \"EmptyDir\" || brokers.storage.mode == \"StorageClass\")"
   - variable: brokers.storage.className
-    label: "Storage: Storage class"
+    label: "Storage class"
     description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC."
     group: "Brokers"
     type: "storageclass"
@@ -608,13 +608,13 @@ questions:
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Expert"
     type: "map[string]"
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Expert"
     type: "map[string]"
@@ -694,31 +694,31 @@ questions:
     type: "string"
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers"
     type: "string"
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers"
     type: "string"
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers"
     type: "string"
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the container. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers"
     type: "string"
     show_if: "controllers.enabled=true"
   - variable: controllers.storage.mode
-    label: "Storage: Storage type"
+    label: "Storage type"
     description: "Type of the data volume: a PVC from a storage class (including NFS), a hostPath or an emptyDir. Cannot be changed after installation."
     group: "Controllers"
     type: "enum"
@@ -731,7 +731,7 @@ questions:
     type: "string"
     if: "controllers.enabled == true && (controllers.storage.mode == \"EmptyDir\" || controllers.storage.mode == \"StorageClass\")"
   - variable: controllers.storage.className
-    label: "Storage: Storage class"
+    label: "Storage class"
     description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Changing this needs replaceVolumes and a second copy of the data: one pod at a time gets a new PVC."
     group: "Controllers"
     type: "storageclass"
@@ -824,13 +824,13 @@ questions:
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers – Expert"
     type: "map[string]"
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers – Expert"
     type: "map[string]"
@@ -904,7 +904,7 @@ questions:
     max: 32
     show_if: "proxy.enabled=true"
   - variable: proxy.service.type
-    label: "Service: Service type"
+    label: "Service type"
     description: "Type of the proxy Service. Its in-cluster name is the same for every type. Changes apply without a restart."
     group: "Proxy"
     type: "enum"
@@ -917,25 +917,25 @@ questions:
     type: "string"
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy"
     type: "string"
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy"
     type: "string"
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy"
     type: "string"
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the container. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy"
     type: "string"
@@ -969,7 +969,7 @@ questions:
     max_length: 317
     show_if: "proxy.enabled=true&&proxy.service.type=LoadBalancer"
   - variable: proxy.service.annotations
-    label: "Service: Service annotations"
+    label: "Service annotations"
     description: "Service annotations, for example to configure a cloud load balancer. Changes apply without a restart."
     group: "Proxy – Advanced"
     type: "map[string]"
@@ -1035,13 +1035,13 @@ questions:
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Expert"
     type: "map[string]"
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Expert"
     type: "map[string]"
@@ -1088,25 +1088,25 @@ questions:
     type: "string"
     show_if: "console.enabled=true"
   - variable: console.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard"
     type: "string"
     show_if: "console.enabled=true"
   - variable: console.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard"
     type: "string"
     show_if: "console.enabled=true"
   - variable: console.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard"
     type: "string"
     show_if: "console.enabled=true"
   - variable: console.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the container. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard"
     type: "string"
@@ -1166,13 +1166,13 @@ questions:
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "console.enabled=true"
   - variable: console.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard – Expert"
     type: "map[string]"
     show_if: "console.enabled=true"
   - variable: console.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard – Expert"
     type: "map[string]"
@@ -1278,13 +1278,13 @@ questions:
     group: "TLS"
     type: "boolean"
   - variable: tls.issuerRef.name
-    label: "Issuer: Issuer name"
+    label: "Issuer name"
     description: "Enables TLS with a certificate from this issuer, stored in tls.secretName or else FULLNAME-tls. The issuer must supply ca.crt. Changes apply without a restart."
     group: "TLS – Advanced"
     type: "string"
     max_length: 253
   - variable: tls.issuerRef.kind
-    label: "Issuer: Issuer kind"
+    label: "Issuer kind"
     description: "Issuer, ClusterIssuer, or the kind of an external issuer. Changes apply without a restart."
     group: "TLS – Advanced"
     type: "string"
@@ -1295,7 +1295,7 @@ questions:
     group: "TLS – Advanced"
     type: "array[string]"
   - variable: tls.issuerRef.group
-    label: "Issuer: Issuer API group"
+    label: "Issuer API group"
     description: "The API group of an external issuer. Changes apply without a restart."
     group: "TLS – Expert"
     type: "string"
@@ -1313,7 +1313,7 @@ questions:
     group: "Metrics – Advanced"
     type: "boolean"
   - variable: metrics.serviceMonitor.enabled
-    label: "ServiceMonitor: Create ServiceMonitor"
+    label: "Create ServiceMonitor"
     description: "Create a ServiceMonitor; requires the Prometheus Operator CRDs. When false, pods get Prometheus scrape annotations instead. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Metrics – Advanced"
     type: "boolean"
@@ -1442,7 +1442,7 @@ questions:
     max: 9000
     show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
-    label: "Webhook: Enable webhook"
+    label: "Enable webhook"
     description: "Create an Alertmanager route and webhook receiver for this release's alerts. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "boolean"
@@ -1891,7 +1891,7 @@ questions:
     max_length: 64
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.s3.authentication
-    label: "Source: S3: Credentials source"
+    label: "S3: Credentials source"
     description: "Source of the credentials. Node credentials from an instance metadata service are never used. Changes apply without a restart."
     group: "Metadata restore"
     type: "enum"
@@ -2011,22 +2011,22 @@ questions:
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.cpu
-    label: "Resources: Requests: CPU request"
+    label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.memory
-    label: "Resources: Requests: Memory request"
+    label: "Resources: Memory request"
     description: "Memory reserved for the container. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.limits.cpu
-    label: "Resources: Limits: CPU limit"
+    label: "Resources: CPU limit"
     description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.limits.memory
-    label: "Resources: Limits: Memory limit"
+    label: "Resources: Memory limit"
     description: "Maximum memory of the container. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs"
     type: "string"
@@ -2056,12 +2056,12 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: hook.resources.requests.other
-    label: "Resources: Requests: Other resources"
+    label: "Requests: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs – Expert"
     type: "map[string]"
   - variable: hook.resources.limits.other
-    label: "Resources: Limits: Other resources"
+    label: "Limits: Other resources"
     description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs – Expert"
     type: "map[string]"

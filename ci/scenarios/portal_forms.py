@@ -36,9 +36,9 @@ def render(trial: Trial, chart: Path, values: Values) -> dict[int, str]:
         return dict(enumerate(output([*trial.bed.helm(), "template", "shop", chart, "--values", file]).splitlines()))
 
 
-def submissions(portal: str, chart: Path) -> list[Values]:
+def submissions(portal: str, chart: Path, edits: Values) -> list[Values]:
     """The inputs that each version of a portal draws, and the values that it submits."""
-    lines = output(["node", CI / "portals/tests/submit.mjs", portal, chart, json.dumps(EDITS[chart.name])]).splitlines()
+    lines = output(["node", CI / "portals/tests/submit.mjs", portal, chart, json.dumps(edits)]).splitlines()
     return [json.loads(line) for line in lines]
 
 
@@ -66,7 +66,7 @@ def draw(trial: Trial, home: Path, form: str, language: str) -> Values:
         expected = render(trial, ROOT / "charts" / name, nested(edits))
         for portal in ("openshift", "kubesphere"):
             chart = home / portal / "charts" / name
-            for submission in submissions(portal, chart):
+            for submission in submissions(portal, chart, edits):
                 trial.equal(render(trial, chart, submission["values"]), expected, f"the manifests of {name} from {portal}")
                 found[portal, name] = submission["values"]
             trial.note(f"{name}, {form} form in {portal}: {len(submission['inputs'])} inputs, from {submission['inputs'][:3]}")
@@ -92,6 +92,30 @@ def install(trial: Trial, submitted: Values) -> None:
         release.helm_test()
 
 
+def own_fields(trial: Trial) -> None:
+    """Each portal draws the own fields of an offering, and the installed objects have their values."""
+    bed, file = trial.bed, ROOT / "docs/offerings/billed-cache.yaml"
+    edits = {"costCenter": "0815", "tier": "gold"}
+    with TemporaryDirectory() as home:
+        for portal in ("kubegems", "kubesphere", "openshift"):
+            output([program("midships"), "offering", file, "--out", Path(home, portal), "--portal", portal])
+        chart = "charts/billed-cache"
+        drawn = dict(inputs(json.loads(Path(home, "kubegems", chart, "values.schema.json").read_text())))
+        trial.check(set(edits) <= set(drawn), f"KubeGems lacks an own field: {list(drawn)}")
+        submitted = [it["values"] for portal in ("kubesphere", "openshift") for it in submissions(portal, Path(home, portal, chart), edits)]
+    trial.equal([{name: it[name] for name in edits} for it in submitted], [edits] * 3, "the own fields that the portals submit")
+    address = f"oci://{bed.charts}/billed"
+    how = ["--offering", file, "--portal", "openshift", "--force", "--allow-large-images", "--hook-image", program("midships-hook")]
+    output(bed.net(program("midships"), "publish", address, *bed.plain, *how))
+    bed.images("redis:8.8")
+    with bed.namespace("accept-portal-own-fields") as namespace, values_file(submitted[-1]) as values:
+        output([*bed.helm(), "install", "shop", f"{address}/billed-cache", *bed.plain, "-n", namespace, "--values", values, "--timeout", "10m"])
+        [server] = bed.api.list("statefulsets", namespace)
+        trial.equal(server["metadata"]["labels"]["example.org/cost-center"], "0815", "the label of the StatefulSet")
+        [billing] = [it for it in bed.api.list("configmaps", namespace) if it["metadata"]["name"] == "shop-redis-billing"]
+        trial.equal(billing["data"], edits, "the offering's own ConfigMap")
+
+
 @scenario("portal-forms")
 def portal_forms(trial: Trial) -> None:
     """OpenShift's two RJSF versions and KubeSphere's component draw every server chart. What they submit renders, installs and upgrades."""
@@ -99,3 +123,4 @@ def portal_forms(trial: Trial) -> None:
     with TemporaryDirectory() as home:
         submitted = [draw(trial, Path(home), form, language) for form, language in VARIANTS]
     install(trial, submitted[0])
+    own_fields(trial)

@@ -13,6 +13,8 @@ locked:
   brokers:
     enabled: true
     flush: Asynchronous
+    # A volume here could be a hostPath, which the choices of the storage mode leave out.
+    pod: {volumes: []}
 exposed:
   - path: brokers.clusterName
     title: Cluster name

@@ -6,7 +6,7 @@ title: Shared name servers
 description: RocketMQ name servers shared by several broker clusters.
 icon: name-servers.svg
 locked:
-  nameServers: {source: Own}
+  nameServers: {source: Own, pod: {volumes: []}}
   brokers: {enabled: false}
 presets:
   nameServers: {count: 3}

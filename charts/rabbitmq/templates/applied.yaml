@@ -1,4 +1,4 @@
-{{- include "rabbitmq.prepare" . -}}
+{{- include "rabbitmq@0.6.0.prepare" . -}}
 {{/*
 Lists the release's objects, so that `doctor` can tell that one was deleted. With access to the cluster, Helm's own record does that.
 The name of this file sorts first, so Helm renders it last, and reports an error in the template that has it.
@@ -6,9 +6,9 @@ The name of this file sorts first, so Helm renders it last, and reports an error
 {{- if not .midships.isLive }}
 {{- $objects := list }}
 {{- range list "egress-policy.yaml" "mesh-policy.yaml" "certificate-expiry.yaml" "certificate.yaml" "connection.yaml"
-    "extra-services.yaml" "receivers.yaml" "backup.yaml" "check.yaml" "configuration.yaml" "hooks.yaml" "ingress.yaml"
-    "metrics.yaml" "migration.yaml" "monitoring.yaml" "network-policy.yaml" "operations.yaml" "secrets.yaml" "server.yaml"
-    "services.yaml" }}
+    "extra-services.yaml" "post-upgrade.yaml" "reconcile.yaml" "receivers.yaml" "backup.yaml" "check.yaml" "configuration.yaml"
+    "hooks.yaml" "ingress.yaml" "metrics.yaml" "migration.yaml" "monitoring.yaml" "network-policy.yaml" "operations.yaml"
+    "secrets.yaml" "server.yaml" "services.yaml" }}
 {{- range include (print $.Template.BasePath "/" .) $ | splitList "\n---" }}
 {{- if and (contains "\nmetadata:\n" .) (not (contains "\n    helm.sh/hook:" .)) }}
 {{- $words := list (regexFind `(?m)^apiVersion: .+` .) (regexFind `(?m)^kind: .+` .) (regexFind `(?m)^  name: .+` .) }}
@@ -20,7 +20,7 @@ The name of this file sorts first, so Helm renders it last, and reports an error
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rabbitmq.metadata" (merge (dict "name" (print (include "rabbitmq.fullName" $) "-objects")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.metadata" (merge (dict "name" (print (include "rabbitmq@0.6.0.fullName" $) "-objects")) $) | nindent 2 }}
 data:
   objects: {{ regexReplaceAll " +" (join "\n" $objects) " " | quote }}
 {{- end }}

@@ -1,12 +1,12 @@
-{{- include "rabbitmq.prepare" . -}}
+{{- include "rabbitmq@0.6.0.prepare" . -}}
 {{/* The Jobs that back up and restore metadata. */}}
-{{- define "rabbitmq.plainJob" -}}
+{{- define "rabbitmq@0.6.0.plainJob" -}}
 spec:
-  {{- include "rabbitmq.hookJob" (merge (dict "account" "unset" "args" "--desired, /etc/midships/desired.json" "hasToken" true "phase" "after") $) | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.hookJob" (merge (dict "account" "unset" "args" "--desired, /etc/midships/desired.json" "hasToken" true "phase" "after") $) | nindent 2 }}
 {{- end }}
 
 {{/* Secrets are optional, so that the Job starts and reports a missing one. */}}
-{{- define "rabbitmq.storeVolumes" -}}
+{{- define "rabbitmq@0.6.0.storeVolumes" -}}
 {{- if eq .location.type "PVC" }}
 volume:
   persistentVolumeClaim:
@@ -43,8 +43,8 @@ age:
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq.storeJob" -}}
-{{- $job := (include "rabbitmq.plainJob" .root | fromYaml).spec }}
+{{- define "rabbitmq@0.6.0.storeJob" -}}
+{{- $job := (include "rabbitmq@0.6.0.plainJob" .root | fromYaml).spec }}
 {{- $pod := $job.template.spec }}
 {{- $hook := first $pod.containers }}
 {{- with int .minutes }}
@@ -57,7 +57,7 @@ age:
 {{- /* Kubernetes expands $(NAME) in a value. */}}
 {{- $_ := set $hook "env" (append $hook.env (dict "name" "MIDSHIPS_BACKUP_JOB" "value" (toJson . | replace "$" "$$"))) }}
 {{- end }}
-{{- range $name, $source := ternary (include "rabbitmq.storeVolumes" . | fromYaml) (dict) (empty .delegate) }}
+{{- range $name, $source := ternary (include "rabbitmq@0.6.0.storeVolumes" . | fromYaml) (dict) (empty .delegate) }}
 {{- $isWritten := and (eq $name "volume") (or (has $.command (list "create" "record")) (hasKey $source "emptyDir")) }}
 {{- $_ := set $pod "volumes" (append $pod.volumes (set $source "name" (print "backup-" $name))) }}
 {{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" $source.name "mountPath" (print "/backup/" $name) "readOnly" (not $isWritten))) }}
@@ -67,39 +67,39 @@ age:
 {{- end }}
 {{- toYaml $job }}
 {{- end }}
-{{- $name := include "rabbitmq.fullName" . }}
+{{- $name := include "rabbitmq@0.6.0.fullName" . }}
 {{- $backup := $.Values.backup }}
 {{- $restore := $.Values.restore }}
-{{- $create := dict "root" $ "command" "create" "account" (print $name "-backup") "desired" (print $name "-after") "location"
-    $backup.destination "identity" $backup.encryption.identitySecretName "minutes" $backup.timeoutMinutes }}
+{{- $create := dict "root" $ "command" "create" "account" (print $name "-backup") "desired" (print $name "-after")
+    "location" $backup.destination "identity" $backup.encryption.identitySecretName "minutes" $backup.timeoutMinutes }}
 {{- if $backup.enabled }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-backup") "userAnnotations"
-          (include "rabbitmq.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.metadata" (merge (dict "component" "hook" "name" (print $name "-backup")
+          "userAnnotations" (include "rabbitmq@0.6.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-backup")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.metadata" (merge (dict "component" "hook" "name" (print $name "-backup")) $) | nindent 2 }}
 rules:
-  {{- include "rabbitmq.leaseRules" (merge (dict "target" $name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.leaseRules" (merge (dict "target" $name) $) | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-backup")) $) | nindent 2 }}
-{{ include "rabbitmq.bindOwnRole" (merge (dict "role" (print $name "-backup")) $) }}
+  {{- include "rabbitmq@0.6.0.metadata" (merge (dict "component" "hook" "name" (print $name "-backup")) $) | nindent 2 }}
+{{ include "rabbitmq@0.6.0.bindOwnRole" (merge (dict "role" (print $name "-backup")) $) }}
 ---
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  {{- include "rabbitmq.metadata" (merge (dict "annotations"
-          (list `kubernetes.io/description: "Backs up the release"` `argocd.argoproj.io/ignore-healthcheck: "true"`) "component"
-          "hook" "name" (print $name "-backup")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.metadata" (merge (dict
+          "annotations" (list `kubernetes.io/description: "Backs up the release"` `argocd.argoproj.io/ignore-healthcheck: "true"`)
+          "component" "hook" "name" (print $name "-backup")) $) | nindent 2 }}
 spec:
   suspend: {{ or $.Values.stopped (empty $backup.schedule) }}
   schedule: {{ $backup.schedule | default "0 0 1 1 *" | quote }}
@@ -110,57 +110,57 @@ spec:
   jobTemplate:
     metadata:
       labels:
-        {{- include "rabbitmq.labels" $ | nindent 8 }}
+        {{- include "rabbitmq@0.6.0.labels" $ | nindent 8 }}
         midships/component: hook
     spec:
-      {{- include "rabbitmq.storeJob" $create | nindent 6 }}
+      {{- include "rabbitmq@0.6.0.storeJob" $create | nindent 6 }}
 {{- if $backup.beforeUpgrade }}
-{{- $before := dict "root" $ "command" "create" "flags" (list "--before-upgrade") "account" (print $name "-before") "desired"
-    (print $name "-before") "location" $backup.destination "minutes" $backup.timeoutMinutes }}
+{{- $before := dict "root" $ "command" "create" "flags" (list "--before-upgrade") "account" (print $name "-before")
+    "desired" (print $name "-before") "location" $backup.destination "minutes" $backup.timeoutMinutes }}
 {{- /* The same sync may create the PVC, so only a second Job mounts it. */}}
 {{- if and (not .midships.isLive) (eq $backup.destination.type "PVC") }}
-{{- $_ := set $before "delegate" (set (omit (include "rabbitmq.storeJob" $before | fromYaml) "podFailurePolicy") "backoffLimit" 0) }}
+{{- $_ := set $before "delegate" (set (omit (include "rabbitmq@0.6.0.storeJob" $before | fromYaml) "podFailurePolicy") "backoffLimit" 0) }}
 {{- end }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "rabbitmq.hookMetadata" (merge (dict "events" "pre-upgrade" "hookName" (print $name "-pre-backup") "isJob" true "isTemporary" true "weight" 4) $) | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.hookMetadata" (merge (dict "events" "pre-upgrade" "hookName" (print $name "-pre-backup") "isJob" true "isTemporary" true "weight" 4) $) | nindent 2 }}
 spec:
-  {{- include "rabbitmq.storeJob" $before | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.storeJob" $before | nindent 2 }}
 {{- end }}
 {{- end }}
 {{- if and $restore.enabled (not $.Values.stopped) }}
-{{- $load := dict "root" $ "command" "restore" "account" (print $name "-restore") "desired" (print $name "-after") "location"
-    $restore.source "identity" $restore.identitySecretName "minutes" $restore.timeoutMinutes }}
+{{- $load := dict "root" $ "command" "restore" "account" (print $name "-restore") "desired" (print $name "-after")
+    "location" $restore.source "identity" $restore.identitySecretName "minutes" $restore.timeoutMinutes }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-restore") "userAnnotations"
-          (include "rabbitmq.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.metadata" (merge (dict "component" "hook" "name" (print $name "-restore")
+          "userAnnotations" (include "rabbitmq@0.6.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-restore")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.metadata" (merge (dict "component" "hook" "name" (print $name "-restore")) $) | nindent 2 }}
 rules:
-  {{- include "rabbitmq.leaseRules" (merge (dict "restores" true "target" $name) $) | nindent 2 }}
-  {{- include "rabbitmq.restoreRules" (merge (dict "target" $name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.leaseRules" (merge (dict "restores" true "target" $name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.restoreRules" (merge (dict "target" $name) $) | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rabbitmq.metadata" (merge (dict "component" "hook" "name" (print $name "-restore")) $) | nindent 2 }}
-{{ include "rabbitmq.bindOwnRole" (merge (dict "role" (print $name "-restore")) $) }}
+  {{- include "rabbitmq@0.6.0.metadata" (merge (dict "component" "hook" "name" (print $name "-restore")) $) | nindent 2 }}
+{{ include "rabbitmq@0.6.0.bindOwnRole" (merge (dict "role" (print $name "-restore")) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "rabbitmq.hookMetadata" (merge
+  {{- include "rabbitmq@0.6.0.hookMetadata" (merge
         (dict "events" "post-install,post-upgrade" "hookName" (print $name "-restore") "isJob" true "isTemporary" true "weight" 6)
         $) | nindent 2 }}
 spec:
-  {{- include "rabbitmq.storeJob" $load | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.storeJob" $load | nindent 2 }}
 {{- end }}

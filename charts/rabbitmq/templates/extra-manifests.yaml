@@ -1,6 +1,6 @@
-{{- include "rabbitmq.prepare" . -}}
+{{- include "rabbitmq@0.6.0.prepare" . -}}
 {{/* Only strings are templates, so that braces in an object, such as those of a Prometheus rule, stay text. */}}
 {{- range .Values.extraManifests }}
 ---
-{{ if kindIs "string" . }}{{ tpl . $ }}{{ else }}{{ toYaml . }}{{ end }}
+{{ if kindIs "string" . }}{{ tpl (regexReplaceAll (first $.midships.includes) . (last $.midships.includes)) $ }}{{ else }}{{ toYaml . }}{{ end }}
 {{- end }}

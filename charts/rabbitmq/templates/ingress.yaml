@@ -1,13 +1,13 @@
-{{- include "rabbitmq.prepare" . -}}
+{{- include "rabbitmq@0.6.0.prepare" . -}}
 {{/* The Ingress of the management UI. */}}
 {{- if .Values.ingress.enabled }}
-{{- $name := include "rabbitmq.fullName" . }}
+{{- $name := include "rabbitmq@0.6.0.fullName" . }}
 {{- $backend := ternary (dict "nginx.ingress.kubernetes.io/backend-protocol" "HTTPS") (dict) .Values.tls.enforced }}
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  {{- include "rabbitmq.metadata" (merge (dict "component" "server" "name" $name "userAnnotations"
-          (merge (dict) $.Values.ingress.annotations $backend $.Values.commonAnnotations)) $) | nindent 2 }}
+  {{- include "rabbitmq@0.6.0.metadata" (merge (dict "component" "server" "name" $name
+          "userAnnotations" (merge (dict) $.Values.ingress.annotations $backend $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   {{- with .Values.ingress.className }}
   ingressClassName: {{ . | quote }}

@@ -1,5 +1,5 @@
-{{- include "rabbitmq.prepare" . -}}
+{{- include "rabbitmq@0.6.0.prepare" . -}}
 {{/* Refuses values before anything is installed; makes no object. */}}
-{{- include "rabbitmq.refuse" . }}
-{{- include "rabbitmq.refuseRename" . }}
+{{- include "rabbitmq@0.6.0.refuse" . }}
+{{- include "rabbitmq@0.6.0.refuseRename" . }}
 {{- with .midships.refusal }}{{ fail . }}{{ end }}

@@ -1,38 +1,33 @@
-{{- include "redis-cluster.prepare" . -}}
-{{/* The hook Jobs that run operations before and after an upgrade, with exactly the rights that they need. */}}
-{{- $name := include "redis-cluster.fullName" . }}
-{{- $pods := dict }}
+{{- include "redis-cluster@0.6.0.prepare" . -}}
+{{/* The pre-upgrade Job, with exactly the permissions that it needs. */}}
+{{- $name := include "redis-cluster@0.6.0.fullName" . }}
+{{- $pods := .midships.pods }}
 {{- $templates := dict }}
-{{- $_ := set $pods "server" (include "redis-cluster.serverTemplate" (merge (dict "shard" 0) .)) }}
+{{- $_ := set $pods "server" (or $pods.server (include "redis-cluster@0.6.0.serverTemplate" (merge (dict "shard" 0) .))) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
-{{- define "redis-cluster.beforeJob" -}}
+{{- define "redis-cluster@0.6.0.beforeJob" -}}
 spec:
-  {{- include "redis-cluster.hookJob" (merge (dict "account" (print (include "redis-cluster.fullName" .) "-before") "args"
-          "run, --phase, before, --desired, /etc/midships/desired.json" "hasToken" true "phase" "before") $) | nindent 2 }}
-{{- end }}
-{{- define "redis-cluster.afterJob" -}}
-spec:
-  {{- include "redis-cluster.hookJob" (merge (dict "account" (print (include "redis-cluster.fullName" .) "-after") "args"
-          "run, --phase, after, --desired, /etc/midships/desired.json" "hasToken" true "phase" "after") $) | nindent 2 }}
+  {{- include "redis-cluster@0.6.0.hookJob" (merge (dict "account" (print (include "redis-cluster@0.6.0.fullName" .) "-before")
+          "args" "run, --phase, before, --desired, /etc/midships/desired.json" "hasToken" true "phase" "before") $) | nindent 2 }}
 {{- end }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-cluster.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" true) $) | nindent 2 }}
+  {{- include "redis-cluster@0.6.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis-cluster.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
+  {{- include "redis-cluster@0.6.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
 rules: []
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis-cluster.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
+  {{- include "redis-cluster@0.6.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -42,22 +37,22 @@ subjects: []
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-cluster.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
+  {{- include "redis-cluster@0.6.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
 {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-cluster.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" true) $) | nindent 2 }}
+  {{- include "redis-cluster@0.6.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis-cluster.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
+  {{- include "redis-cluster@0.6.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
 rules:
-  {{- include "redis-cluster.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
-  {{- if include "redis-cluster.siteRole" $ }}
+  {{- include "redis-cluster@0.6.0.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
+  {{- if include "redis-cluster@0.6.0.siteRole" $ }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-standby"]
@@ -71,12 +66,12 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
+      {{- include "redis-cluster@0.6.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
+      {{- include "redis-cluster@0.6.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
     verbs: [get]
   {{- if $.Values.restore.enabled }}
   # To record that a running release does not keep clients out.
@@ -89,7 +84,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
+      {{- include "redis-cluster@0.6.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
     verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -110,7 +105,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
+      {{- include "redis-cluster@0.6.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- $replaces := false }}
@@ -136,14 +131,14 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
+      {{- include "redis-cluster@0.6.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
     verbs: [get, create]
   {{- end }}
 
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
-  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods"
-      (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
+  {{- $rendering := dict "legacy" $.midships.legacy
+      "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
   {{- if and $.Values.stopped $.midships.hasOlderHook }}
   {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
   {{- end }}
@@ -155,7 +150,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
+      {{- include "redis-cluster@0.6.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- if $.Values.checkReplacements }}
@@ -229,7 +224,7 @@ rules:
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- end }}
   {{- end }}
-  {{- include "redis-cluster.passwordJobRules" (merge (dict "name" $name) $) }}
+  {{- include "redis-cluster@0.6.0.passwordJobRules" (merge (dict "name" $name) $) }}
   {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
   {{- $_ := set $rendering "disabledJobs" . }}
   {{- end }}
@@ -256,306 +251,26 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis-cluster.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
-{{ include "redis-cluster.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
+  {{- include "redis-cluster@0.6.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
+{{ include "redis-cluster@0.6.0.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-cluster.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
+  {{- include "redis-cluster@0.6.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "redis-cluster.connection" $ | fromYaml) }}
+{{- $_ := set $rendering "connection" (include "redis-cluster@0.6.0.connection" $ | fromYaml) }}
 {{- end }}
-{{ include "redis-cluster.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
+{{ include "redis-cluster@0.6.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "redis-cluster.hookMetadata" (merge
+  {{- include "redis-cluster@0.6.0.hookMetadata" (merge
         (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "isJob" true "isTemporary" true "weight" 5) $) |
       nindent 2 }}
 {{- if $.midships.mergesPreflight }}
-{{ include "redis-cluster.beforeJobWithPreflight" . }}
+{{ include "redis-cluster@0.6.0.beforeJobWithPreflight" . }}
 {{- else }}
-{{ include "redis-cluster.beforeJob" . }}
+{{ include "redis-cluster@0.6.0.beforeJob" . }}
 {{- end }}
----
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  {{- include "redis-cluster.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-automountServiceAccountToken: false
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  {{- include "redis-cluster.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-rules:
-  {{- include "redis-cluster.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
-  {{- if include "redis-cluster.siteRole" $ }}
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-standby"]
-    verbs: [get, patch]
-  # A role change waits until the recorder has stored the last writes, or has announced the promotion.
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-recorder"]
-    verbs: [get]
-  {{- end }}
-  - apiGroups: [""]
-    resources: [pods/eviction]
-    resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
-    verbs: [create]
-  - apiGroups: [""]
-    resources: [pods/log]
-    resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
-    verbs: [get]
-  # Helm does not delete a StatefulSet that only a failed revision created.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames:
-      {{- range $shard := until 64 }}
-      - {{ $name }}-shard-{{ $shard }}
-      {{- end }}
-    verbs: [delete]
-  {{- if eq "HostPath" $.Values.persistence.storage.mode }}
-  # To pin pods to the nodes that hold their HostPath data.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames:
-      {{- range $shard := until 64 }}
-      - {{ $name }}-shard-{{ $shard }}
-      {{- end }}
-    verbs: [patch]
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
-    verbs: [patch]
-  {{- end }}
-  {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
-  # To replace the volumes on a node that is gone, and to expand the new ones to the size of the old.
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
-    verbs: [delete, patch]
-  {{- if $.Values.checkReplacements }}
-  # To check with a dry run that a new PVC would be admitted.
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    resourceNames: ["{{ $name }}-probe"]
-    verbs: [create, patch]
-  {{- end }}
-  {{- end }}
-  {{- if and (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
-    verbs: [delete]
-  {{- end }}
-  {{- $replaces := false }}
-  {{- $labels := false }}
-  {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
-  {{- $replaces = or $replaces $.Values.persistence.storage.replaceVolumes }}
-  {{- $labels = or $labels $.Values.persistence.storage.labels $.Values.persistence.storage.annotations }}
-  {{- end }}
-  {{- with compact (list (and $labels "patch") (and $replaces "delete")) }}
-  # To set the labels and annotations of PVCs, and to replace them.
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
-    verbs: {{ toJson . }}
-  {{- end }}
-  {{- if and $replaces $.Values.checkReplacements }}
-  # To check with a dry run that a new PVC would be admitted.
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    resourceNames: ["{{ $name }}-probe"]
-    verbs: [create, patch]
-  {{- end }}
-  {{- if $replaces }}
-  # To measure whether the data fits in the new volume.
-  - apiGroups: [""]
-    resources: [pods/exec]
-    resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
-    verbs: [get, create]
-  {{- end }}
-
-  {{- $isOffline := not $.midships.isLive }}
-  {{- $disabled := list }}
-  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods"
-      (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
-  {{- if and $.Values.server.resizeInPlace (not $.midships.hasOlderHook) }}
-  {{- $_ := set (set $rendering "keepsPods" true) "resizesPods" true }}
-  - apiGroups: [""]
-    resources: [pods/resize]
-    resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
-    verbs: [patch]
-  {{- end }}
-  {{- if and $.Values.stopped $.midships.hasOlderHook }}
-  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-  {{- end }}
-  {{- if $rendering.keepsPods }}
-  # To label pods as up to date when only the chart has changed, or after a resize.
-  - apiGroups: [apps]
-    resources: [controllerrevisions]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames:
-      {{- include "redis-cluster.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
-    verbs: [patch]
-  {{- end }}
-  {{- if and $.Values.checkReplacements (or $isOffline $.Values.serviceAccount.name (contains " envFrom:" (toJson $pods))) }}
-  {{- $_ := set $rendering "pods" (dict) }}
-  # To find out whether new pods can be admitted, scheduled and pulled.
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames: ["{{ $name }}-probe"]
-    verbs: [get, create, patch, delete]
-  {{- else if $.Values.checkReplacements }}
-  # To check with a dry run that a server's replacement would be admitted.
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames: ["{{ $name }}-probe"]
-    verbs: [create, patch]
-  {{- end }}
-  {{- if not (and $.Values.backup.enabled $.Values.backup.beforeUpgrade) }}{{ $disabled = append $disabled (print $name "-pre-backup") }}{{ end }}
-  {{- if not $.Values.restore.enabled }}{{ $disabled = append $disabled (print $name "-restore") }}{{ end }}
-  {{- with $disabled }}
-  # Helm keeps the failed Job of a hook that has been turned off.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: {{ toJson . }}
-    verbs: [get, delete]
-  {{- end }}
-  {{- if and $.midships.isLive $.Release.IsInstall }}
-  {{- $_ := set $rendering "ownsHookObjects" true }}
-  # To have this Job deleted if Helm undoes the install.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
-  {{- end }}
-  {{- if $.Values.alerts.enabled }}
-  {{- $_ := set $rendering "recordsSuccess" true }}
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-synced"]
-    verbs: [patch]
-  {{- end }}
-  {{- include "redis-cluster.passwordJobRules" (merge (dict "name" $name) $) }}
-  {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
-  {{- $_ := set $rendering "disabledJobs" . }}
-  {{- end }}
-  # To keep an apply without hooks from deleting a StatefulSet that has not been drained.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames:
-      {{- range $shard := until 64 }}
-      - {{ $name }}-shard-{{ $shard }}
-      {{- end }}
-    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
-  {{- if $.midships.isLive }}
-  {{- $_ := set $rendering "owners" (list (print $name "-servers") (print $name "-configuration")) }}
-  - apiGroups: [""]
-    resources: [services]
-    resourceNames: ["{{ $name }}-servers"]
-    verbs: [get]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-configuration"]
-    verbs: [get]
-  {{- end }}
-  {{- if $.midships.mayHaveOlderHook }}
-  - apiGroups: [""]
-    resources: [serviceaccounts]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [get]
-  {{- end }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  {{- include "redis-cluster.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-{{ include "redis-cluster.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
----
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  {{- include "redis-cluster.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-{{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "redis-cluster.connection" $ | fromYaml) }}
-{{- end }}
-{{ include "redis-cluster.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
----
-apiVersion: batch/v1
-kind: Job
-metadata:
-  {{- include "redis-cluster.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback" "hookName"
-          (print $name "-after") "isInSyncWave" true "isJob" true "isTemporary" true "weight" 5) $) | nindent 2 }}
-{{ include "redis-cluster.afterJob" (merge (dict "awaitsPassword" .midships.initsPassword) .) }}
-{{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
-{{- if regexMatch `^v?0\.[123]\.` (toString $.Values.hook.image.tag) }}
-{{- fail "selfHealing.rebuildAfterNodeLoss: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-{{- end }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata:
-  {{- include "redis-cluster.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
-rules:
-  - apiGroups: [""]
-    resources: [nodes]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [persistentvolumes]
-    verbs: [get]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata:
-  {{- include "redis-cluster.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: ClusterRole
-  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}-after
-    namespace: {{ $.Release.Namespace | quote }}
-{{- end }}
----
-apiVersion: batch/v1
-kind: CronJob
-metadata:
-  {{- include "redis-cluster.metadata" (merge (dict "annotations" (list
-            `kubernetes.io/description: "Reconciles the release with its values; scheduled runs only repair it"`
-            `argocd.argoproj.io/ignore-healthcheck: "true"`) "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-spec:
-  {{- $healing := $.Values.selfHealing | default (dict) }}
-  {{- if $healing.enabled }}
-  suspend: {{ $.Values.stopped }}
-  schedule: {{ $healing.schedule | default "*/5 * * * *" | quote }}
-  startingDeadlineSeconds: 300
-  {{- else }}
-  suspend: true
-  schedule: "0 0 1 1 *"
-  {{- end }}
-  concurrencyPolicy: Forbid
-  successfulJobsHistoryLimit: 1
-  failedJobsHistoryLimit: 1
-  jobTemplate:
-    metadata:
-      labels:
-        {{- include "redis-cluster.labels" $ | nindent 8 }}
-        midships/component: hook
-    {{- include "redis-cluster.afterJob" $ | nindent 4 }}

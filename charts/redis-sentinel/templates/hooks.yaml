@@ -1,40 +1,35 @@
-{{- include "redis-sentinel.prepare" . -}}
-{{/* The hook Jobs that run operations before and after an upgrade, with exactly the rights that they need. */}}
-{{- $name := include "redis-sentinel.fullName" . }}
-{{- $pods := dict }}
+{{- include "redis-sentinel@0.6.0.prepare" . -}}
+{{/* The pre-upgrade Job, with exactly the permissions that it needs. */}}
+{{- $name := include "redis-sentinel@0.6.0.fullName" . }}
+{{- $pods := .midships.pods }}
 {{- $templates := dict }}
-{{- $_ := set $pods "server" (include "redis-sentinel.serverTemplate" .) }}
+{{- $_ := set $pods "server" (or $pods.server (include "redis-sentinel@0.6.0.serverTemplate" .)) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
-{{- $_ := set $pods "sentinel" (include "redis-sentinel.sentinelTemplate" .) }}
+{{- $_ := set $pods "sentinel" (or $pods.sentinel (include "redis-sentinel@0.6.0.sentinelTemplate" .)) }}
 {{- $_ := set $templates "sentinel" (sha256sum $pods.sentinel) }}
-{{- define "redis-sentinel.beforeJob" -}}
+{{- define "redis-sentinel@0.6.0.beforeJob" -}}
 spec:
-  {{- include "redis-sentinel.hookJob" (merge (dict "account" (print (include "redis-sentinel.fullName" .) "-before") "args"
-          "run, --phase, before, --desired, /etc/midships/desired.json" "hasToken" true "phase" "before") $) | nindent 2 }}
-{{- end }}
-{{- define "redis-sentinel.afterJob" -}}
-spec:
-  {{- include "redis-sentinel.hookJob" (merge (dict "account" (print (include "redis-sentinel.fullName" .) "-after") "args"
-          "run, --phase, after, --desired, /etc/midships/desired.json" "hasToken" true "phase" "after") $) | nindent 2 }}
+  {{- include "redis-sentinel@0.6.0.hookJob" (merge (dict "account" (print (include "redis-sentinel@0.6.0.fullName" .) "-before")
+          "args" "run, --phase, before, --desired, /etc/midships/desired.json" "hasToken" true "phase" "before") $) | nindent 2 }}
 {{- end }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-sentinel.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" true) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.6.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis-sentinel.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.6.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
 rules: []
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis-sentinel.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.6.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -44,22 +39,22 @@ subjects: []
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-sentinel.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.6.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
 {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-sentinel.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" true) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.6.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis-sentinel.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.6.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
 rules:
-  {{- include "redis-sentinel.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
-  {{- if eq (include "redis-sentinel.siteRole" $) "Standby" }}
+  {{- include "redis-sentinel@0.6.0.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
+  {{- if eq (include "redis-sentinel@0.6.0.siteRole" $) "Standby" }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-standby"]
@@ -68,12 +63,12 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.6.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.6.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [get]
   {{- if $.Values.restore.enabled }}
   # To record that a running release does not keep clients out.
@@ -86,7 +81,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
+      {{- include "redis-sentinel@0.6.0.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
     verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -105,7 +100,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.6.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- $replaces := false }}
@@ -135,14 +130,14 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.6.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [get, create]
   {{- end }}
 
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
-  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods"
-      (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
+  {{- $rendering := dict "legacy" $.midships.legacy
+      "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
   {{- if and $.Values.stopped $.midships.hasOlderHook }}
   {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
   {{- end }}
@@ -154,7 +149,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.6.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- if $.Values.checkReplacements }}
@@ -228,7 +223,7 @@ rules:
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- end }}
   {{- end }}
-  {{- include "redis-sentinel.passwordJobRules" (merge (dict "name" $name) $) }}
+  {{- include "redis-sentinel@0.6.0.passwordJobRules" (merge (dict "name" $name) $) }}
   {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
   {{- $_ := set $rendering "disabledJobs" . }}
   {{- end }}
@@ -236,285 +231,26 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis-sentinel.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
-{{ include "redis-sentinel.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
+  {{- include "redis-sentinel@0.6.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
+{{ include "redis-sentinel@0.6.0.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-sentinel.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.6.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "redis-sentinel.connection" $ | fromYaml) }}
+{{- $_ := set $rendering "connection" (include "redis-sentinel@0.6.0.connection" $ | fromYaml) }}
 {{- end }}
-{{ include "redis-sentinel.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
+{{ include "redis-sentinel@0.6.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "redis-sentinel.hookMetadata" (merge
+  {{- include "redis-sentinel@0.6.0.hookMetadata" (merge
         (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "isJob" true "isTemporary" true "weight" 5) $) |
       nindent 2 }}
 {{- if $.midships.mergesPreflight }}
-{{ include "redis-sentinel.beforeJobWithPreflight" . }}
+{{ include "redis-sentinel@0.6.0.beforeJobWithPreflight" . }}
 {{- else }}
-{{ include "redis-sentinel.beforeJob" . }}
+{{ include "redis-sentinel@0.6.0.beforeJob" . }}
 {{- end }}
----
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-automountServiceAccountToken: false
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-rules:
-  {{- include "redis-sentinel.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
-  {{- if eq (include "redis-sentinel.siteRole" $) "Standby" }}
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-standby"]
-    verbs: [get]
-  {{- end }}
-  - apiGroups: [""]
-    resources: [pods/eviction]
-    resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" $name) $) }}
-    verbs: [create]
-  - apiGroups: [""]
-    resources: [pods/log]
-    resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" $name) $) }}
-    verbs: [get]
-  {{- if eq "HostPath" $.Values.persistence.storage.mode $.Values.sentinels.storage.mode }}
-  # To pin pods to the nodes that hold their HostPath data.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames:
-      - {{ $name }}-server
-      - {{ $name }}-sentinel
-    verbs: [patch]
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" $name) $) }}
-    verbs: [patch]
-  {{- end }}
-  {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
-  # To replace the volumes on a node that is gone, and to expand the new ones to the size of the old.
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
-    verbs: [delete, patch]
-  {{- if $.Values.checkReplacements }}
-  # To check with a dry run that a new PVC would be admitted.
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    resourceNames: ["{{ $name }}-probe"]
-    verbs: [create, patch]
-  {{- end }}
-  {{- end }}
-  {{- if and (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
-    verbs: [delete]
-  {{- end }}
-  {{- if and (eq $.Values.sentinels.storage.mode "StorageClass") (eq $.Values.sentinels.storage.onScaleIn "Delete") }}
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
-    verbs: [delete]
-  {{- end }}
-  {{- $replaces := false }}
-  {{- $labels := false }}
-  {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
-  {{- $replaces = or $replaces $.Values.persistence.storage.replaceVolumes }}
-  {{- $labels = or $labels $.Values.persistence.storage.labels $.Values.persistence.storage.annotations }}
-  {{- end }}
-  {{- if eq $.Values.sentinels.storage.mode "StorageClass" }}
-  {{- $replaces = or $replaces $.Values.sentinels.storage.replaceVolumes }}
-  {{- $labels = or $labels $.Values.sentinels.storage.labels $.Values.sentinels.storage.annotations }}
-  {{- end }}
-  {{- with compact (list (and $labels "patch") (and $replaces "delete")) }}
-  # To set the labels and annotations of PVCs, and to replace them.
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
-    verbs: {{ toJson . }}
-  {{- end }}
-  {{- if and $replaces $.Values.checkReplacements }}
-  # To check with a dry run that a new PVC would be admitted.
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    resourceNames: ["{{ $name }}-probe"]
-    verbs: [create, patch]
-  {{- end }}
-  {{- if $replaces }}
-  # To measure whether the data fits in the new volume.
-  - apiGroups: [""]
-    resources: [pods/exec]
-    resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" $name) $) }}
-    verbs: [get, create]
-  {{- end }}
-
-  {{- $isOffline := not $.midships.isLive }}
-  {{- $disabled := list }}
-  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods"
-      (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
-  {{- if and $.Values.server.resizeInPlace (not $.midships.hasOlderHook) }}
-  {{- $_ := set (set $rendering "keepsPods" true) "resizesPods" true }}
-  - apiGroups: [""]
-    resources: [pods/resize]
-    resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" $name) $) }}
-    verbs: [patch]
-  {{- end }}
-  {{- if and $.Values.stopped $.midships.hasOlderHook }}
-  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-  {{- end }}
-  {{- if $rendering.keepsPods }}
-  # To label pods as up to date when only the chart has changed, or after a resize.
-  - apiGroups: [apps]
-    resources: [controllerrevisions]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames:
-      {{- include "redis-sentinel.podNames" (merge (dict "stem" $name) $) }}
-    verbs: [patch]
-  {{- end }}
-  {{- if and $.Values.checkReplacements (or $isOffline $.Values.serviceAccount.name (contains " envFrom:" (toJson $pods))) }}
-  {{- $_ := set $rendering "pods" (dict) }}
-  # To find out whether new pods can be admitted, scheduled and pulled.
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames: ["{{ $name }}-probe"]
-    verbs: [get, create, patch, delete]
-  {{- else if $.Values.checkReplacements }}
-  # To check with a dry run that a server's replacement would be admitted.
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames: ["{{ $name }}-probe"]
-    verbs: [create, patch]
-  {{- end }}
-  {{- if not (and $.Values.backup.enabled $.Values.backup.beforeUpgrade) }}{{ $disabled = append $disabled (print $name "-pre-backup") }}{{ end }}
-  {{- if not $.Values.restore.enabled }}{{ $disabled = append $disabled (print $name "-restore") }}{{ end }}
-  {{- with $disabled }}
-  # Helm keeps the failed Job of a hook that has been turned off.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: {{ toJson . }}
-    verbs: [get, delete]
-  {{- end }}
-  {{- if and $.midships.isLive $.Release.IsInstall }}
-  {{- $_ := set $rendering "ownsHookObjects" true }}
-  # To have this Job deleted if Helm undoes the install.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
-  {{- end }}
-  {{- if $.Values.alerts.enabled }}
-  {{- $_ := set $rendering "recordsSuccess" true }}
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-synced"]
-    verbs: [patch]
-  {{- end }}
-  {{- include "redis-sentinel.passwordJobRules" (merge (dict "name" $name) $) }}
-  {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
-  {{- $_ := set $rendering "disabledJobs" . }}
-  {{- end }}
-  {{- if or $.Values.haproxy.enabled (include "redis-sentinel.hasAgent" $) }}
-  {{- $_ := set $rendering "hasDeployments" true }}
-  # The Job succeeds only when these are ready too.
-  - apiGroups: [apps]
-    resources: [deployments]
-    verbs: [list]
-  {{- end }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-{{ include "redis-sentinel.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
----
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-{{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "redis-sentinel.connection" $ | fromYaml) }}
-{{- end }}
-{{ include "redis-sentinel.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
----
-apiVersion: batch/v1
-kind: Job
-metadata:
-  {{- include "redis-sentinel.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback" "hookName"
-          (print $name "-after") "isInSyncWave" true "isJob" true "isTemporary" true "weight" 5) $) | nindent 2 }}
-{{ include "redis-sentinel.afterJob" (merge (dict "awaitsPassword" .midships.initsPassword) .) }}
-{{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
-{{- if regexMatch `^v?0\.[123]\.` (toString $.Values.hook.image.tag) }}
-{{- fail "selfHealing.rebuildAfterNodeLoss: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-{{- end }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata:
-  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
-rules:
-  - apiGroups: [""]
-    resources: [nodes]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [persistentvolumes]
-    verbs: [get]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata:
-  {{- include "redis-sentinel.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: ClusterRole
-  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
-subjects:
-  - kind: ServiceAccount
-    name: {{ $name }}-after
-    namespace: {{ $.Release.Namespace | quote }}
-{{- end }}
----
-apiVersion: batch/v1
-kind: CronJob
-metadata:
-  {{- include "redis-sentinel.metadata" (merge (dict "annotations"
-          (list `kubernetes.io/description: "Reconciles the release with its values; scheduled runs only repair it"`
-            `argocd.argoproj.io/ignore-healthcheck: "true"`) "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-spec:
-  {{- $healing := $.Values.selfHealing | default (dict) }}
-  {{- if $healing.enabled }}
-  suspend: {{ $.Values.stopped }}
-  schedule: {{ $healing.schedule | default "*/5 * * * *" | quote }}
-  startingDeadlineSeconds: 300
-  {{- else }}
-  suspend: true
-  schedule: "0 0 1 1 *"
-  {{- end }}
-  concurrencyPolicy: Forbid
-  successfulJobsHistoryLimit: 1
-  failedJobsHistoryLimit: 1
-  jobTemplate:
-    metadata:
-      labels:
-        {{- include "redis-sentinel.labels" $ | nindent 8 }}
-        midships/component: hook
-    {{- include "redis-sentinel.afterJob" $ | nindent 4 }}

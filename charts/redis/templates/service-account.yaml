@@ -1,16 +1,17 @@
-{{- include "redis.prepare" . -}}
+{{- include "redis@0.6.0.prepare" . -}}
 {{/* The account of the server: without a token, since it never calls Kubernetes. */}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis.metadata" (merge (dict "name" (include "redis.fullName" $) "userAnnotations" (include "redis.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "redis@0.6.0.metadata" (merge (dict "name" (include "redis@0.6.0.fullName" $)
+          "userAnnotations" (include "redis@0.6.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
-{{- if and $.Values.serviceAccount.create (not (eq $.Values.serviceAccount.name "" (include "redis.fullName" $))) }}
+{{- if and $.Values.serviceAccount.create (not (eq $.Values.serviceAccount.name "" (include "redis@0.6.0.fullName" $))) }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis.metadata" (merge (dict "name" (quote $.Values.serviceAccount.name) "userAnnotations"
-          (include "redis.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "redis@0.6.0.metadata" (merge (dict "name" (quote $.Values.serviceAccount.name)
+          "userAnnotations" (include "redis@0.6.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 {{- end }}

@@ -1,5 +1,5 @@
-{{- include "rocketmq-topic-transfer.prepare" . -}}
+{{- include "rocketmq-topic-transfer@0.6.0.prepare" . -}}
 {{/* Refuses values before anything is installed; makes no object. */}}
-{{- include "rocketmq-topic-transfer.refuse" . }}
-{{- include "rocketmq-topic-transfer.refuseRename" . }}
+{{- include "rocketmq-topic-transfer@0.6.0.refuse" . }}
+{{- include "rocketmq-topic-transfer@0.6.0.refuseRename" . }}
 {{- with .midships.refusal }}{{ fail . }}{{ end }}

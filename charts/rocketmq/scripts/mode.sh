@@ -25,9 +25,11 @@ choose_mode() {
   if ! grep -q '^controllerAddr=' /config/brokers/broker.conf; then
     rm -f /data/hold /data/held
     [ -e /data/elected ] || return 0
-    echo 'refusing to start: this volume was converted for controllers, so the pod named master may lack messages.' \
-      'The data is unchanged: set controllers.enabled to true and brokers.naming to Roles.' >&2
-    exit 1
+    # It keeps running, so that the hook can see what the volume is.
+    echo 'not starting: this volume was converted for controllers, so the pod named master may lack messages.' \
+      'The data is unchanged: set controllers.enabled to true and brokers.naming to Roles.' | tee /dev/termination-log 2>/dev/null || true
+    until grep -q '^controllerAddr=' /config/brokers/broker.conf; do sleep 2; done
+    true 2>/dev/null >/dev/termination-log || true
   fi
   await_registration
   apply_mode

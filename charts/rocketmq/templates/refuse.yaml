@@ -1,5 +1,5 @@
-{{- include "rocketmq.prepare" . -}}
+{{- include "rocketmq@0.6.0.prepare" . -}}
 {{/* Refuses values before anything is installed; makes no object. */}}
-{{- include "rocketmq.refuse" . }}
-{{- include "rocketmq.refuseRename" . }}
+{{- include "rocketmq@0.6.0.refuse" . }}
+{{- include "rocketmq@0.6.0.refuseRename" . }}
 {{- with .midships.refusal }}{{ fail . }}{{ end }}

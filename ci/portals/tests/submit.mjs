@@ -21,7 +21,7 @@ for (const form of forms) {
   }
   assert.deepEqual(form.errors?.() ?? [], []);
   console.log(JSON.stringify({ inputs, values: form.submit() }));
-  if (portal === "kubesphere") {
+  if (portal === "kubesphere" && schema.properties.backup?.properties.enabled) {
     assert(!inputs.includes("backup.destination.s3.bucket"), "the bucket is shown without a backup");
     form.edit("backup.enabled", true);
     assert(form.inputs().includes("backup.destination.s3.bucket"), "the bucket stays hidden");

@@ -256,9 +256,11 @@ pub struct Form {
 
 /// Options of `midships offering`.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Exit codes: 0 success, 1 invalid offering file or drift found by --check, 2 a file could not be read or written"
-)]
+#[command(after_help = "Examples:
+  midships offering team-cache.yaml --out out
+  midships offering team-cache.yaml --previous published/team-cache.yaml --values orders.yaml
+
+Exit codes: 0 success, 1 invalid offering file, drift found by --check or an upgrade that --previous finds refused, 2 a file could not be read or written")]
 pub struct Offering {
     /// Offering file; its icon must be in the same directory
     pub file: PathBuf,
@@ -271,6 +273,22 @@ pub struct Offering {
     /// Write nothing; list out-of-date files and exit with code 1 if there are any
     #[arg(long)]
     pub check: bool,
+    /// Write nothing; show what this version does to the releases of a previous offering file
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["check", "force", "out"])]
+    pub previous: Option<PathBuf>,
+    /// With --previous: the values of existing releases, one file for each
+    #[arg(short = 'f', long, value_name = "FILE", requires = "previous", num_args = 1..)]
+    pub values: Vec<PathBuf>,
+    /// With --previous: the output format
+    #[arg(
+        short,
+        long,
+        visible_alias = "format",
+        value_enum,
+        default_value = "text",
+        requires = "previous"
+    )]
+    pub output: Format,
     /// The portal that the chart is for.
     #[command(flatten)]
     pub portal: PortalOptions,

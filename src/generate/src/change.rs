@@ -85,15 +85,14 @@ pub(crate) fn between(target: &Target<'_>, old: &str, new: &str) -> Result<Answe
         if !findings.is_empty() {
             return Ok(Answer::Refused(side, findings));
         }
-        let values = validate::laid_over(target.described(), text);
-        sides.push(target.complete(&values));
+        sides.push(validate::laid_over(target.described(), text));
     }
-    let findings = validate::advisories::introduced(target, &sides[0], new);
+    let findings = validate::advisories::introduced(target, &target.complete(&sides[0]), new);
     if !findings.is_empty() {
         return Ok(Answer::Refused(Side::New, findings));
     }
     let (old, new) = (&sides[0], &sides[1]);
-    let Assessment { changes, risks } = target.entry.model.assess(old, new, target.base);
+    let Assessment { changes, risks } = target.assess(target, old, new);
     let mut operations = Vec::new();
     for change in &changes {
         if let Effect::Operation(name) = &change.effect
@@ -105,7 +104,10 @@ pub(crate) fn between(target: &Target<'_>, old: &str, new: &str) -> Result<Answe
     let timeout_seconds = if operations.is_empty() {
         None
     } else {
-        target.entry.model.estimate(new, &operations)
+        target
+            .entry
+            .model
+            .estimate(&target.complete(new), &operations)
     };
     Ok(Answer::Changes(Changes {
         changes,

@@ -16,6 +16,7 @@ use snafu::{ResultExt, Snafu, ensure};
 use crate::docs_url::{self, DocsUrl};
 use crate::forms::{self, Language};
 use crate::lint::{self, LintError};
+use crate::namespace::{self, Namespace};
 use crate::offering::completion::Completion;
 use crate::offering::file::offering_schema;
 use crate::offering::short;
@@ -104,6 +105,8 @@ pub(crate) struct Plan<'a> {
     pub completion: Option<&'a Completion>,
     /// The portal whose form it carries.
     pub portal: Option<PortalForm>,
+    /// Whether another chart can have the same name and version, but other templates.
+    pub is_variant: bool,
 }
 
 impl<'a> Plan<'a> {
@@ -128,6 +131,7 @@ impl<'a> Plan<'a> {
             values: description.defaults().clone(),
             completion: None,
             portal,
+            is_variant: portal.is_some(),
         }
     }
 }
@@ -185,7 +189,9 @@ fn of_model(
             .description(images)
             .and_then(|base| docs_url::with_runbook(entry.model.chart, base, docs))
             .context(DescribeSnafu)?;
-        make(&Plan::of_model(entry, &description, portal))
+        let mut plan = Plan::of_model(entry, &description, portal);
+        plan.is_variant |= !images.is_empty() || docs.is_some();
+        make(&plan)
     });
     charts.collect()
 }
@@ -244,14 +250,7 @@ pub(crate) fn files_of(plan: &Plan<'_>) -> Result<BTreeMap<String, Vec<u8>>, Err
     });
     let (chart, forms) = (chart?, forms.unwrap_or_else(|fault| resume_unwind(fault))?);
     files.extend(forms);
-    let of_offering = plan.completion.map(Completion::of_offering);
-    let wrong = lint::between(
-        plan.entry,
-        &chart,
-        plan.base,
-        &of_offering.unwrap_or_default(),
-    )
-    .context(LintSnafu { chart: name })?;
+    let wrong = lint::between(plan.entry, &chart, plan.base).context(LintSnafu { chart: name })?;
     ensure!(wrong.is_empty(), DisagreementSnafu { chart: name, wrong });
     for (path, bytes) in chart.files {
         files.insert(format!("charts/{name}/{path}"), bytes);
@@ -314,17 +313,11 @@ pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
     let rules = rule_files::of(&renderer, model, plan.base, plan.described)
         .context(RenderSnafu { name: "rules" })?;
     let context = Context::of(context(plan, &rules.templates)?);
-    let mut files = rendered_sources(plan, &renderer, &context)?;
+    let (mut files, namespace) = rendered_sources(plan, &renderer, &context)?;
     files.insert(
         "rules.json".to_owned(),
         schema::file(&rules.data).context(JsonSnafu)?,
     );
-    if let Some(completion) = plan.completion {
-        files.insert(
-            "templates/_offering.tpl".to_owned(),
-            completion.template(name).into_bytes(),
-        );
-    }
     for (path, content) in crate::monitoring::files(plan.entry.model.chart) {
         files.insert(path.to_owned(), schema::file(&content).context(JsonSnafu)?);
     }
@@ -376,9 +369,11 @@ pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
         "values.schema.json".to_owned(),
         schema::file(&values_schema).context(JsonSnafu)?,
     );
+    let mut fields = normalize::chart_file(plan.described, plan.base);
+    fields["includes"] = json!(namespace.rewrite(name));
     files.insert(
         "fields.json".to_owned(),
-        schema::file(&normalize::chart_file(plan.described, plan.base)).context(JsonSnafu)?,
+        schema::file(&fields).context(JsonSnafu)?,
     );
     Ok(Chart {
         name: name.clone(),
@@ -387,12 +382,12 @@ pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
     })
 }
 
-/// The files that come from template sources, and the helper files with their shared blocks.
+/// The files that come from template sources, and the helper files with their shared blocks, with their named templates.
 fn rendered_sources(
     plan: &Plan<'_>,
     renderer: &Renderer,
     context: &Context,
-) -> Result<BTreeMap<String, Vec<u8>>, Error> {
+) -> Result<(BTreeMap<String, Vec<u8>>, Namespace<'static>), Error> {
     let mut texts = Vec::new();
     for source in plan.entry.files() {
         let text = renderer
@@ -403,16 +398,25 @@ fn rendered_sources(
             with_prepared_values(plan.entry.model.chart, source, text),
         ));
     }
-    let finished = texts
+    let base = plan.entry.model.chart;
+    texts.extend(renderer.helper_files());
+    let completion = plan.completion.map(|completion| completion.template(base));
+    let templates = texts.iter().map(|(_, text)| text).chain(&completion);
+    let chart = (plan.name.as_str(), plan.version.as_str());
+    let namespace = Namespace::new(base, chart, plan.is_variant, templates.map(String::as_str));
+    for (path, text) in &mut texts {
+        if path.starts_with("templates/") {
+            *text = tidy(&namespace.apply(text));
+        }
+    }
+    texts.push((namespace::ALIASES.to_owned(), namespace.aliases(&plan.name)));
+    texts.extend(
+        completion.map(|text| ("templates/_offering.tpl".to_owned(), namespace.apply(&text))),
+    );
+    let files = texts
         .into_iter()
-        .chain(renderer.helper_files())
-        .map(|(path, mut text)| {
-            if path.starts_with("templates/") {
-                text = tidy(&renamed(plan, &text));
-            }
-            (path, text.into_bytes())
-        });
-    Ok(finished.collect())
+        .map(|(path, text)| (path, text.into_bytes()));
+    Ok((files.collect(), namespace))
 }
 
 /// Makes a template normalize the values first, because Helm promises no rendering order. NOTES also print the resulting warnings.
@@ -437,12 +441,6 @@ fn object_templates(entry: &Entry) -> Vec<&'static str> {
         .filter(|file| file.rsplit('.').next() == Some("yaml") && !file.contains('/'))
         .filter(|file| !without_own_objects.contains(file))
         .collect()
-}
-
-/// Gives named templates the name of an offering, since two charts of one family may be in the same parent, where names are shared.
-fn renamed(plan: &Plan<'_>, text: &str) -> String {
-    let (name, base) = (&plan.name, plan.entry.model.chart);
-    text.replace(&format!("\"{base}."), &format!("\"{name}."))
 }
 
 /// What template sources may read: what stands in every chart, and what the entry of this one says.

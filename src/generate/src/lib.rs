@@ -22,6 +22,7 @@ mod docs_url;
 mod forms;
 mod lint;
 mod monitoring;
+mod namespace;
 mod normalize;
 mod offering;
 mod own_image;
@@ -54,7 +55,10 @@ pub use midships_model::change::{Change, Effect};
 pub use midships_model::model::Model;
 pub use midships_model::risk::{Risk, RiskKind};
 pub use midships_model::rules::{Finding, Place, Related, Release, Severity, Suggestion};
-pub use offering::{Icon, Offering, OfferingError, Reading, icon_of, offering_schema};
+pub use offering::{
+    Comparison, Icon, NarrowedField, Offering, OfferingError, Reading, ReleaseUpgrade,
+    UpgradeOutcome, icon_of, offering_schema,
+};
 pub use own_image::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};
 pub use portal::{Portal, PortalForm};
 pub use registry::models;

@@ -41,10 +41,10 @@ pub enum LintError {
 pub fn lint(chart: &Chart) -> Result<Vec<String>, LintError> {
     let entry = registry::named(&chart.name).context(NoChartSnafu { name: &chart.name })?;
     let description = entry.description(&[]).context(ModelSnafu)?;
-    between(entry, chart, &description, &[])
+    between(entry, chart, &description)
 }
 
-/// What is wrong between a chart's templates and the fields of its model, beside which an offering may have others.
+/// What is wrong between a chart's templates and the fields of its model.
 ///
 /// # Errors
 /// When a template cannot be read.
@@ -52,13 +52,11 @@ pub(crate) fn between(
     entry: &Entry,
     chart: &Chart,
     description: &Description,
-    of_offering: &[&str],
 ) -> Result<Vec<String>, LintError> {
     let fields: BTreeSet<String> = description
         .fields()
         .into_iter()
         .map(|field| field.path)
-        .chain(of_offering.iter().copied())
         .map(ToOwned::to_owned)
         .collect();
     let mut read = BTreeSet::new();
@@ -66,7 +64,8 @@ pub(crate) fn between(
     for (path, bytes) in chart
         .files
         .iter()
-        .filter(|(path, _)| path.starts_with("templates/"))
+        // An offering only sets values there, and its author's manifests have their own check.
+        .filter(|(path, _)| path.starts_with("templates/") && *path != "templates/_offering.tpl")
     {
         let text = std::str::from_utf8(bytes).context(TextSnafu { path })?;
         for value in values_read(text) {
@@ -75,8 +74,8 @@ pub(crate) fn between(
                     "{path} reads .Values.{value}, which is not in the model"
                 ));
             }
-            // A rule that looks at a field does not make it have an effect, nor does what sets it.
-            if path != "templates/_rules.tpl" && !of_offering_alone(path, &value, of_offering) {
+            // A rule that looks at a field does not make it have an effect.
+            if path != "templates/_rules.tpl" {
                 read.insert(value);
             }
         }
@@ -94,11 +93,6 @@ pub(crate) fn between(
     wrong.sort();
     wrong.dedup();
     Ok(wrong)
-}
-
-/// Whether a value is read where an offering sets values, and is none of its own fields.
-fn of_offering_alone(path: &str, value: &str, of_offering: &[&str]) -> bool {
-    path == "templates/_offering.tpl" && !of_offering.contains(&value)
 }
 
 /// The paths after `.Values.` in a template.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use minijinja::syntax::SyntaxConfig;
-use minijinja::value::{Kwargs, Serde};
+use minijinja::value::{Kwargs, Serde, ValueKind};
 use minijinja::{Environment, UndefinedBehavior};
 use serde::Serialize;
 
@@ -60,8 +60,8 @@ impl Renderer {
             let mut arguments = Vec::new();
             for key in given.args().filter(|key| *key != "at") {
                 let value: minijinja::Value = given.get(key)?;
-                if value.is_true() {
-                    let text = if value == true.into() {
+                if value.is_true() || value.is_number() {
+                    let text = if value.kind() == ValueKind::Bool {
                         "true".to_owned()
                     } else {
                         value.to_string()

@@ -18,6 +18,7 @@ mod nfs_chart;
 mod notes;
 mod offering_charts;
 mod ordinary_values;
+mod own_fields;
 mod platforms;
 mod pod_restarts;
 mod portals;
@@ -30,6 +31,7 @@ mod sample;
 mod server_fields;
 mod trees;
 mod typed_values;
+mod umbrellas;
 mod validation;
 mod zones;
 

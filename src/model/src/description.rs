@@ -21,6 +21,8 @@
 //! | `x-deprecated` | the version that will drop the field and the path of its replacement: `{"since", "replacement"}` |
 //! | `x-manifest` | read only by templates: see [`crate::manifest`] |
 //! | `x-privileged` | an offering locks the field unless it names it |
+//! | `x-recovery` | an operator must be able to set it in a recovery, so an offering locks it only by name |
+//! | `x-text` | a string that also accepts a number or a boolean as text |
 //! | `x-hidden` | not for forms |
 
 use schemars::JsonSchema;
@@ -100,6 +102,7 @@ impl Description {
         let mut defaults = serde_json::to_value(V::default()).context(DefaultsSnafu)?;
         let mut schema = root.to_value();
         crate::manifest::extend(chart, "", &mut schema, &mut defaults);
+        crate::recovery::mark("", &mut schema);
         Self::from_schema(chart, schema, defaults)
     }
 

@@ -18,6 +18,7 @@ pub mod monitoring;
 mod names;
 pub mod nfs_storage;
 pub mod rabbitmq;
+mod recovery;
 pub mod redis;
 pub mod redis_cluster;
 pub mod redis_restore;

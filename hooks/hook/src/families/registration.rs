@@ -9,7 +9,6 @@ use midships_client_kubernetes::Store;
 use midships_engine::step::{Problem, Step};
 use midships_model::change::Change;
 use midships_model::manifest::values::ManifestValues;
-use midships_model::manifest::values::ManifestValues;
 use midships_model::model::ChartValues;
 use midships_operations_guards::Workload;
 use midships_operations_members::Request;

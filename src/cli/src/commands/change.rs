@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use midships_generate::{Answer, Changes, Effect, RiskKind, Side, ValuesFiles, render, shown};
+use midships_generate::{Answer, Change, Changes, Effect, Risk, RiskKind, Side, ValuesFiles, render, shown};
 use snafu::{ResultExt, ensure};
 
 use super::offering::Target;
@@ -82,33 +82,36 @@ fn new_values(options: &arguments::Change, old: &str) -> Result<(String, String)
     Ok((format!("{name} with --set"), merged.text().to_owned()))
 }
 
-fn tell(changes: &Changes, printer: &mut Printer<'_>) -> Result<(), Error> {
-    for change in &changes.changes {
+/// The lines that describe changes and their risks.
+pub(super) fn describe(changes: &[Change], risks: &[Risk]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for change in changes {
         let refused = match change.effect {
             Effect::Refused => "refused: ",
             _ => "",
         };
         let (old, new) = (shown(&change.old), shown(&change.new));
-        printer
-            .data(format_args!("{}: {old} -> {new}", change.path))
-            .context(OutputSnafu)?;
-        printer
-            .data(format_args!("    {refused}{}", change.text))
-            .context(OutputSnafu)?;
+        lines.push(format!("{}: {old} -> {new}", change.path));
+        lines.push(format!("    {refused}{}", change.text));
     }
-    for risk in &changes.risks {
+    for risk in risks {
         let label = match risk.kind {
             RiskKind::DataLoss => "DATA LOSS",
             RiskKind::Downtime => "DOWNTIME",
             RiskKind::Precondition => "PRECONDITION",
         };
-        printer
-            .data(format_args!(
-                "{label} ({}): {}",
-                risk.paths.join(", "),
-                risk.text
-            ))
-            .context(OutputSnafu)?;
+        lines.push(format!(
+            "{label} ({}): {}",
+            risk.paths.join(", "),
+            risk.text
+        ));
+    }
+    lines
+}
+
+fn tell(changes: &Changes, printer: &mut Printer<'_>) -> Result<(), Error> {
+    for line in describe(&changes.changes, &changes.risks) {
+        printer.data(line).context(OutputSnafu)?;
     }
     if changes.changes.is_empty() {
         printer.note("no changes");

@@ -11,8 +11,8 @@ use snafu::{ResultExt, ensure};
 
 use super::{
     ChangeSnafu, ChartsSnafu, Error, ForeignChartSnafu, GenerateSnafu, NoTargetSnafu,
-    OfferingSnafu, OutputSnafu, ReadSnafu, RefusedOfferingSnafu, ValidateSnafu, Verdict, counted,
-    is_coloured, output,
+    OfferingSnafu, OutputSnafu, ReadSnafu, RefusedOfferingSnafu, ValidateSnafu, Verdict, compare,
+    counted, is_coloured, output, read_text,
 };
 use crate::printer::Printer;
 use crate::{arguments, input};
@@ -131,6 +131,21 @@ pub fn run(options: &arguments::Offering, printer: &mut Printer<'_>) -> Result<V
                 "warning: the portal cannot draw the required field `{path}`, so users must set it in YAML; add a preset, or make it optional"
             ));
         }
+    }
+    if !offering.warnings().is_empty() {
+        let (text, file) = (
+            read_text(&options.file)?,
+            options.file.display().to_string(),
+        );
+        printer.note(generate::render(
+            offering.warnings(),
+            &text,
+            &file,
+            is_coloured(),
+        ));
+    }
+    if let Some(previous) = &options.previous {
+        return compare::run(&offering, previous, options, printer);
     }
     let name = offering.name();
     let wanted = offering.outputs().context(ChartsSnafu)?;

@@ -234,6 +234,7 @@ mod tests {
             .chain(of_pods.map(|name| format!("console.pod.{name}")))
             .chain(
                 [
+                    "accessControl.users",
                     "hook.tolerations",
                     "hook.securityContext",
                     "hook.containerSecurityContext",

@@ -14,9 +14,8 @@ use super::shape::{Kind, is_required};
 pub(crate) fn widen(schema: &mut Value) {
     let kind = Kind::of(schema);
     let is_group = matches!(kind, Some(Kind::Group | Kind::Resources));
-    if let Some(member) =
-        scalars::text_member(schema).and_then(|pointer| schema.pointer_mut(pointer))
-    {
+    let text = scalars::text_member(schema).or((kind == Some(Kind::Text)).then_some(""));
+    if let Some(member) = text.and_then(|pointer| schema.pointer_mut(pointer)) {
         allow(member, "number");
         allow(member, "boolean");
         // Only label values have a pattern, and they cannot start with a minus sign.

@@ -46,6 +46,7 @@ impl Kind {
         match schema["pattern"].as_str() {
             Some(BYTES_PATTERN | BYTES_OR_ZERO_PATTERN) => Some(Self::Bytes),
             Some(CPU_PATTERN | QUANTITY_PATTERN) => Some(Self::Quantity),
+            _ if schema["x-text"] == true => Some(Self::Text),
             _ if !Versions::of(schema).aliases.is_empty() => Some(Self::Version),
             _ => (schema["x-widget"] == "secret" && schema["items"]["type"] == "string")
                 .then_some(Self::Secrets),

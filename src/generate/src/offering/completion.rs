@@ -3,9 +3,12 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use midships_model::condition::{at, word};
+use midships_model::description::is_empty;
 use midships_model::rules::Finding;
 use serde_json::{Map, Value, json};
 
+use super::own_fields::{MapKey, Type};
 use super::range::Range;
 
 /// A field and its value.
@@ -20,6 +23,14 @@ pub(super) struct Choice {
     pub sizes: Vec<(String, Vec<Setting>)>,
 }
 
+/// A field of the offering's own, and the keys that it sets.
+#[derive(Clone, Debug)]
+pub(super) struct Own {
+    pub name: String,
+    pub kind: Type,
+    pub targets: Vec<MapKey>,
+}
+
 /// What is laid over the values of an offering to make them values of the base chart.
 #[derive(Clone, Debug)]
 pub(crate) struct Completion {
@@ -29,6 +40,8 @@ pub(crate) struct Completion {
     pub(super) choice: Option<Choice>,
     /// The bounds of quantities.
     pub(super) ranges: Vec<Range>,
+    /// The offering's own fields.
+    pub(super) own: Vec<Own>,
 }
 
 impl Completion {
@@ -37,6 +50,7 @@ impl Completion {
         locked: Vec::new(),
         choice: None,
         ranges: Vec::new(),
+        own: Vec::new(),
     };
 
     /// The quantities that are outside the offering's bounds.
@@ -49,10 +63,29 @@ impl Completion {
 
     /// The fields at the root that the base chart does not have.
     pub(crate) fn of_offering(&self) -> Vec<&str> {
-        self.choice
+        let own = self.own.iter().map(|field| field.name.as_str());
+        self.size_field().into_iter().chain(own).collect()
+    }
+
+    /// The name of the field that selects a size.
+    pub(crate) fn size_field(&self) -> Option<&str> {
+        self.choice.as_ref().map(|choice| choice.field.as_str())
+    }
+
+    /// Whether a path is that of an own field that only manifests read.
+    pub(crate) fn is_only_for_manifests(&self, path: &str) -> bool {
+        let mut own = self.own.iter();
+        own.any(|field| field.name == path && field.targets.is_empty())
+    }
+
+    /// The own field that sets a map key, or one of the keys of a map.
+    pub(crate) fn own_field_of(&self, path: &str) -> Option<&str> {
+        let sets = |MapKey { map, key }: &MapKey| path == map || path == format!("{map}.{key}");
+        let field = self
+            .own
             .iter()
-            .map(|choice| choice.field.as_str())
-            .collect()
+            .find(|field| field.targets.iter().any(sets))?;
+        Some(&field.name)
     }
 
     /// The names of the sizes.
@@ -76,8 +109,24 @@ impl Completion {
                     put(&mut completed, path, value);
                 }
             }
-            if let Some(values) = completed.as_object_mut() {
-                values.shift_remove(&choice.field);
+        }
+        for field in self
+            .own
+            .iter()
+            .filter(|field| !is_empty(&values[&field.name]))
+        {
+            for MapKey { map, key } in &field.targets {
+                let mut members = at(&completed, map)
+                    .and_then(Value::as_object)
+                    .cloned()
+                    .unwrap_or_default();
+                members.insert(key.clone(), json!(word(&values[&field.name])));
+                put(&mut completed, map, &Value::Object(members));
+            }
+        }
+        if let Some(values) = completed.as_object_mut() {
+            for name in self.of_offering() {
+                values.shift_remove(name);
             }
         }
         completed
@@ -87,7 +136,7 @@ impl Completion {
     /// in no order that it promises; to do it twice changes nothing.
     pub(crate) fn template(&self, chart: &str) -> String {
         let mut text = format!(
-            "{{{{/* What {chart} sets itself, whatever the values say: each template includes it first. */}}}}\n\
+            "{{{{/* What the offering sets itself, whatever the values say: each template includes it first. */}}}}\n\
              {{{{- define \"{chart}.complete\" -}}}}\n"
         );
         set_all(&mut text, &self.locked);
@@ -115,6 +164,27 @@ impl Completion {
                 "{{{{- else }}}}\n{{{{- fail (printf {refusal} .Values.{}) }}}}\n{{{{- end }}}}",
                 choice.field
             );
+        }
+        for Own {
+            name,
+            kind,
+            targets,
+        } in &self.own
+        {
+            if *kind == Type::Integer {
+                // Helm reads numbers as floats, which print as 1e+06.
+                let _ = writeln!(
+                    text,
+                    "{{{{- $_ := set .Values \"{name}\" (int64 .Values.{name}) }}}}"
+                );
+            }
+            for MapKey { map, key } in targets {
+                let _ = writeln!(
+                    text,
+                    "{{{{- with toString .Values.{name} }}}}{{{{ $_ := set $.Values.{map} {} . }}}}{{{{ end }}}}",
+                    json!(key)
+                );
+            }
         }
         text.extend(self.ranges.iter().map(|range| range.template(chart)));
         text.push_str("{{- end }}\n");
@@ -217,6 +287,7 @@ mod tests {
                 sizes: vec![size("small", 1), size("large", 4)],
             }),
             ranges: Vec::new(),
+            own: Vec::new(),
         }
     }
 

@@ -11,6 +11,7 @@ use midships_model::condition::word;
 use midships_model::description::{Description, DescriptionError};
 
 use super::metadata::Maintainer;
+use super::own_fields::OwnField;
 use super::range::{Range, is_quantity};
 use crate::registry::CHARTS;
 
@@ -23,7 +24,7 @@ pub(super) enum Others {
     /// Hide them in forms, but allow them in values files.
     #[default]
     Hidden,
-    /// Lock them to the base chart's defaults, or to `presets`.
+    /// Lock them to the base chart's defaults, or to `presets`. Fields that a recovery needs stay hidden.
     Locked,
 }
 
@@ -244,6 +245,10 @@ pub(super) struct File {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 200))]
     pub exposed: Vec<Exposed>,
+    /// Fields of the offering's own. Forms show them after the size and before the exposed fields.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 50))]
+    pub fields: Vec<OwnField>,
     /// A size selector that sets several fields at once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sizes: Option<Sizes>,
@@ -264,6 +269,12 @@ impl File {
             shape.normalize_partial(excerpt);
         }
         self
+    }
+
+    /// The names of the fields at the root that the base chart does not have.
+    pub(super) fn own_names(&self) -> impl Iterator<Item = &str> {
+        let size = self.sizes.iter().map(|sizes| sizes.field.as_str());
+        size.chain(self.fields.iter().map(|field| field.name.as_str()))
     }
 
     /// Each part that is written as the base chart's values, with the steps to it.

@@ -1,6 +1,6 @@
 //! Errors in an offering file.
 
-use midships_model::rules::Finding;
+use midships_model::rules::{Finding, Severity};
 
 use crate::validate::dotted;
 
@@ -19,6 +19,13 @@ impl Findings {
         hint: String,
     ) {
         self.0.push(finding(steps, rule, found, allowed, hint));
+    }
+
+    /// Sets the severity of the last finding.
+    pub(super) fn set_severity(&mut self, severity: Severity) {
+        if let Some(last) = self.0.last_mut() {
+            last.severity = severity;
+        }
     }
 }
 

@@ -4,12 +4,16 @@
 //! nothing can change it (*locked*), or the chosen size sets it. Its chart has the templates of the base chart; each of them
 //! first sets what the offering sets, so that no value from outside reaches a locked field, and the schema does not have it.
 
+mod compare;
 pub(crate) mod completion;
 mod constraints;
 pub(crate) mod file;
 mod findings;
+mod locks;
+mod manifests;
 mod metadata;
 mod narrowed;
+mod own_fields;
 mod range;
 pub(crate) mod short;
 mod states;
@@ -21,7 +25,7 @@ use std::sync::Arc;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use midships_model::condition::at;
 use midships_model::description::{Description, DescriptionError, OF_PARENTS};
-use midships_model::rules::{Finding, Release};
+use midships_model::rules::{Finding, Release, Severity};
 use serde_json::{Value, json};
 use snafu::{ResultExt, Snafu};
 
@@ -36,12 +40,13 @@ use crate::rendered::Chart;
 use crate::review::Review;
 use crate::validate::{self, Fields, Target, ValidateError, dotted};
 use crate::yaml;
-use completion::{Choice, Completion};
+use completion::{Choice, Completion, Own};
 use file::File;
 use findings::{Findings, finding};
 use narrowed::{Reader, narrowed};
 use states::States;
 
+pub use compare::{Comparison, NarrowedField, ReleaseUpgrade, UpgradeOutcome};
 pub use file::offering_schema;
 
 /// The most bytes of a picture: it stands in the chart, which Helm stores in a Secret.
@@ -84,6 +89,7 @@ pub struct Offering {
     forms: Description,
     completion: Completion,
     portal: Option<PortalForm>,
+    warnings: Vec<Finding>,
 }
 
 /// What became of the file of an offering.
@@ -181,11 +187,29 @@ impl Offering {
         if !findings.is_empty() {
             return Ok(Reading::Refused(placed(findings, &root)));
         }
-        let file = file.normalized(&base);
-        let mut senseless = Findings::default();
-        let states = States::of_file(&file, &base, &mut senseless);
-        if !senseless.0.is_empty() {
-            return Ok(Reading::Refused(placed(senseless.0, &root)));
+        Self::of_file(entry, file.normalized(&base), icon, base, &root)
+    }
+
+    /// Makes the offering of a file that its schema accepts.
+    fn of_file(
+        entry: &'static Entry,
+        file: File,
+        icon: Option<String>,
+        base: Description,
+        root: &yaml::Node,
+    ) -> Result<Reading, OfferingError> {
+        let mut findings = Findings::default();
+        let states = States::of_file(&file, &base, &mut findings);
+        if findings.0.is_empty() {
+            own_fields::judge(&file, &base, &states, &mut findings);
+            manifests::judge(&file, &base, &mut findings);
+            locks::judge(&file, &base, &states, &mut findings);
+        }
+        let (warnings, errors): (Vec<_>, Vec<_>) = placed(findings.0, root)
+            .into_iter()
+            .partition(|finding| finding.severity == Severity::Warning);
+        if !errors.is_empty() {
+            return Ok(Reading::Refused(errors));
         }
         let describe = |reader| {
             let (schema, defaults) = narrowed(&file, &base, &states, reader);
@@ -203,6 +227,15 @@ impl Offering {
                 .iter()
                 .filter_map(|entry| entry.range(base.schema_at(&entry.path)?))
                 .collect(),
+            own: file
+                .fields
+                .iter()
+                .map(|field| Own {
+                    name: field.name.clone(),
+                    kind: field.kind,
+                    targets: field.targets(&base),
+                })
+                .collect(),
         };
         let offering = Self {
             entry,
@@ -213,13 +246,20 @@ impl Offering {
             forms,
             completion,
             portal: None,
+            warnings,
         };
         let findings = offering.defaults_findings()?;
         if findings.is_empty() {
             Ok(Reading::Offering(Box::new(offering)))
         } else {
-            Ok(Reading::Refused(placed(findings, &root)))
+            Ok(Reading::Refused(placed(findings, root)))
         }
+    }
+
+    /// The warnings about the offering's file, such as a lock that blocks a recovery.
+    #[must_use]
+    pub fn warnings(&self) -> &[Finding] {
+        &self.warnings
     }
 
     /// The same offering, with a chart that carries a portal's form.
@@ -378,12 +418,7 @@ impl Offering {
     /// # Errors
     /// When a template cannot be read.
     pub fn lint(&self, chart: &Chart) -> Result<Vec<String>, LintError> {
-        crate::lint::between(
-            self.entry,
-            chart,
-            &self.base,
-            &self.completion.of_offering(),
-        )
+        crate::lint::between(self.entry, chart, &self.base)
     }
 
     fn target(&self) -> Target<'_> {
@@ -411,6 +446,7 @@ impl Offering {
             values: self.complete(self.description().defaults()),
             completion: Some(&self.completion),
             portal: self.portal,
+            is_variant: true,
         }
     }
 
@@ -422,6 +458,9 @@ impl Offering {
                 .get(2)
                 .is_some_and(|index| Some(index) != size.as_ref())
         };
+        if let Some(index) = self.file.fields.iter().position(|field| field.name == path) {
+            return Some(format!("fields[{index}].sets"));
+        }
         let mut excerpts = self.file.excerpts().into_iter();
         let set = excerpts.find(|(steps, values)| {
             let values = Value::Object((*values).clone());
@@ -440,6 +479,9 @@ impl Offering {
         );
         for size in names {
             let mut values = self.description().defaults().clone();
+            for field in &self.file.fields {
+                values[&field.name] = field.sample();
+            }
             let mut steps: Vec<String> = Vec::new();
             if let (Some(index), Some(sizes)) = (size, sizes) {
                 values[&sizes.field] = json!(sizes.choices[index].name);

@@ -68,6 +68,10 @@ pub(super) fn narrowed(
         });
         properties.insert(sizes.field.clone(), schema);
     }
+    for field in &file.fields {
+        put(&mut defaults, &field.name, &field.default_value());
+        properties.insert(field.name.clone(), field.schema(base));
+    }
     let whole = Narrowing {
         file,
         base,
@@ -88,7 +92,7 @@ pub(super) fn narrowed(
     (schema, defaults)
 }
 
-/// The properties that stay required, plus the size field. Optional ones may be absent after `helm upgrade --reuse-values`.
+/// The properties that stay required, plus the offering's own. Optional ones may be absent after `helm upgrade --reuse-values`.
 fn required(base: &Value, properties: &Map<String, Value>) -> Value {
     let is_required = |name: &&String| {
         base["properties"].get(name).is_none()

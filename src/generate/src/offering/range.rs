@@ -34,8 +34,23 @@ impl Range {
         thousandths(&word(value)).is_some_and(|amount| range.contains(&amount))
     }
 
+    /// Whether every value within the other bounds is within these.
+    pub(super) fn contains(&self, other: &Self) -> bool {
+        [
+            (&self.minimum, &other.minimum),
+            (&self.maximum, &other.maximum),
+        ]
+        .iter()
+        .all(|(own, other)| {
+            own.is_none()
+                || other
+                    .as_ref()
+                    .is_some_and(|bound| self.admits(&json!(bound)))
+        })
+    }
+
     /// The bounds in English and in Chinese.
-    fn words(&self) -> (String, String) {
+    pub(super) fn words(&self) -> (String, String) {
         match (&self.minimum, &self.maximum) {
             (Some(least), Some(most)) => {
                 (format!("{least} to {most}"), format!("{least} 至 {most}"))

@@ -37,7 +37,8 @@ pub(super) struct States<'a> {
 const SETTABLE_UNLESS_LOCKED: [&str; 3] = ["nameOverride", "fullnameOverride", "platform"];
 
 /// Words that are no text in YAML unless they are quoted.
-const WORDS_OF_YAML: [&str; 9] = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
+pub(super) const WORDS_OF_YAML: [&str; 9] =
+    ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
 
 impl<'a> States<'a> {
     /// Settles what becomes of every field, and finds what makes no sense.
@@ -103,6 +104,7 @@ impl<'a> States<'a> {
                     }
                     (_, Some(_)) => State::Hidden,
                     _ if file.others == Others::Hidden => State::Hidden,
+                    _ if field.schema["x-recovery"] == true => State::Hidden,
                     _ if SETTABLE_UNLESS_LOCKED
                         .iter()
                         .any(|place| is_within(path, place)) =>
@@ -261,7 +263,7 @@ impl<'a> States<'a> {
             let mut is_shown = false;
             for field in inside {
                 is_shown = true;
-                self.judge_visibility(&index, &field, findings);
+                self.judge_visibility(&index, &field, base, findings);
                 if field.path == entry.path {
                     constraints::judge(&index, entry, &field, &self.defaults[field.path], findings);
                 }
@@ -327,10 +329,21 @@ impl<'a> States<'a> {
         }
     }
 
-    fn judge_visibility(&self, index: &str, field: &Field<'_>, findings: &mut Findings) {
+    fn judge_visibility(
+        &self,
+        index: &str,
+        field: &Field<'_>,
+        base: &Description,
+        findings: &mut Findings,
+    ) {
         let steps = ["exposed", index, "path"];
         for term in &field.visible.terms {
-            if matches!(self.of(&term.path), Some(State::Hidden)) {
+            // `others: Locked` leaves a recovery field hidden, and forms assume its default.
+            let is_for_recovery = base
+                .schema_at(&term.path)
+                .is_some_and(|schema| schema["x-recovery"] == true)
+                && self.file.others == Others::Locked;
+            if matches!(self.of(&term.path), Some(State::Hidden)) && !is_for_recovery {
                 findings.add(
                     &steps,
                     "offering-condition",

@@ -29,6 +29,8 @@ macro_rules! family_sources {
             "templates/certificate.yaml",
             "templates/connection.yaml",
             "templates/extra-services.yaml",
+            "templates/post-upgrade.yaml",
+            "templates/reconcile.yaml",
             "templates/receivers.yaml",
             "templates/recorder.yaml";
             "redis":

@@ -35,6 +35,8 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/certificate.yaml",
         "templates/connection.yaml",
         "templates/extra-services.yaml",
+        "templates/post-upgrade.yaml",
+        "templates/reconcile.yaml",
         "templates/receivers.yaml",
         "templates/recorder.yaml";
         "rocketmq":

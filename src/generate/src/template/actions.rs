@@ -247,18 +247,28 @@ impl Page {
     fn pipeline(&mut self, pipeline: &Pipeline, indent: usize, mut space: &str) {
         for (number, command) in pipeline.iter().enumerate() {
             let pipe = (number > 0).then(|| Term::word("|"));
-            for term in pipe.iter().chain(command) {
-                self.term(term, indent, space);
-                space = " ";
+            let is_dict = command.first().is_some_and(|name| name.is("dict"));
+            let values = command
+                .iter()
+                .enumerate()
+                .map(|(place, _)| command.get(place + 1).filter(|_| is_dict && place % 2 == 1));
+            let terms = pipe.iter().map(|pipe| (pipe, None));
+            let mut follows_key = false;
+            for (term, value) in terms.chain(command.iter().zip(values)) {
+                // A key goes to the line of its value.
+                let width = value.map_or(0, |value| value.flat().len() + 1);
+                self.term(term, indent, space, (!follows_key).then_some(width));
+                (space, follows_key) = (" ", value.is_some());
             }
         }
     }
 
-    fn term(&mut self, term: &Term, indent: usize, space: &str) {
+    /// Prints a term. It can start a new line if `following` has the width that must stay on its line.
+    fn term(&mut self, term: &Term, indent: usize, space: &str, following: Option<usize>) {
         let flat = term.flat();
         let fits_below = indent + flat.len() <= WIDTH;
         if !space.is_empty()
-            && self.column() + flat.len() >= WIDTH
+            && following.is_some_and(|width| self.column() + flat.len() + width >= WIDTH)
             && (fits_below || self.column() > WIDTH / 2)
         {
             self.text.push('\n');

@@ -196,8 +196,14 @@ pub(crate) fn forbidden(target: &Target<'_>, old: &str, new: &str) -> Vec<Findin
             ),
             ..Finding::default()
         };
-        let size = target.completion.of_offering().first().copied();
-        if let Some(size) = size.filter(|_| target.described().schema_at(&change.path).is_none()) {
+        let is_locked = target.described().schema_at(&change.path).is_none();
+        if let Some(own) = target
+            .completion
+            .own_field_of(&change.path)
+            .filter(|_| is_locked)
+        {
+            own.clone_into(&mut finding.path);
+        } else if let Some(size) = target.completion.size_field().filter(|_| is_locked) {
             // It is the size that sets it.
             let sizes = target.completion.sizes().into_iter().filter(|name| {
                 let mut wanted = wanted.clone();

@@ -3,8 +3,10 @@
 use std::sync::OnceLock;
 
 use jsonschema::Validator;
+use midships_model::change::changes;
 use midships_model::description::{Description, DescriptionError};
 use midships_model::manifest::{with_issued_secret, with_minimum_volume_size};
+use midships_model::risk::Assessment;
 use midships_model::rules::{Finding, Release};
 use serde_json::Value;
 use snafu::{OptionExt, ResultExt, Snafu};
@@ -115,6 +117,16 @@ impl<'a> Target<'a> {
         with_minimum_volume_size(with_issued_secret(self.completion.complete(values)))
     }
 
+    /// What it takes to go from the values of a release of `from` to values of this chart, both with their defaults.
+    pub(crate) fn assess(&self, from: &Self, old: &Value, new: &Value) -> Assessment {
+        let model = &self.entry.model;
+        let mut assessment = model.assess(&from.complete(old), &self.complete(new), self.base);
+        let own = changes(self.described(), old, new).into_iter();
+        let own = own.filter(|change| self.completion.is_only_for_manifests(&change.path));
+        assessment.changes.extend(own);
+        assessment
+    }
+
     /// What is known of the fields that can be set.
     pub(crate) fn described(&self) -> &'a Description {
         &self.fields.description
@@ -131,6 +143,13 @@ impl<'a> Target<'a> {
         let model = &self.entry.model;
         let found = model.check(&completed, release, self.base);
         let mut found = found.context(ValuesSnafu)?;
+        for finding in &mut found {
+            let own = self.completion.own_field_of(&finding.path);
+            if let Some(name) = own.filter(|_| self.described().schema_at(&finding.path).is_none())
+            {
+                finding.path = name.to_owned();
+            }
+        }
         found.extend(self.completion.out_of_range(values));
         for field in self.described().missing(values) {
             if found.iter().all(|finding| finding.path != field.path) {

@@ -24,7 +24,7 @@ struct Chart {
 impl Chart {
     fn new(name: &'static str) -> Self {
         let root = checkout();
-        for file in ["_platform.tpl", "hooks.yaml"] {
+        for file in ["_platform.tpl", "hooks.yaml", "post-upgrade.yaml"] {
             let path = root.path().join(format!("charts/{name}/templates/{file}"));
             let source = fs::read_to_string(&path).unwrap();
             fs::write(

@@ -1,7 +1,9 @@
-{{/* The hook Jobs that run operations before and after an install, upgrade or rollback, with their RBAC objects. */}}
+<# Also the source of post-upgrade.yaml, which includes it with `is_after`. #>
+<% set phase = "after" if is_after is defined else "before" %>
+{{/* The << "pre-upgrade" if phase == "before" else "post-upgrade" >> Job, with exactly the permissions that it needs. */}}
 <% from "shared/macros" import hook_job %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, volume_rules %>
-<% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, removals %>
+<% from "shared/hooks" import bound, common_rules, log_rule, node_loss_rule, object, removals %>
 <# Every pod that a release can have. The values alone do not name the pods that a scale-in removes. #>
 <% macro pods(prefix="") %>
       {{- range until << maxReplicas >> }}
@@ -11,8 +13,10 @@
 {{- $name := include "rabbitmq.fullName" . }}
 << no_pods() >>
 << add_pod("server") >>
+<% if phase == "before" %>
 << removals() >>
-<% for phase, events in [("before", "{{ $.midships.beforeEvents }}"), ("after", "post-install,post-upgrade,post-rollback")] %>
+<% endif %>
+<% set events = "{{ $.midships.beforeEvents }}" if phase == "before" else "post-install,post-upgrade,post-rollback" %>
 <# The objects of the pre-upgrade Job must be hooks too, because it runs before Helm applies the release. #>
 <% set needs = events if phase == "before" else "" %>
 {{- define "rabbitmq.<< phase >>Job" -}}
@@ -70,6 +74,3 @@ apiVersion: batch/v1
 kind: Job
 << object(phase, events, 5, policy="before-hook-creation,hook-succeeded", job=true) >>
 {{ include "rabbitmq.<< phase >>Job" << '(merge (dict "awaitsPassword" .midships.initsPassword) .)' if phase == "after" else "." >> }}
-<% endfor %>
-<< node_loss_access() >>
-<< on_demand("after", "Reconciles the release with its values; scheduled runs only repair it", heals=true) >>

@@ -1,6 +1,8 @@
+<# Also the source of post-upgrade.yaml, which includes it with `is_after`. #>
+<% set phase = "after" if is_after is defined else "before" %>
 <% from "shared/macros" import hook_job %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules, volume_rules %>
-<% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, pinning_rules, removals %>
+<% from "shared/hooks" import bound, common_rules, log_rule, node_loss_rule, object, pinning_rules, removals %>
 <% macro pods(prefix, shards=none) %>
 <% if isCluster or isSentinel %>
 <% filter helper("rbac", "podNames", "Every pod that a release can have, as a YAML list. The values alone do not name those that a scale-in removes.",
@@ -40,20 +42,20 @@
 <% macro job(phase) %>
 << hook_job(phase, "run, --phase, " ~ phase ~ ", --desired, /etc/midships/desired.json", '{{ include "' ~ chart ~ '.fullName" . }}-' ~ phase) >>
 <%- endmacro %>
-{{/* The hook Jobs that run operations before and after an upgrade, with exactly the rights that they need. */}}
+{{/* The << "pre-upgrade" if phase == "before" else "post-upgrade" >> Job, with exactly the permissions that it needs. */}}
 {{- $name := include "<< chart >>.fullName" . }}
 << no_pods() >>
 << add_pod("server", '(merge (dict "shard" 0) .)' if isCluster else ".") >>
 <% if isSentinel %>
 << add_pod("sentinel") >>
 <% endif %>
-<% for phase in ["before", "after"] %>
 {{- define "<< chart >>.<< phase >>Job" -}}
 << job(phase) >>
 {{- end }}
-<% endfor %>
+<% if phase == "before" %>
 << removals() >>
-<% for phase, events in [("before", "{{ $.midships.beforeEvents }}"), ("after", "post-install,post-upgrade,post-rollback")] %>
+<% endif %>
+<% set events = "{{ $.midships.beforeEvents }}" if phase == "before" else "post-install,post-upgrade,post-rollback" %>
 <# Only the Job is a hook in both phases. #>
 <% set needs = events if phase == "before" else "" %>
 ---
@@ -151,6 +153,3 @@ kind: Job
 {{ include "<< chart >>.beforeJob" . }}
 {{- end }}
 <% endif %>
-<% endfor %>
-<< node_loss_access() >>
-<< on_demand("after", "Reconciles the release with its values; scheduled runs only repair it", heals=true) >>

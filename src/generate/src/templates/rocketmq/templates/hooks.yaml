@@ -1,6 +1,8 @@
+<# Also the source of post-upgrade.yaml, which includes it with `is_after`. #>
+<% set phase = "after" if is_after is defined else "before" %>
 <% from "shared/macros" import hook_job %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules, volume_rules %>
-<% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, pinning_rules, removals %>
+<% from "shared/hooks" import bound, common_rules, log_rule, node_loss_rule, object, pinning_rules, removals %>
 <% macro brokers(before, after, is_elected='(include "rocketmq.numbersBrokers" $)') %>
 <% filter helper("rbac", "brokerNames", "Every broker that a release can have, as a YAML list. The values alone do not name those that a scale-in removes.", prefix=before | expression, suffix=after | expression, isElected=is_elected) %>
       {{- range $group := until << mostGroups >> }}
@@ -38,13 +40,15 @@
 <% macro job(phase) %>
 << hook_job(phase, "run, --phase, " ~ phase ~ ", --desired, /etc/midships/desired.json", '{{ include "' ~ chart ~ '.fullName" . }}-' ~ phase, has_private_key=true) >>
 <%- endmacro %>
-{{/* The hook Jobs that run operations before and after an upgrade, with exactly the rights that they need. */}}
+{{/* The << "pre-upgrade" if phase == "before" else "post-upgrade" >> Job, with exactly the permissions that it needs. */}}
 {{- $name := include "rocketmq.fullName" . }}
+<% if phase == "before" %>
 {{- if and .Values.brokers.enabled (or .midships.hasOlderHook (has .midships.hookVersion (list "0.3" "0.4" "0.5"))) }}
 {{- if or .Values.accessControl.users (and .Values.controllers.enabled (not (include "rocketmq.numbersBrokers" .))) }}
 {{- fail "hook.image.tag: the hook image is too old for brokers.naming and accessControl.users. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
 {{- end }}
 {{- end }}
+<% endif %>
 << no_pods() >>
 {{- if eq .Values.nameServers.source "Own" }}
 << add_pod("nameServer") >>
@@ -55,11 +59,15 @@
 {{- if and .Values.brokers.enabled .Values.controllers.enabled }}
 << add_pod("controller", has_digest=false) >>
 {{- end }}
+<% if phase == "after" %>
 {{- define "<< chart >>.afterJob" -}}
 << job("after") >>
 {{- end }}
+<% endif %>
+<% if phase == "before" %>
 << removals() >>
-<% for phase, events in [("before", "{{ $.midships.beforeEvents }}"), ("after", "post-install,post-upgrade,post-rollback")] %>
+<% endif %>
+<% set events = "{{ $.midships.beforeEvents }}" if phase == "before" else "post-install,post-upgrade,post-rollback" %>
 <# Only the Job is a hook in both phases. #>
 <% set needs = events if phase == "before" else "" %>
 ---
@@ -222,6 +230,3 @@ kind: Job
 <% else %>
 << job(phase) >>
 <% endif %>
-<% endfor %>
-<< node_loss_access() >>
-<< on_demand("after", "Reconciles the release with its values; scheduled runs only repair it", heals=true) >>

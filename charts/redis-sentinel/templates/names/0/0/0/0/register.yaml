@@ -1,3 +1,3 @@
-{{- include "redis-sentinel.prepare" . -}}
+{{- include "redis-sentinel@0.6.0.prepare" . -}}
 {{/* Helm renders deeper paths first, so subcharts up to two levels apart register their names before any checks for a rename. */}}
-{{- include "redis-sentinel.registerName" . }}
+{{- include "redis-sentinel@0.6.0.registerName" . }}

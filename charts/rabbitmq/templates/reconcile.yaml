@@ -1,0 +1,59 @@
+{{- include "rabbitmq@0.6.0.prepare" . -}}
+{{/* The post-upgrade Job on demand or on a schedule, and what it needs to rebuild the pods of a lost node. */}}
+{{- $name := include "rabbitmq@0.6.0.fullName" . }}
+{{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
+{{- if regexMatch `^v?0\.[123]\.` (toString $.Values.hook.image.tag) }}
+{{- fail "selfHealing.rebuildAfterNodeLoss: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+{{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  {{- include "rabbitmq@0.6.0.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
+rules:
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [persistentvolumes]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  {{- include "rabbitmq@0.6.0.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}-after
+    namespace: {{ $.Release.Namespace | quote }}
+{{- end }}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  {{- include "rabbitmq@0.6.0.metadata" (merge (dict
+          "annotations" (list `kubernetes.io/description: "Reconciles the release with its values; scheduled runs only repair it"`
+            `argocd.argoproj.io/ignore-healthcheck: "true"`) "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+spec:
+  {{- $healing := $.Values.selfHealing | default (dict) }}
+  {{- if $healing.enabled }}
+  suspend: {{ $.Values.stopped }}
+  schedule: {{ $healing.schedule | default "*/5 * * * *" | quote }}
+  startingDeadlineSeconds: 300
+  {{- else }}
+  suspend: true
+  schedule: "0 0 1 1 *"
+  {{- end }}
+  concurrencyPolicy: Forbid
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 1
+  jobTemplate:
+    metadata:
+      labels:
+        {{- include "rabbitmq@0.6.0.labels" $ | nindent 8 }}
+        midships/component: hook
+    {{- include "rabbitmq@0.6.0.afterJob" $ | nindent 4 }}

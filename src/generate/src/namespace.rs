@@ -1,0 +1,107 @@
+//! Keeps the named templates of different charts apart.
+//!
+//! Helm has one namespace for the named templates of an umbrella and all its subcharts, and silently picks one definition of each name.
+//! So a name includes everything in which two charts can differ: `redis@1.2.3.labels`, or `plan@2.0.0-5f3a9c1e.labels` with a digest.
+
+use std::collections::BTreeSet;
+use std::fmt::Write;
+
+use sha2::{Digest, Sha256};
+
+/// The file that defines the names without a version. Helm prefers the definition with the shortest path, so these never replace those
+/// of a released chart, which has no other names.
+pub(crate) const ALIASES: &str = "templates/names/0/0/0/0/0/0/0/0/_aliases.tpl";
+
+/// The prefix of the templates that are included by a computed name.
+const RULES: &str = "rule.";
+
+/// The named templates of one chart.
+pub(crate) struct Namespace<'a> {
+    base: &'a str,
+    prefix: String,
+    names: BTreeSet<String>,
+}
+
+impl<'a> Namespace<'a> {
+    /// The namespace of `templates`, whose names start with `base`. With `is_variant`, `chart` and `version` do not determine their text.
+    pub(crate) fn new<'t>(
+        base: &'a str,
+        (chart, version): (&str, &str),
+        is_variant: bool,
+        templates: impl Iterator<Item = &'t str>,
+    ) -> Self {
+        let (mut names, mut digest) = (BTreeSet::new(), Sha256::new());
+        let definition = format!("define \"{base}.");
+        for text in templates {
+            digest.update(text);
+            let defined = text.split(&definition).skip(1);
+            names.extend(defined.filter_map(|rest| Some(rest.split_once('"')?.0.to_owned())));
+        }
+        let mut prefix = format!("{chart}@{version}");
+        if is_variant {
+            prefix.push('-');
+            for byte in digest.finalize().iter().take(4) {
+                // Writing to a String cannot fail.
+                let _ = write!(prefix, "{byte:02x}");
+            }
+        }
+        Self {
+            base,
+            prefix,
+            names,
+        }
+    }
+
+    /// A template with its names moved into the namespace. Other strings, such as `"rabbitmq.conf"`, stay.
+    pub(crate) fn apply(&self, text: &str) -> String {
+        let start = format!("\"{}.", self.base);
+        let mut parts = text.split(&start);
+        let mut renamed = parts.next().unwrap_or_default().to_owned();
+        for part in parts {
+            let name = part.split_once('"').map_or("", |(name, _)| name);
+            // A locked value can have such a string too.
+            let is_reference = ["include", "define", "template", "print"]
+                .iter()
+                .any(|word| renamed.trim_end().ends_with(word));
+            if is_reference && (name == RULES || self.names.contains(name)) {
+                let _ = write!(renamed, "\"{}.{part}", self.prefix);
+            } else {
+                renamed.extend([&start, part]);
+            }
+        }
+        renamed
+    }
+
+    fn public_names(&self) -> impl Iterator<Item = &str> {
+        let names = self.names.iter().map(String::as_str);
+        names.filter(|name| !name.starts_with(RULES))
+    }
+
+    /// The text of [`ALIASES`].
+    pub(crate) fn aliases(&self, chart: &str) -> String {
+        let mut text =
+            "{{/* The names without a version, for the templates of a parent chart. */}}\n"
+                .to_owned();
+        for name in self.public_names() {
+            let _ = writeln!(
+                text,
+                "{{{{- define \"{chart}.{name}\" }}}}{{{{ include \"{}.{name}\" . }}}}{{{{ end }}}}",
+                self.prefix
+            );
+        }
+        text
+    }
+
+    /// The regular expression and the replacement that make a template in `extraManifests` include this chart's own definitions.
+    pub(crate) fn rewrite(&self, chart: &str) -> [String; 2] {
+        let names: Vec<String> = self.public_names().map(regex::escape).collect();
+        [
+            format!(
+                r#"\b(include|template)\s+"(?:{chart}|{})\.({})""#,
+                self.base,
+                names.join("|")
+            ),
+            format!("${{1}} \"{}.${{2}}\"", self.prefix),
+        ]
+    }
+}

@@ -1,0 +1,400 @@
+//! What a new version of an offering does to the releases of the previous one.
+
+use midships_model::change::{Change, Effect};
+use midships_model::condition::at;
+use midships_model::description::{Field, is_empty};
+use midships_model::risk::Risk;
+use midships_model::rules::{Finding, REQUIRED};
+use serde::Serialize;
+use serde_json::{Map, Value, json};
+
+use super::Offering;
+use super::completion::put;
+use crate::validate::ValidateError;
+use crate::yaml;
+
+/// The schema keys that decide which values a field accepts.
+const BOUNDS: [&str; 9] = [
+    "type",
+    "enum",
+    "minimum",
+    "maximum",
+    "maxLength",
+    "maxItems",
+    "pattern",
+    "allOf",
+    "x-required",
+];
+
+/// The result of comparing two versions of an offering.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Comparison {
+    /// Whether every release can upgrade with its current values: the given releases, or any release if none were given.
+    pub compatible: bool,
+    /// The fields whose values the new version may refuse.
+    pub fields: Vec<NarrowedField>,
+    /// The given releases. Without any: one with the defaults of each size, and examples of releases that would be stranded.
+    pub releases: Vec<ReleaseUpgrade>,
+}
+
+/// A field that accepts fewer values than before.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct NarrowedField {
+    /// The field's path.
+    pub path: String,
+    /// What has changed, in English.
+    pub text: String,
+}
+
+/// Whether a release can move to the new version.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum UpgradeOutcome {
+    /// It upgrades with its current values.
+    Upgrades,
+    /// Its current values are refused, but other values are accepted.
+    NeedsNewValues,
+    /// The upgrade is refused with any values that were tried.
+    Stranded,
+    /// The previous version refuses its values too, so nothing was compared.
+    InvalidValues,
+}
+
+/// What the new version does to one release.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct ReleaseUpgrade {
+    /// The name of its values file, or a description of its values.
+    pub name: String,
+    /// Whether it can upgrade.
+    pub outcome: UpgradeOutcome,
+    /// Why its current values are refused.
+    pub refusals: Vec<String>,
+    /// The edits to its values that `changes` assumes.
+    pub edits: Vec<String>,
+    /// The fields that change, as those of the base chart.
+    pub changes: Vec<Change>,
+    /// Data loss, downtime and preconditions of the upgrade.
+    pub risks: Vec<Risk>,
+}
+
+impl Offering {
+    /// Compares this version with the previous one. `releases` holds the name and the values of each release to check.
+    ///
+    /// # Errors
+    /// If values cannot be validated, which is a bug.
+    pub fn compare(
+        &self,
+        previous: &Self,
+        releases: &[(String, String)],
+    ) -> Result<Comparison, ValidateError> {
+        let versions = Versions {
+            old: previous,
+            new: self,
+        };
+        let mut upgrades = Vec::new();
+        for (name, text) in releases {
+            let findings = previous.validate(text, None)?;
+            upgrades.push(if findings.is_empty() {
+                versions.upgrade(
+                    name,
+                    &yaml::compose(text.trim_start_matches('\u{feff}'))
+                        .root
+                        .value(),
+                )?
+            } else {
+                ReleaseUpgrade::refused(name, UpgradeOutcome::InvalidValues, &findings)
+            });
+        }
+        if releases.is_empty() {
+            let size = previous.completion.size_field().unwrap_or_default();
+            let sizes = previous.completion.sizes();
+            for name in &sizes {
+                upgrades.push(versions.upgrade(
+                    &format!("a release of {size} {name}"),
+                    &json!({ size: name }),
+                )?);
+            }
+            if sizes.is_empty() {
+                upgrades.push(versions.upgrade("a release with the defaults", &json!({}))?);
+            }
+        }
+        let mut fields = Vec::new();
+        let has_stranded = upgrades
+            .iter()
+            .any(|upgrade| upgrade.outcome == UpgradeOutcome::Stranded);
+        for field in previous
+            .description()
+            .fields()
+            .iter()
+            .filter(|_| versions.have_one_base())
+        {
+            let Some(text) = versions.narrowing(field) else {
+                continue;
+            };
+            fields.push(NarrowedField {
+                path: field.path.to_owned(),
+                text,
+            });
+            // Where the defaults are stranded, every example would repeat that.
+            if releases.is_empty() && !has_stranded {
+                upgrades.extend(versions.stranded_example(field)?);
+            }
+        }
+        let all_upgrade = upgrades
+            .iter()
+            .all(|upgrade| upgrade.outcome == UpgradeOutcome::Upgrades);
+        Ok(Comparison {
+            compatible: all_upgrade && (fields.is_empty() || !releases.is_empty()),
+            fields,
+            releases: upgrades,
+        })
+    }
+
+    /// The least and the most that a field allows, and each of its choices.
+    fn extremes(&self, path: &str) -> Vec<Value> {
+        let Some(schema) = self.description().schema_at(path) else {
+            return Vec::new();
+        };
+        let mut values = schema["enum"].as_array().cloned().unwrap_or_default();
+        values.extend(
+            ["maximum", "minimum"]
+                .iter()
+                .filter_map(|key| schema.get(key).cloned()),
+        );
+        values.extend(schema["default"].as_bool().map(|default| json!(!default)));
+        for range in self
+            .completion
+            .ranges
+            .iter()
+            .filter(|range| range.path == path)
+        {
+            values.extend(
+                range
+                    .maximum
+                    .iter()
+                    .chain(&range.minimum)
+                    .map(|bound| json!(bound)),
+            );
+        }
+        values
+    }
+}
+
+impl ReleaseUpgrade {
+    fn refused(name: &str, outcome: UpgradeOutcome, findings: &[Finding]) -> Self {
+        Self {
+            name: name.to_owned(),
+            outcome,
+            refusals: findings.iter().map(ToString::to_string).collect(),
+            edits: Vec::new(),
+            changes: Vec::new(),
+            risks: Vec::new(),
+        }
+    }
+}
+
+struct Versions<'a> {
+    old: &'a Offering,
+    new: &'a Offering,
+}
+
+impl Versions<'_> {
+    fn have_one_base(&self) -> bool {
+        self.old.base() == self.new.base()
+    }
+
+    /// How a field of the previous version accepts fewer values now.
+    fn narrowing(&self, field: &Field<'_>) -> Option<String> {
+        let Some(new) = self.new.description().schema_at(field.path) else {
+            return Some("can no longer be set".to_owned());
+        };
+        let old = field.schema;
+        let is_less = |low: &Value, high: &Value| low.as_i64() < high.as_i64();
+        let is_tighter = |key: &&str| match (*key, &old[*key], &new[*key]) {
+            (_, _, Value::Null) => false,
+            (_, Value::Null, _) => true,
+            ("enum", Value::Array(old), Value::Array(new)) => {
+                !old.iter().all(|value| new.contains(value))
+            }
+            ("minimum", old, new) => is_less(old, new),
+            ("maximum" | "maxLength" | "maxItems", old, new) => is_less(new, old),
+            (_, old, new) => old != new,
+        };
+        let [old_range, new_range] = [self.old, self.new].map(|offering| {
+            let mut ranges = offering.completion.ranges.iter();
+            ranges.find(|range| range.path == field.path)
+        });
+        match new_range {
+            Some(range) if old_range.is_none_or(|old| !range.contains(old)) => {
+                Some(format!("now allows {}", range.words().0))
+            }
+            _ if new["x-required"] == true && old["x-required"] != true => {
+                Some("is now required".to_owned())
+            }
+            _ => BOUNDS
+                .iter()
+                .any(is_tighter)
+                .then(|| format!("now allows {}", crate::schema::allowed(new))),
+        }
+    }
+
+    /// A release that sets only this field, to a value that strands it.
+    fn stranded_example(&self, field: &Field<'_>) -> Result<Option<ReleaseUpgrade>, ValidateError> {
+        let mut values = self.old.extremes(field.path);
+        if field.schema["type"] == "string" && values.is_empty() {
+            // No bound says what a name or a volume size can be.
+            values = vec![json!("other"), json!("1Ti")];
+        }
+        for value in values {
+            let mut given = json!({});
+            put(&mut given, field.path, &value);
+            if errors(self.old, &given)?
+                .iter()
+                .all(|finding| finding.rule == REQUIRED)
+            {
+                let name = format!("a release with {}: {}", field.path, yaml::scalar(&value));
+                let upgrade = self.upgrade(&name, &given)?;
+                if upgrade.outcome == UpgradeOutcome::Stranded {
+                    return Ok(Some(upgrade));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Upgrades a release with its values. If they are refused, it tries the nearest values that the new version allows.
+    fn upgrade(&self, name: &str, given: &Value) -> Result<ReleaseUpgrade, ValidateError> {
+        let mut upgrade = ReleaseUpgrade::refused(name, UpgradeOutcome::Stranded, &[]);
+        if !self.have_one_base() {
+            let (old, new) = (self.old.base(), self.new.base());
+            upgrade.refusals.push(format!(
+                "chart: a release of {old} cannot become one of {new}"
+            ));
+            return Ok(upgrade);
+        }
+        let current = self.old.merged(&given.to_string());
+        let assess = |values: &Value| {
+            let wanted = self.new.merged(&values.to_string());
+            self.new
+                .target()
+                .assess(&self.old.target(), &current, &wanted)
+        };
+        let refused = |values: &Value| {
+            let changes = assess(values).changes.into_iter();
+            changes
+                .filter(|change| change.effect == Effect::Refused)
+                .collect::<Vec<_>>()
+        };
+        // An example release has no values for the fields that were required before.
+        let mut findings = errors(self.new, given)?;
+        let missing = errors(self.old, given)?;
+        findings.retain(|finding| missing.iter().all(|known| known.path != finding.path));
+        upgrade
+            .refusals
+            .extend(findings.iter().map(ToString::to_string));
+        let mut values = settable(
+            given,
+            self.new.description().schema(),
+            "",
+            &mut upgrade.edits,
+        );
+        let mut paths: Vec<String> = findings
+            .iter()
+            .map(|finding| finding.path.clone())
+            .collect();
+        for change in refused(&values) {
+            let (old, new) = (yaml::scalar(&change.old), yaml::scalar(&change.new));
+            upgrade.refusals.push(format!(
+                "{}: {old} would become {new}. {}",
+                change.path, change.text
+            ));
+            paths.push(change.path);
+        }
+        paths.extend(self.new.completion.size_field().map(str::to_owned));
+        let faults = |values: &Value| -> Result<usize, ValidateError> {
+            let errors = errors(self.new, values)?.into_iter();
+            Ok(errors.filter(|finding| finding.rule != REQUIRED).count() + refused(values).len())
+        };
+        for path in paths {
+            let Some(schema) = self.new.description().schema_at(&path) else {
+                continue;
+            };
+            let candidates = at(&current, &path).cloned().into_iter();
+            let mut candidates: Vec<Value> = candidates.chain(self.new.extremes(&path)).collect();
+            candidates.extend(schema.get("default").cloned());
+            // A value that is only refused for its change is closer to a way out than an invalid one.
+            let rank = |values: &Value| -> Result<(bool, usize), ValidateError> {
+                let mut errors = errors(self.new, values)?.into_iter();
+                let is_invalid =
+                    errors.any(|finding| finding.path == path && finding.rule != REQUIRED);
+                Ok((is_invalid, faults(values)?))
+            };
+            let (mut best, mut edit) = (rank(&values)?, None);
+            for candidate in candidates {
+                let mut edited = values.clone();
+                put(&mut edited, &path, &candidate);
+                let found = rank(&edited)?;
+                if found < best {
+                    (best, edit) = (found, Some((edited, candidate)));
+                }
+            }
+            if let Some((edited, value)) = edit {
+                upgrade
+                    .edits
+                    .push(format!("set {path} to {}", yaml::scalar(&value)));
+                values = edited;
+            } else if schema["x-required"] == true
+                && at(&self.new.merged(&values.to_string()), &path).is_none_or(is_empty)
+            {
+                upgrade.edits.push(format!("set {path}"));
+            }
+        }
+        if faults(&values)? == 0 {
+            upgrade.outcome = if upgrade.refusals.is_empty() {
+                UpgradeOutcome::Upgrades
+            } else {
+                UpgradeOutcome::NeedsNewValues
+            };
+        }
+        let assessment = assess(&values);
+        (upgrade.changes, upgrade.risks) = (assessment.changes, assessment.risks);
+        Ok(upgrade)
+    }
+}
+
+fn errors(offering: &Offering, values: &Value) -> Result<Vec<Finding>, ValidateError> {
+    offering.validate(&values.to_string(), None)
+}
+
+/// The values without the fields that a schema lacks. Each removal is added to `edits`.
+fn settable(values: &Value, schema: &Value, path: &str, edits: &mut Vec<String>) -> Value {
+    let Some(properties) = schema["properties"].as_object() else {
+        return values.clone();
+    };
+    let mut kept = Map::new();
+    for (name, value) in values.as_object().into_iter().flatten() {
+        let path = format!("{path}{name}");
+        match properties.get(name) {
+            Some(schema) => {
+                kept.insert(
+                    name.clone(),
+                    settable(value, schema, &format!("{path}."), edits),
+                );
+            }
+            // Normalization accepts these beside a group's fields.
+            None if name.starts_with("x-")
+                || properties.contains_key("other") && name.contains(['/', '-']) =>
+            {
+                kept.insert(name.clone(), value.clone());
+            }
+            None => edits.push(format!("remove {path}")),
+        }
+    }
+    Value::Object(kept)
+}

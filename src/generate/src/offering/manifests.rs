@@ -1,0 +1,272 @@
+//! Finds mistakes in the Helm templates that an offering has in `extraManifests`, before anyone installs its chart.
+
+use midships_model::description::{Description, OF_PARENTS, is_within};
+use midships_model::rules::Severity;
+
+use super::file::{File, groups};
+use super::findings::Findings;
+use crate::template::actions::{self, Action, Piece, Pipeline, Term};
+use crate::validate::nearest;
+
+/// The functions of Go's templates, Sprig and Helm.
+const FUNCTIONS: &str = include_str!("helm-functions.txt");
+/// The functions whose result is one YAML scalar, whatever text they get.
+const QUOTING: [&str; 8] = [
+    "quote",
+    "toJson",
+    "mustToJson",
+    "toRawJson",
+    "b64enc",
+    "sha256sum",
+    "sha1sum",
+    "len",
+];
+
+/// What is wrong with a template, and the fix.
+struct Mistake {
+    found: String,
+    hint: String,
+    severity: Severity,
+}
+
+/// Adds an error for each mistake, and a warning for each function that only a later Helm might have.
+pub(super) fn judge(file: &File, base: &Description, findings: &mut Findings) {
+    let mut read = Vec::new();
+    for (steps, excerpt) in file.excerpts() {
+        let manifests = excerpt
+            .get("extraManifests")
+            .and_then(|list| list.as_array());
+        for (index, manifest) in manifests.into_iter().flatten().enumerate() {
+            let mut checker = Checker {
+                file,
+                base,
+                blocks: Vec::new(),
+                variables: vec![("$".to_owned(), false)],
+                read: &mut read,
+                mistakes: Vec::new(),
+            };
+            checker.template(manifest.as_str().unwrap_or_default());
+            let index = index.to_string();
+            let steps = steps.iter().map(String::as_str);
+            let steps: Vec<&str> = steps.chain(["extraManifests", &index]).collect();
+            for Mistake {
+                found,
+                hint,
+                severity,
+            } in checker.mistakes
+            {
+                let allowed = "a Helm template that reads the chart's values".to_owned();
+                findings.add(&steps, "offering-template", found, allowed, hint);
+                findings.set_severity(severity);
+            }
+        }
+    }
+    for (index, field) in file.fields.iter().enumerate() {
+        if field.sets.is_empty() && !read.contains(&field.name) {
+            findings.add(
+                &["fields", &index.to_string(), "name"],
+                "offering-field",
+                format!("{}, which has no effect", field.name),
+                "fields that set a key, or that a manifest reads".to_owned(),
+                format!(
+                    "add sets, or read .Values.{} in locked.extraManifests",
+                    field.name
+                ),
+            );
+        }
+    }
+}
+
+/// An open `if`, `with`, `range` or `define`.
+struct Block {
+    keyword: String,
+    /// How many variables were declared before it.
+    variables: usize,
+    /// Whether `.` is a user's text inside it.
+    has_text_dot: bool,
+}
+
+struct Checker<'a> {
+    file: &'a File,
+    base: &'a Description,
+    blocks: Vec<Block>,
+    /// The variables in scope, and whether each holds a user's text.
+    variables: Vec<(String, bool)>,
+    /// The own fields that were read.
+    read: &'a mut Vec<String>,
+    mistakes: Vec<Mistake>,
+}
+
+impl Checker<'_> {
+    fn refuse(&mut self, found: impl Into<String>, hint: impl Into<String>) {
+        self.mistakes.push(Mistake {
+            found: found.into(),
+            hint: hint.into(),
+            severity: Severity::Error,
+        });
+    }
+
+    fn template(&mut self, text: &str) {
+        let pieces = actions::parse(text);
+        for piece in &pieces {
+            if let Piece::Action(action) = piece {
+                self.action(action);
+            }
+        }
+        // The parser leaves everything from the first malformed action as text.
+        if let Some(Piece::Text(rest)) = pieces.last()
+            && let Some(start) = rest.find("{{")
+        {
+            let line = rest[start..].lines().next().unwrap_or_default();
+            self.refuse(
+                format!("the malformed action `{line}`"),
+                "close its quotes, parentheses and braces",
+            );
+        } else if let Some(block) = self.blocks.pop() {
+            self.refuse(
+                format!("`{}` without `end`", block.keyword),
+                "add {{ end }}",
+            );
+        }
+    }
+
+    fn action(&mut self, action: &Action) {
+        let first = action.pipeline.first().and_then(|command| command.first());
+        let is_block = first.is_some_and(|term| term.is("block"));
+        let keyword = action
+            .head
+            .first()
+            .map_or(if is_block { "block" } else { "" }, String::as_str);
+        if ["end", "else"].contains(&keyword) && self.blocks.is_empty() {
+            return self.refuse(
+                format!("`{keyword}` outside a block"),
+                "remove it, or add its `if`, `with` or `range`",
+            );
+        }
+        if keyword == "end" {
+            let variables = self.blocks.pop().map_or(1, |block| block.variables);
+            return self.variables.truncate(variables);
+        }
+        let is_bare = matches!(&action.head[..], [word] if ["else", "break", "continue"].contains(&word.as_str()));
+        let is_text = !is_bare && self.pipeline(&action.pipeline);
+        if ["if", "with", "range", "define", "block"].contains(&keyword) {
+            self.blocks.push(Block {
+                keyword: keyword.to_owned(),
+                variables: self.variables.len(),
+                has_text_dot: if keyword == "if" {
+                    self.has_text_dot()
+                } else {
+                    is_text
+                },
+            });
+        }
+        let assigned = action.head.iter().flat_map(|word| word.split(','));
+        for name in assigned.filter(|word| word.starts_with('$')) {
+            self.variables.push((name.to_owned(), is_text));
+        }
+        if is_text && action.head.is_empty() && !is_block {
+            let action = actions::print(&[Piece::Action(action.clone())]);
+            self.refuse(
+                format!("`{action}`, where a user's text could become YAML"),
+                "end the action with `| quote`",
+            );
+        }
+    }
+
+    fn has_text_dot(&self) -> bool {
+        self.blocks.last().is_some_and(|block| block.has_text_dot)
+    }
+
+    /// Checks a pipeline, and tells whether its result can contain a user's text without quotes.
+    fn pipeline(&mut self, pipeline: &Pipeline) -> bool {
+        let mut is_text = false;
+        for command in pipeline {
+            let Some(function) = command.first() else {
+                self.refuse(
+                    "an action or a pipeline stage without a command",
+                    "add the command, or remove the extra `|`",
+                );
+                continue;
+            };
+            for term in command {
+                is_text |= match term {
+                    Term::Group(inner, _) => self.pipeline(inner),
+                    Term::Word(word) => self.word(word),
+                };
+            }
+            if is_text && function.is("tpl") {
+                self.refuse(
+                    "`tpl`, which would run a user's text as a template",
+                    "use `quote` instead",
+                );
+            }
+            is_text &= !QUOTING.iter().any(|name| function.is(name));
+        }
+        is_text
+    }
+
+    /// Checks a word, and tells whether it stands for a user's text.
+    fn word(&mut self, word: &str) -> bool {
+        let start = word.split('.').next().unwrap_or_default();
+        let mut is_text = word == "." && self.has_text_dot();
+        if start.starts_with('$') {
+            match self.variables.iter().rfind(|(name, _)| name == start) {
+                Some((_, holds_text)) => is_text = *holds_text,
+                None => self.refuse(
+                    format!("the undefined variable {start}"),
+                    "declare it with `:=`",
+                ),
+            }
+        } else if word.starts_with(|letter: char| letter.is_ascii_alphabetic()) {
+            self.function(start);
+        }
+        let path = word[start.len()..].strip_prefix(".Values.");
+        is_text
+            | path
+                .filter(|_| start.is_empty() || start.starts_with('$'))
+                .is_some_and(|path| self.value(path))
+    }
+
+    fn function(&mut self, name: &str) {
+        let known: Vec<&str> = FUNCTIONS.split_whitespace().collect();
+        if known.contains(&name) || ["true", "false", "nil", "block"].contains(&name) {
+            return;
+        }
+        let near = nearest(name, &known);
+        self.mistakes.push(Mistake {
+            found: format!("the unknown function `{name}`"),
+            hint: near.map_or_else(
+                || "check that your version of Helm has it".to_owned(),
+                |near| format!("did you mean `{near}`?"),
+            ),
+            severity: near.map_or(Severity::Warning, |_| Severity::Error),
+        });
+    }
+
+    /// Checks a path below `.Values`, and tells whether it is an own field with free text.
+    fn value(&mut self, path: &str) -> bool {
+        if let Some(field) = self.file.fields.iter().find(|field| field.name == path) {
+            self.read.push(field.name.clone());
+            return field.is_free_text();
+        }
+        let fields = self.base.fields();
+        let mut known: Vec<&str> = groups(self.base).into_iter().collect();
+        known.extend(fields.iter().map(|field| field.path));
+        known.extend(self.file.own_names());
+        let maps = fields
+            .iter()
+            .filter(|field| field.schema["type"] == "object");
+        let mut maps = maps.map(|field| field.path).chain(OF_PARENTS);
+        if !known.contains(&path) && !maps.any(|map| is_within(path, map)) {
+            let hint = nearest(path, &known).map_or_else(
+                || "declare it in fields".to_owned(),
+                |near| format!("did you mean `.Values.{near}`?"),
+            );
+            self.refuse(
+                format!(".Values.{path}, which the chart does not have"),
+                hint,
+            );
+        }
+        false
+    }
+}

@@ -1,0 +1,2 @@
+<% set is_after = true %>
+<% include "templates/hooks.yaml" %>

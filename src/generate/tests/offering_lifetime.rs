@@ -1,0 +1,227 @@
+//! An offering over the years: its own fields, its next version, and the recoveries of its releases.
+#![cfg(test)]
+
+mod examples;
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use midships_generate::{Answer, Effect, Offering, Reading, UpgradeOutcome, models};
+use midships_model::description::{Description, is_within};
+use regex::Regex;
+use serde_json::{Value, json};
+
+fn file(chart: &str, rest: &str) -> String {
+    format!("{{chart: {chart}, name: plan, version: 1.0.0, title: Plan, description: A plan., {rest}}}")
+}
+
+/// The errors, or else the warnings.
+fn findings(chart: &str, rest: &str) -> Vec<String> {
+    let findings = match Offering::read(&file(chart, rest), None, &[]).unwrap() {
+        Reading::Offering(offering) => offering.warnings().to_vec(),
+        Reading::Refused(findings) => findings,
+    };
+    assert!(findings.iter().all(|finding| finding.place.is_some()), "{findings:?}");
+    findings.iter().map(|finding| format!("{:?} {finding}", finding.severity)).collect()
+}
+
+#[track_caller]
+fn expect_one(chart: &str, rest: &str, phrase: &str) {
+    let found = findings(chart, rest);
+    assert!(matches!(&found[..], [only] if only.contains(phrase)), "{rest}: {found:#?}");
+}
+
+#[test]
+fn a_mistake_in_an_own_field_is_named() {
+    for (field, phrase) in [
+        ("name: version, sets: [commonLabels.a]", "fields[0].name: found \"version\""),
+        ("name: a", "which has no effect"),
+        ("name: a, sets: [commonLabel.a]", "did you mean a key of `commonLabels`"),
+        ("name: a, sets: [memory.policy]", "use exposed"),
+        ("name: a, sets: ['commonLabels.a b']", "a valid key"),
+        ("name: a, sets: [commonLabels.a, commonLabels.a]", "only one field"),
+        ("name: a, choices: [a b], sets: [commonLabels.a]", "accepts the value \"a b\""),
+        ("name: a, choices: [b], default: c, sets: [commonLabels.a]", "fields[0].default"),
+        ("name: a, type: integer, maximum: -1, sets: [commonAnnotations.a]", "fields[0].default"),
+        ("name: a, minimum: 1, sets: [commonLabels.a]", "does not apply"),
+        ("name: a, pattern: '(?=a)', sets: [commonLabels.a]", "lookarounds"),
+        ("name: a, sets: [tuning.configuration.maxmemory-policy]", "fields[0].sets"),
+        ("name: a, sets: [commonLabels.midships/cluster]", "fields[0].sets"),
+    ] {
+        expect_one("redis", &format!("others: Locked, fields: [{{title: A, help: A., {field}}}]"), phrase);
+    }
+}
+
+#[test]
+fn a_mistake_in_a_template_is_found() {
+    let offering = |template: &str| {
+        let fields = "fields: [{name: note, title: N, help: N., sets: [commonAnnotations.note]}]";
+        format!("{fields}, locked: {{extraManifests: [{}]}}", json!(format!("kind: A\na: {template}")))
+    };
+    for (template, phrase) in [
+        ("{{ .Values.note | quote }", "malformed action"),
+        ("{{ quote (.Values.note }}", "malformed action"),
+        ("{{ \"a }}", "malformed action"),
+        ("{{ if .Values.note }}a", "`if` without `end`"),
+        ("{{ end }}", "outside a block"),
+        ("{{ 1 | }}", "without a command"),
+        ("{{ 1 | qoute }}", "did you mean `quote`"),
+        ("{{ 1 | entirelyNewFunction }}", "Warning"),
+        ("{{ $.Values.nite }}", "did you mean `.Values.note`"),
+        ("{{ .Values.memory.polcy }}", "did you mean `.Values.memory.policy`"),
+        ("{{ if true }}{{ $a := 1 }}{{ end }}{{ $a }}", "undefined variable $a"),
+        ("{{ .Values.note }}", "could become YAML"),
+        ("{{ .Values.note | squote }}", "could become YAML"),
+        ("{{ with .Values.note }}{{ upper . }}{{ end }}", "could become YAML"),
+        ("{{ $a := .Values.note }}{{ $a }}", "could become YAML"),
+        ("{{ tpl .Values.note $ | quote }}", "as a template"),
+    ] {
+        expect_one("redis", &offering(template), phrase);
+    }
+    for template in [
+        "{{ .Values.commonLabels.team }} {{ .Values.global.env }} {{ .Release.Name }} {{/* {{ */}}",
+        "{{- range $key, $value := .Values.commonLabels -}} {{ $key }}{{ else }}{{ break }}{{ end }}",
+        "{{ if eq .Values.note `a` }}{{ printf \"%s-}}\" .Values.note | quote }}{{ else if 1 }}{{ (.Values.memory).policy }}{{ end }}",
+    ] {
+        assert_eq!(findings("redis", &offering(template)), [""; 0]);
+    }
+}
+
+#[test]
+fn an_own_field_is_described_and_changed_like_any_other() {
+    let offering = examples::named("billed-cache");
+    let outputs = offering.outputs().unwrap();
+    let shown = ["README.md", "values.yaml", "values.schema.json", "questions.yaml", "rjsf.schema.json", "json-forms.schema.json"];
+    for name in shown {
+        let (_, bytes) = outputs.iter().find(|(path, _)| path.ends_with(name)).unwrap();
+        assert!(String::from_utf8_lossy(bytes).contains("costCenter"), "{name}");
+    }
+    let Answer::Changes(changes) = offering.change("costCenter: 1000", "{costCenter: 2000, tier: gold}").unwrap() else {
+        panic!("the values are refused");
+    };
+    let effects: Vec<_> = changes.changes.iter().map(|change| (change.path.as_str(), &change.effect)).collect();
+    assert_eq!(effects, [("commonLabels", &Effect::Online), ("tier", &Effect::Online)]);
+}
+
+#[test]
+fn the_author_is_warned_about_locks_that_do_not_hold_or_that_block_a_recovery() {
+    expect_one("rabbitmq", "locked: {stopped: false}", "Warning locked.stopped");
+    expect_one("redis-sentinel", "locked: {servers: {antiAffinity: Hard}}", "lock server.pod.affinity too");
+    expect_one("redis", "locked: {outside: {type: None}}", "haproxy.service.type");
+    expect_one("rocketmq", "locked: {imageRegistry: mirror.example}", "brokers.image.repository");
+    expect_one("rocketmq", "exposed: [{path: brokers.storage.mode, choices: [StorageClass]}]", "lock brokers.pod.volumes too");
+    assert_eq!(findings("redis-sentinel", "others: Locked, locked: {servers: {antiAffinity: Hard}}"), [""; 0]);
+    for offering in examples::all() {
+        assert_eq!(offering.warnings(), [], "{}", offering.name());
+    }
+}
+
+#[test]
+fn a_new_version_is_compared_with_the_previous_one() {
+    use UpgradeOutcome::{InvalidValues, NeedsNewValues, Stranded, Upgrades};
+    let size = |most: &str| format!("others: Locked, exposed: [{{path: persistence.storage.size, maximum: {most}}}]");
+    let class = |name: &str| format!("presets: {{persistence: {{storage: {{className: {name}}}}}}}");
+    let version = |number: &str| format!("others: Locked, locked: {{version: Redis {number}}}");
+    let required = "fields: [{name: a, title: A, help: A., required: true, sets: [commonLabels.a]}]";
+    let (large, small) = ("persistence: {storage: {size: 16Gi}}", "persistence: {storage: {size: 8Gi}}");
+    for (old, new, values, outcomes) in [
+        (version("7.2"), version("8.8"), None, &[Upgrades][..]),
+        (version("8.8"), version("7.2"), None, &[Stranded]),
+        (class("standard"), class("fast"), None, &[NeedsNewValues]),
+        (class("standard"), class("fast"), Some("persistence: {storage: {className: a}}"), &[Upgrades]),
+        (size("16Gi"), size("32Gi"), None, &[Upgrades]),
+        (size("16Gi"), size("10Gi"), Some(small), &[Upgrades]),
+        (size("16Gi"), size("10Gi"), Some(large), &[Stranded]),
+        (size("16Gi"), size("10Gi"), None, &[Upgrades, Stranded]),
+        (size("10Gi"), size("10Gi"), Some(large), &[InvalidValues]),
+        (String::new(), "locked: {memory: {policy: noeviction}}".to_owned(), Some("memory: {policy: allkeys-lfu}"), &[NeedsNewValues]),
+        (String::new(), required.to_owned(), None, &[NeedsNewValues]),
+        (required.to_owned(), required.to_owned(), None, &[Upgrades]),
+    ] {
+        let [previous, next] = [&old, &new].map(|rest| examples::sound(&file("redis", rest)));
+        let releases = Vec::from_iter(values.map(|values| ("orders".to_owned(), values.to_owned())));
+        let comparison = next.compare(&previous, &releases).unwrap();
+        let found: Vec<_> = comparison.releases.iter().map(|release| release.outcome).collect();
+        assert_eq!(found, outcomes, "{old} to {new}: {comparison:#?}");
+        assert_eq!(comparison.compatible, outcomes == [Upgrades], "{old} to {new}");
+    }
+    let [redis, sentinel] = ["redis", "redis-sentinel"].map(|chart| examples::sound(&file(chart, "")));
+    assert_eq!(sentinel.compare(&redis, &[]).unwrap().releases[0].outcome, Stranded);
+    for offering in examples::all() {
+        let comparison = offering.compare(&offering, &[]).unwrap();
+        assert!(comparison.compatible && comparison.releases.iter().all(|release| release.changes.is_empty()), "{comparison:#?}");
+    }
+}
+
+/// What messages suggest too, but a platform decides: capacity, placement, security and optional features.
+const DECISIONS: &str = "accessControl authentication backup.continuous backup.drill backup.enabled brokers.groups brokers.image \
+    brokers.storage.className brokers.storage.mode brokers.storage.size connectionSecret controllers.enabled hook.labels imageRegistry \
+    logFiles memory.percent nameLabel nameServers persistence.storage.className persistence.storage.size plugins replicas \
+    server.resources servers serviceAccount shards.count shards.replicasPerShard takeover.enabled tls topics topology.vhosts tuning zones";
+
+fn sources(directory: &Path, found: &mut Vec<PathBuf>) {
+    for path in std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()) {
+        if path.is_dir() && !["tests", "node_modules", "page"].iter().any(|name| path.ends_with(name)) {
+            sources(&path, found);
+        } else if path.extension().is_some_and(|extension| extension == "rs" || extension == "sh") {
+            found.push(path);
+        }
+    }
+}
+
+/// The words that follow a verb such as `set` in the hook's messages, the pods' scripts and the recovery guides.
+fn named_in_remedies() -> BTreeSet<String> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let guides = ["dead-node", "diagnose", "failed-upgrades", "rabbitmq/recover", "recover", "runbook"];
+    let mut files = guides.map(|guide| root.join(format!("docs/{guide}.md"))).to_vec();
+    for directory in ["hooks", "src/generate/src/templates"] {
+        sources(&root.join(directory), &mut files);
+    }
+    let remedy = Regex::new(r"\b(?:[Ss]et|[Rr]aise|[Ee]nable|[Ii]ncrease|[Ll]ower|[Dd]isable|[Uu]pgrade\}? with) [`']?([a-z][A-Za-z0-9.]*[A-Za-z0-9])").unwrap();
+    let mut words = BTreeSet::new();
+    for file in files {
+        let text = std::fs::read_to_string(file).unwrap();
+        words.extend(remedy.captures_iter(&text).map(|found| found[1].to_owned()));
+    }
+    words
+}
+
+/// Another value that a field's schema allows.
+fn changed(schema: &Value) -> Value {
+    let default = &schema["default"];
+    let mut choices = schema["enum"].as_array().into_iter().flatten();
+    match default {
+        Value::Bool(is_set) => json!(!is_set),
+        _ => choices.find(|choice| *choice != default).unwrap_or(default).clone(),
+    }
+}
+
+#[test]
+fn every_field_that_a_remedy_names_can_be_set_in_each_example() {
+    let (named, mut tried) = (named_in_remedies(), BTreeSet::new());
+    let bases: Vec<(&str, Description)> = models().map(|model| (model.chart, model.description().unwrap())).collect();
+    for (chart, base) in bases.iter().filter(|(_, base)| base.schema_at("stopped").is_some()) {
+        let mut offerings = examples::all();
+        offerings.retain(|offering| offering.base() == *chart);
+        offerings.push(examples::sound(&file(chart, "others: Locked")));
+        let fields = base.fields().into_iter().filter(|field| named.contains(field.path));
+        for field in fields.filter(|field| !DECISIONS.split_whitespace().any(|place| is_within(field.path, place)) || field.schema["x-recovery"] == true) {
+            let values = field.path.rsplit('.').fold(changed(field.schema), |value, key| json!({ key: value }));
+            for offering in &offerings {
+                // A field of a component that the offering turns off is never asked for.
+                let complete = offering.complete(&offering.merged(""));
+                let is_off = field.visible.terms.iter().any(|term| {
+                    offering.description().schema_at(&term.path).is_none()
+                        && midships_model::condition::at(&complete, &term.path).is_some_and(|value| !term.values.contains(value))
+                });
+                let findings = offering.validate(&values.to_string(), None).unwrap();
+                let is_locked = findings.iter().any(|finding| finding.rule == "unknown-field");
+                assert!(is_off || !is_locked, "{} of {chart} locks {}: mark it as a recovery field", offering.name(), field.path);
+                tried.extend((!is_off).then(|| field.path.to_owned()));
+            }
+        }
+    }
+    for path in ["recovery.confirmation", "brokers.discardUnreadMessages", "stopped", "persistence.storage.lostNodes"] {
+        assert!(tried.contains(path), "{path} is not among {tried:?}");
+    }
+}

@@ -1,0 +1,59 @@
+//! The fields that refusals, findings and guides tell an operator to set in order to recover or to go on with an upgrade.
+//!
+//! They give consent, start a recovery or allow it more time. Fields that size a release or turn on a feature are not among them, even
+//! where a message suggests one: those are a platform's decision.
+
+use serde_json::{Value, json};
+
+use crate::description::is_within;
+
+/// Fields and groups by their full path.
+const PLACES: [&str; 27] = [
+    "allowDataLossOnStop",
+    "backup.beforeUpgrade",
+    "backup.timeoutMinutes",
+    "brokers.allowRestart",
+    "brokers.discardDeadLetters",
+    "brokers.discardGroups",
+    "brokers.discardUnreadMessages",
+    "brokers.drainMinutes",
+    "brokers.keptVolumes",
+    "brokers.naming",
+    "checkReplacements",
+    "cookie.allowRotation",
+    "featureFlags",
+    "hook.deadlineSeconds",
+    "hook.resources.limits.memory",
+    "migration.allowTypeChange",
+    "migration.ignoreClients",
+    "migration.moveMessages",
+    "migration.skipQueues",
+    "recovery",
+    "replication",
+    "restore",
+    "scaleIn",
+    "shards.discardLostSlots",
+    "stopped",
+    "takeover.sourceWrites",
+    "topology.allowDefaultQueueTypeChange",
+];
+
+/// Fields that each server component has.
+const SUFFIXES: [&str; 3] = [
+    ".pod.startupSeconds",
+    ".storage.lostNodes",
+    ".storage.replaceVolumes",
+];
+
+/// Sets `x-recovery` on those fields of a chart's schema.
+pub(crate) fn mark(path: &str, schema: &mut Value) {
+    if let Some(properties) = schema.get_mut("properties").and_then(Value::as_object_mut) {
+        for (name, property) in properties {
+            mark(format!("{path}.{name}").trim_start_matches('.'), property);
+        }
+    } else if PLACES.iter().any(|place| is_within(path, place))
+        || SUFFIXES.iter().any(|suffix| path.ends_with(suffix))
+    {
+        schema["x-recovery"] = json!(true);
+    }
+}
