@@ -74,7 +74,10 @@ def check_users(release: ChartRelease) -> None:
         return
     kinds = {"publish": ("Topic", "Pub"), "subscribe": ("Topic", "Sub"), "groups": ("Group", "Sub")}
     expected = {
-        (f"User:{user['name']}", f"{kind}:{name}", action) for user in declared for key, (kind, action) in kinds.items() for name in user[key]
+        (f"User:{user['name']}", f"{kind}:{name}", action)
+        for user in declared
+        for key, (kind, action) in kinds.items()
+        for name in user[key]
     }
     for pod in release.pods("broker"):
         acls = json.loads(Server(f"{pod['status']['podIP']}:10911").call(LIST_ACLS) or "[]")

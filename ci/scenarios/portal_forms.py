@@ -109,7 +109,8 @@ def own_fields(trial: Trial) -> None:
     output(bed.net(program("midships"), "publish", address, *bed.plain, *how))
     bed.images("redis:8.8")
     with bed.namespace("accept-portal-own-fields") as namespace, values_file(submitted[-1]) as values:
-        output([*bed.helm(), "install", "shop", f"{address}/billed-cache", *bed.plain, "-n", namespace, "--values", values, "--timeout", "10m"])
+        options = ["-n", namespace, "--values", values, "--timeout", "10m"]
+        output([*bed.helm(), "install", "shop", f"{address}/billed-cache", *bed.plain, *options])
         [server] = bed.api.list("statefulsets", namespace)
         trial.equal(server["metadata"]["labels"]["example.org/cost-center"], "0815", "the label of the StatefulSet")
         [billing] = [it for it in bed.api.list("configmaps", namespace) if it["metadata"]["name"] == "shop-redis-billing"]

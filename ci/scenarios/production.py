@@ -241,7 +241,8 @@ def users(trial: Trial) -> None:
             return [Server(address, keys=f"{name} {keys[key]}") for address in addresses]
 
         def may_send(key: str, topic: str) -> list[bool]:
-            fields = {"producerGroup": "p", "defaultTopic": "TBW102", "defaultTopicQueueNums": 1, "sysFlag": 0, "bornTimestamp": 1, "flag": 0}
+            fields = {"producerGroup": "p", "defaultTopic": "TBW102", "defaultTopicQueueNums": 1}
+            fields |= {"sysFlag": 0, "bornTimestamp": 1, "flag": 0}
             return [it.response(10, "a", topic=topic, queueId=0, **fields)["code"] != NO_PERMISSION for it in as_user("shop", key)]
 
         trial.equal([may_send("first", "orders"), may_send("first", "bills")], [[True] * 2, [False] * 2], "permissions at first")

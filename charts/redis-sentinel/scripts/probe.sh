@@ -13,7 +13,7 @@ stop_probe() {
 }
 
 # The kubelet checks readiness every 5 seconds. For a minute after a start, the probe spends most of that time waiting for a success.
-if [ "$*" = ready ] && started="$(cat "$run/started-at" 2>/dev/null)"; then
+if [ "$*" = ready ] && [ -e "$run/started-at" ] && started="$(cat "$run/started-at" 2>/dev/null)"; then
   end=$(($(date +%s) + 4))
   until reason="$(sh /scripts/probe.sh ready now 2>&1)"; do
     if [ "$(date +%s)" -ge "$end" ] || [ "$end" -gt $((started + 60)) ]; then
@@ -40,7 +40,7 @@ case "$answer" in
     ;;
   *)
     # Any other answer, a refusal too, is one of a server that has its data.
-    rm -f /data/midships-starting
+    [ ! -e /data/midships-starting ] || rm -f /data/midships-starting
     if [ -e /data/midships-awaiting-restore ]; then
       (. /scripts/users.sh && . /scripts/gate.sh && follow_gate) || true
     fi

@@ -24,14 +24,28 @@ known_until() {
   fi
 }
 
+# Sets $wanted to min-replicas-to-write, or to nothing if the server does not tell.
+read_min_replicas() {
+  wanted="$(ask config get min-replicas-to-write || true)"
+  case "$wanted" in
+    min-replicas-to-write*"$newline"*)
+      wanted="${wanted#*"$newline"}"
+      wanted="${wanted%%[!0-9]*}"
+      ;;
+    *) wanted= ;;
+  esac
+}
+
 # Records that this server has the newest data: that it is in step with its master, or a master that takes writes. Takes what it says of
 # its replication. One that is cut off from its replicas takes none, so that its record stays behind.
 record() {
   case "$1" in
     *role:slave*master_link_status:up*) ;;
     *role:master*)
-      wanted="$(ask config get min-replicas-to-write | sed -n 2p | tr -d '\r')"
-      good="$(printf '%s\n' "$1" | tr -d '\r' | sed -n 's/^min_slaves_good_slaves:\([0-9]*\)$/\1/p')"
+      read_min_replicas
+      good=
+      case "$1" in *"${newline}min_slaves_good_slaves:"*) good="${1#*"${newline}min_slaves_good_slaves:"}" ;; esac
+      good="${good%%[!0-9]*}"
       if [ "${good:-0}" -lt "${wanted:-0}" ]; then
         return
       fi
@@ -50,7 +64,8 @@ why_unready() {
     *master_link_status:up*slave_priority:0*) echo 'replica-priority is 0, so no failover can choose this replica' ;;
     *role:slave*slave_priority:0*) echo 'this server has no link to a master, and replica-priority is 0' ;;
     *role:master*)
-      if [ "$(ask config get min-replicas-to-write | sed -n 2p | tr -d '\r')" = "$closed" ]; then
+      read_min_replicas
+      if [ "$wanted" = "$closed" ]; then
         echo "min-replicas-to-write is $closed, as it is until a majority of Sentinels has confirmed the master"
       fi
       ;;

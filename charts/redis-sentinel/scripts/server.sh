@@ -22,19 +22,25 @@ stop() {
   exit 1
 }
 
-# A program of the image: Valkey has names of its own.
-program() {
-  for name in "redis-$1" "valkey-$1"; do
-    if command -v "$name"; then
-      return
-    fi
+# Sets $program_path to a Redis program, or to its Valkey equivalent. Every probe runs this, so it starts no process.
+find_program() {
+  for program_name in "redis-$1" "valkey-$1"; do
+    program_directories="$PATH:"
+    while [ -n "$program_directories" ]; do
+      program_path="${program_directories%%:*}/$program_name"
+      program_directories="${program_directories#*:}"
+      [ ! -x "$program_path" ] || return 0
+    done
   done
   stop "this image has neither redis-$1 nor valkey-$1: set server.image to an official or compatible image"
 }
 
-server="$(program server)"
-client="$(program cli)"
-check="$(program check-aof)"
+find_program server
+server="$program_path"
+find_program cli
+client="$program_path"
+find_program check-aof
+check="$program_path"
 
 # Whether so many bytes are free on the volume, with some to spare; else the start is given up: for what they are wanted is told.
 need_space() {
@@ -90,7 +96,8 @@ ask() {
 
 # How it is: the last line of what it says, since after an error there is an empty one.
 how_it_is() {
-  ask ping | sed '/^$/d' | tail -n 1
+  response="$(ask ping || true)"
+  printf '%s\n' "${response##*"$newline"}"
 }
 
 # Whether the server did not take a password.
@@ -101,12 +108,28 @@ is_shut_out() {
   esac
 }
 
+# Sets $first_line to the content of a file, and fails unless that is one line with text.
+read_single_line() {
+  [ -r "$1" ] || return 1
+  { IFS= read -r first_line || true; ! IFS= read -r second_line; } <"$1" && [ -n "$first_line" ] && [ -z "$second_line" ]
+}
+
 # Asks with no password, else with the one that the server was started with, else with that of this moment, and goes on with the one
 # that it takes: the client reads it from its environment. What was answered is in `answer`.
 greet() {
+  # A healthy server accepts the password that it was started with, which takes one request instead of two.
+  refused_file=
+  if [ -z "${REDISCLI_AUTH:-}" ] && read_single_line "$used_password"; then
+    answer="$(export REDISCLI_AUTH="$first_line" && ask ping || true)"
+    if [ "$answer" = PONG ]; then
+      export REDISCLI_AUTH="$first_line"
+      return 0
+    fi
+    ! is_shut_out "$answer" || refused_file="$used_password"
+  fi
   answer="$(how_it_is)"
   for file in "$used_password" "$password"; do
-    if is_shut_out "$answer" && [ -r "$file" ]; then
+    if is_shut_out "$answer" && [ -r "$file" ] && [ "$file" != "$refused_file" ]; then
       REDISCLI_AUTH="$(cat "$file")"
       export REDISCLI_AUTH
       answer="$(how_it_is)"

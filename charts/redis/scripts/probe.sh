@@ -17,7 +17,7 @@ case "$answer" in
     ;;
   *)
     # Any other answer, a refusal too, is one of a server that has its data.
-    rm -f /data/midships-starting
+    [ ! -e /data/midships-starting ] || rm -f /data/midships-starting
     if [ -e /data/midships-awaiting-restore ]; then
       (. /scripts/users.sh && . /scripts/gate.sh && follow_gate) || true
     fi

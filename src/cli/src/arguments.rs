@@ -494,6 +494,11 @@ fn own_image(field: &'static str, text: &str) -> Result<OwnImage, &'static str> 
     let is_plain = text
         .chars()
         .all(|it| it.is_ascii_alphanumeric() || "._-/:@".contains(it));
+    let digest = text[name.len()..].strip_prefix("@sha256:");
+    let is_digest = |hex: &str| hex.len() == 64 && hex.chars().all(|it| it.is_ascii_hexdigit());
+    if name != text && !digest.is_some_and(is_digest) {
+        return Err("a digest is @sha256: and 64 hexadecimal digits");
+    }
     match name.rsplit_once(':') {
         Some((repository, tag))
             if is_plain && !repository.is_empty() && !tag.is_empty() && !tag.contains('/') =>

@@ -34,7 +34,10 @@ fn main() -> ExitCode {
         Command::Check(options) => check::run(options, &mut printer),
         Command::Change(options) => change::run(options, &mut printer),
         Command::Import(options) => import::run(options, &mut printer),
-        Command::Offering(options) => offering::run(options, &mut printer),
+        Command::Offering(options) => match &options.previous {
+            Some(previous) => commands::compare::run(previous, options, &mut printer),
+            None => offering::run(options, &mut printer),
+        },
         Command::Form(options) => form::run(options),
         Command::Package(options) => package::run(options, &mut printer),
         Command::Publish(options) => publish::run(options, &mut printer),

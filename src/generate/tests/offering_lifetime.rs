@@ -12,7 +12,9 @@ use regex::Regex;
 use serde_json::{Value, json};
 
 fn file(chart: &str, rest: &str) -> String {
-    format!("{{chart: {chart}, name: plan, version: 1.0.0, title: Plan, description: A plan., {rest}}}")
+    format!(
+        "{{chart: {chart}, name: plan, version: 1.0.0, title: Plan, description: A plan., {rest}}}"
+    )
 }
 
 /// The errors, or else the warnings.
@@ -21,42 +23,93 @@ fn findings(chart: &str, rest: &str) -> Vec<String> {
         Reading::Offering(offering) => offering.warnings().to_vec(),
         Reading::Refused(findings) => findings,
     };
-    assert!(findings.iter().all(|finding| finding.place.is_some()), "{findings:?}");
-    findings.iter().map(|finding| format!("{:?} {finding}", finding.severity)).collect()
+    assert!(
+        findings.iter().all(|finding| finding.place.is_some()),
+        "{findings:?}"
+    );
+    findings
+        .iter()
+        .map(|finding| format!("{:?} {finding}", finding.severity))
+        .collect()
 }
 
 #[track_caller]
 fn expect_one(chart: &str, rest: &str, phrase: &str) {
     let found = findings(chart, rest);
-    assert!(matches!(&found[..], [only] if only.contains(phrase)), "{rest}: {found:#?}");
+    assert!(
+        matches!(&found[..], [only] if only.contains(phrase)),
+        "{rest}: {found:#?}"
+    );
 }
 
 #[test]
 fn a_mistake_in_an_own_field_is_named() {
     for (field, phrase) in [
-        ("name: version, sets: [commonLabels.a]", "fields[0].name: found \"version\""),
+        (
+            "name: version, sets: [commonLabels.a]",
+            "fields[0].name: found \"version\"",
+        ),
         ("name: a", "which has no effect"),
-        ("name: a, sets: [commonLabel.a]", "did you mean a key of `commonLabels`"),
+        (
+            "name: a, sets: [commonLabel.a]",
+            "did you mean a key of `commonLabels`",
+        ),
         ("name: a, sets: [memory.policy]", "use exposed"),
         ("name: a, sets: ['commonLabels.a b']", "a valid key"),
-        ("name: a, sets: [commonLabels.a, commonLabels.a]", "only one field"),
-        ("name: a, choices: [a b], sets: [commonLabels.a]", "accepts the value \"a b\""),
-        ("name: a, choices: [b], default: c, sets: [commonLabels.a]", "fields[0].default"),
-        ("name: a, type: integer, maximum: -1, sets: [commonAnnotations.a]", "fields[0].default"),
-        ("name: a, minimum: 1, sets: [commonLabels.a]", "does not apply"),
-        ("name: a, pattern: '(?=a)', sets: [commonLabels.a]", "lookarounds"),
-        ("name: a, sets: [tuning.configuration.maxmemory-policy]", "fields[0].sets"),
-        ("name: a, sets: [commonLabels.midships/cluster]", "fields[0].sets"),
+        (
+            "name: a, sets: [commonLabels.a, commonLabels.a]",
+            "only one field",
+        ),
+        (
+            "name: a, choices: [a b], sets: [commonLabels.a]",
+            "accepts the value \"a b\"",
+        ),
+        (
+            "name: a, choices: [b], default: c, sets: [commonLabels.a]",
+            "fields[0].default",
+        ),
+        (
+            "name: a, type: integer, maximum: -1, sets: [commonAnnotations.a]",
+            "fields[0].default",
+        ),
+        (
+            "name: a, minimum: 1, sets: [commonLabels.a]",
+            "does not apply",
+        ),
+        (
+            "name: a, pattern: '(?=a)', sets: [commonLabels.a]",
+            "lookarounds",
+        ),
+        (
+            "name: a, sets: [tuning.configuration.maxmemory-policy]",
+            "fields[0].sets",
+        ),
+        (
+            "name: a, sets: [commonLabels.midships/cluster]",
+            "fields[0].sets",
+        ),
+        (
+            "name: a, type: integer, sets: [tuning.configuration.maxmemory-samples]",
+            "for tuning.configuration.maxmemory-samples",
+        ),
     ] {
-        expect_one("redis", &format!("others: Locked, fields: [{{title: A, help: A., {field}}}]"), phrase);
+        expect_one(
+            "redis",
+            &format!("others: Locked, fields: [{{title: A, help: A., {field}}}]"),
+            phrase,
+        );
     }
 }
 
 #[test]
 fn a_mistake_in_a_template_is_found() {
     let offering = |template: &str| {
-        let fields = "fields: [{name: note, title: N, help: N., sets: [commonAnnotations.note]}]";
-        format!("{fields}, locked: {{extraManifests: [{}]}}", json!(format!("kind: A\na: {template}")))
+        let fields =
+            "fields: [{name: note, title: Note, help: N., sets: [commonAnnotations.note]}]";
+        format!(
+            "{fields}, locked: {{extraManifests: [{}]}}",
+            json!(format!("kind: A\na: {template}"))
+        )
     };
     for (template, phrase) in [
         ("{{ .Values.note | quote }", "malformed action"),
@@ -68,19 +121,37 @@ fn a_mistake_in_a_template_is_found() {
         ("{{ 1 | qoute }}", "did you mean `quote`"),
         ("{{ 1 | entirelyNewFunction }}", "Warning"),
         ("{{ $.Values.nite }}", "did you mean `.Values.note`"),
-        ("{{ .Values.memory.polcy }}", "did you mean `.Values.memory.policy`"),
-        ("{{ if true }}{{ $a := 1 }}{{ end }}{{ $a }}", "undefined variable $a"),
+        (
+            "{{ .Values.memory.polcy }}",
+            "did you mean `.Values.memory.policy`",
+        ),
+        (
+            "{{ if true }}{{ $a := 1 }}{{ end }}{{ $a }}",
+            "undefined variable $a",
+        ),
         ("{{ .Values.note }}", "could become YAML"),
         ("{{ .Values.note | squote }}", "could become YAML"),
-        ("{{ with .Values.note }}{{ upper . }}{{ end }}", "could become YAML"),
+        (
+            "{{ with .Values.note }}{{ upper . }}{{ end }}",
+            "could become YAML",
+        ),
         ("{{ $a := .Values.note }}{{ $a }}", "could become YAML"),
         ("{{ tpl .Values.note $ | quote }}", "as a template"),
+        ("{{ index .Values \"note\" }}", "could become YAML"),
+        ("{{ .Values.commonAnnotations.note }}", "could become YAML"),
+        ("{{ .Value.note }}", "did you mean `Values`"),
+        ("{{ .Release.name }}", "did you mean `Name`"),
+        (
+            "{{ include \"redis.fullname\" . }}",
+            "did you mean `redis.fullName`",
+        ),
     ] {
         expect_one("redis", &offering(template), phrase);
     }
     for template in [
         "{{ .Values.commonLabels.team }} {{ .Values.global.env }} {{ .Release.Name }} {{/* {{ */}}",
-        "{{- range $key, $value := .Values.commonLabels -}} {{ $key }}{{ else }}{{ break }}{{ end }}",
+        "{{ ternary 1 2 (eq .Values.note `a`) }} {{ toYaml .Values.commonAnnotations | nindent 2 }} {{ include \"plan.fullName\" $ }}",
+        "{{- range $key, $value := .Values.commonAnnotations -}} {{ $key }}{{ else }}{{ break }}{{ end }}",
         "{{ if eq .Values.note `a` }}{{ printf \"%s-}}\" .Values.note | quote }}{{ else if 1 }}{{ (.Values.memory).policy }}{{ end }}",
     ] {
         assert_eq!(findings("redis", &offering(template)), [""; 0]);
@@ -91,26 +162,75 @@ fn a_mistake_in_a_template_is_found() {
 fn an_own_field_is_described_and_changed_like_any_other() {
     let offering = examples::named("billed-cache");
     let outputs = offering.outputs().unwrap();
-    let shown = ["README.md", "values.yaml", "values.schema.json", "questions.yaml", "rjsf.schema.json", "json-forms.schema.json"];
+    let shown = [
+        "README.md",
+        "values.yaml",
+        "values.schema.json",
+        "questions.yaml",
+        "rjsf.schema.json",
+        "json-forms.schema.json",
+    ];
     for name in shown {
-        let (_, bytes) = outputs.iter().find(|(path, _)| path.ends_with(name)).unwrap();
-        assert!(String::from_utf8_lossy(bytes).contains("costCenter"), "{name}");
+        let (_, bytes) = outputs
+            .iter()
+            .find(|(path, _)| path.ends_with(name))
+            .unwrap();
+        assert!(
+            String::from_utf8_lossy(bytes).contains("costCenter"),
+            "{name}"
+        );
     }
-    let Answer::Changes(changes) = offering.change("costCenter: 1000", "{costCenter: 2000, tier: gold}").unwrap() else {
+    let Answer::Changes(changes) = offering
+        .change("costCenter: 1000", "{costCenter: 2000, tier: gold}")
+        .unwrap()
+    else {
         panic!("the values are refused");
     };
-    let effects: Vec<_> = changes.changes.iter().map(|change| (change.path.as_str(), &change.effect)).collect();
-    assert_eq!(effects, [("commonLabels", &Effect::Online), ("tier", &Effect::Online)]);
+    let effects: Vec<_> = changes
+        .changes
+        .iter()
+        .map(|change| (change.path.as_str(), &change.effect))
+        .collect();
+    assert_eq!(
+        effects,
+        [("commonLabels", &Effect::Online), ("tier", &Effect::Online)]
+    );
 }
 
 #[test]
 fn the_author_is_warned_about_locks_that_do_not_hold_or_that_block_a_recovery() {
-    expect_one("rabbitmq", "locked: {stopped: false}", "Warning locked.stopped");
-    expect_one("redis-sentinel", "locked: {servers: {antiAffinity: Hard}}", "lock server.pod.affinity too");
-    expect_one("redis", "locked: {outside: {type: None}}", "haproxy.service.type");
-    expect_one("rocketmq", "locked: {imageRegistry: mirror.example}", "brokers.image.repository");
-    expect_one("rocketmq", "exposed: [{path: brokers.storage.mode, choices: [StorageClass]}]", "lock brokers.pod.volumes too");
-    assert_eq!(findings("redis-sentinel", "others: Locked, locked: {servers: {antiAffinity: Hard}}"), [""; 0]);
+    expect_one(
+        "rabbitmq",
+        "locked: {stopped: false}",
+        "Warning locked.stopped",
+    );
+    expect_one(
+        "redis-sentinel",
+        "locked: {servers: {antiAffinity: Hard}}",
+        "lock server.pod.affinity too",
+    );
+    expect_one(
+        "redis",
+        "locked: {outside: {type: ClusterIP}}",
+        "haproxy.service.type",
+    );
+    expect_one(
+        "rocketmq",
+        "locked: {imageRegistry: mirror.example}",
+        "brokers.image.repository",
+    );
+    expect_one(
+        "rocketmq",
+        "exposed: [{path: brokers.storage.mode, choices: [StorageClass]}]",
+        "lock brokers.pod.volumes too",
+    );
+    assert_eq!(
+        findings(
+            "redis-sentinel",
+            "others: Locked, locked: {servers: {antiAffinity: Hard}}"
+        ),
+        [""; 0]
+    );
     for offering in examples::all() {
         assert_eq!(offering.warnings(), [], "{}", offering.name());
     }
@@ -119,51 +239,129 @@ fn the_author_is_warned_about_locks_that_do_not_hold_or_that_block_a_recovery() 
 #[test]
 fn a_new_version_is_compared_with_the_previous_one() {
     use UpgradeOutcome::{InvalidValues, NeedsNewValues, Stranded, Upgrades};
-    let size = |most: &str| format!("others: Locked, exposed: [{{path: persistence.storage.size, maximum: {most}}}]");
-    let class = |name: &str| format!("presets: {{persistence: {{storage: {{className: {name}}}}}}}");
+    let size = |most: &str| {
+        format!("others: Locked, exposed: [{{path: persistence.storage.size, maximum: {most}}}]")
+    };
+    let class =
+        |name: &str| format!("presets: {{persistence: {{storage: {{className: {name}}}}}}}");
     let version = |number: &str| format!("others: Locked, locked: {{version: Redis {number}}}");
-    let required = "fields: [{name: a, title: A, help: A., required: true, sets: [commonLabels.a]}]";
-    let (large, small) = ("persistence: {storage: {size: 16Gi}}", "persistence: {storage: {size: 8Gi}}");
+    let required =
+        "fields: [{name: a, title: A, help: A., required: true, sets: [commonLabels.a]}]";
+    let memory = |lock: &str| {
+        format!(
+            "others: Locked, {lock} exposed: [{{path: server.resources.limits.memory, minimum: 512Mi}}]"
+        )
+    };
+    let request = "locked: {server: {resources: {requests: {memory: 1Gi}}}},";
+    let code = |digits: u8| {
+        required.replace(
+            "required:",
+            &format!("pattern: '[0-9]{{{digits}}}', required:"),
+        )
+    };
+    let (large, small) = (
+        "persistence: {storage: {size: 16Gi}}",
+        "persistence: {storage: {size: 8Gi}}",
+    );
     for (old, new, values, outcomes) in [
         (version("7.2"), version("8.8"), None, &[Upgrades][..]),
         (version("8.8"), version("7.2"), None, &[Stranded]),
         (class("standard"), class("fast"), None, &[NeedsNewValues]),
-        (class("standard"), class("fast"), Some("persistence: {storage: {className: a}}"), &[Upgrades]),
+        (
+            class("standard"),
+            class("fast"),
+            Some("persistence: {storage: {className: a}}"),
+            &[Upgrades],
+        ),
         (size("16Gi"), size("32Gi"), None, &[Upgrades]),
         (size("16Gi"), size("10Gi"), Some(small), &[Upgrades]),
         (size("16Gi"), size("10Gi"), Some(large), &[Stranded]),
         (size("16Gi"), size("10Gi"), None, &[Upgrades, Stranded]),
         (size("10Gi"), size("10Gi"), Some(large), &[InvalidValues]),
-        (String::new(), "locked: {memory: {policy: noeviction}}".to_owned(), Some("memory: {policy: allkeys-lfu}"), &[NeedsNewValues]),
+        (
+            String::new(),
+            "locked: {memory: {policy: noeviction}}".to_owned(),
+            Some("memory: {policy: allkeys-lfu}"),
+            &[NeedsNewValues],
+        ),
         (String::new(), required.to_owned(), None, &[NeedsNewValues]),
         (required.to_owned(), required.to_owned(), None, &[Upgrades]),
+        (
+            memory(""),
+            memory(request),
+            None,
+            &[Upgrades, NeedsNewValues],
+        ),
+        (code(4), code(6), Some("a: '1234'"), &[NeedsNewValues]),
     ] {
         let [previous, next] = [&old, &new].map(|rest| examples::sound(&file("redis", rest)));
-        let releases = Vec::from_iter(values.map(|values| ("orders".to_owned(), values.to_owned())));
+        let releases =
+            Vec::from_iter(values.map(|values| ("orders".to_owned(), values.to_owned())));
         let comparison = next.compare(&previous, &releases).unwrap();
-        let found: Vec<_> = comparison.releases.iter().map(|release| release.outcome).collect();
+        let found: Vec<_> = comparison
+            .releases
+            .iter()
+            .map(|release| release.outcome)
+            .collect();
         assert_eq!(found, outcomes, "{old} to {new}: {comparison:#?}");
-        assert_eq!(comparison.compatible, outcomes == [Upgrades], "{old} to {new}");
+        assert_eq!(
+            comparison.compatible,
+            outcomes == [Upgrades],
+            "{old} to {new}"
+        );
     }
-    let [redis, sentinel] = ["redis", "redis-sentinel"].map(|chart| examples::sound(&file(chart, "")));
-    assert_eq!(sentinel.compare(&redis, &[]).unwrap().releases[0].outcome, Stranded);
+    let (_, queue) = examples::texts()
+        .into_iter()
+        .find(|(path, _)| path.ends_with("order-queue.yaml"))
+        .unwrap();
+    let was_large = examples::sound(&queue.replace("default: small", "default: large"));
+    let comparison = examples::sound(&queue).compare(&was_large, &[]).unwrap();
+    assert!(
+        comparison
+            .releases
+            .iter()
+            .any(|release| !release.changes.is_empty()),
+        "the default size has changed"
+    );
+    let [redis, sentinel] =
+        ["redis", "redis-sentinel"].map(|chart| examples::sound(&file(chart, "")));
+    assert_eq!(
+        sentinel.compare(&redis, &[]).unwrap().releases[0].outcome,
+        Stranded
+    );
     for offering in examples::all() {
         let comparison = offering.compare(&offering, &[]).unwrap();
-        assert!(comparison.compatible && comparison.releases.iter().all(|release| release.changes.is_empty()), "{comparison:#?}");
+        assert!(
+            comparison.compatible
+                && comparison
+                    .releases
+                    .iter()
+                    .all(|release| release.changes.is_empty()),
+            "{comparison:#?}"
+        );
     }
 }
 
 /// What messages suggest too, but a platform decides: capacity, placement, security and optional features.
-const DECISIONS: &str = "accessControl authentication backup.continuous backup.drill backup.enabled brokers.groups brokers.image \
-    brokers.storage.className brokers.storage.mode brokers.storage.size connectionSecret controllers.enabled hook.labels imageRegistry \
-    logFiles memory.percent nameLabel nameServers persistence.storage.className persistence.storage.size plugins replicas \
-    server.resources servers serviceAccount shards.count shards.replicasPerShard takeover.enabled tls topics topology.vhosts tuning zones";
+const DECISIONS: &str = "accessControl backup.continuous backup.drill backup.enabled brokers.image brokers.replication \
+    brokers.storage.size connectionSecret controllers.enabled logFiles nameLabel nameServers outside persistence.storage.size replicas \
+    server.resources serviceAccount shards.count shards.replicasPerShard takeover.enabled tls topics topology.vhosts tuning version zones";
 
 fn sources(directory: &Path, found: &mut Vec<PathBuf>) {
-    for path in std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()) {
-        if path.is_dir() && !["tests", "node_modules", "page"].iter().any(|name| path.ends_with(name)) {
+    for path in std::fs::read_dir(directory)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+    {
+        if path.is_dir()
+            && !["tests", "node_modules", "page"]
+                .iter()
+                .any(|name| path.ends_with(name))
+        {
             sources(&path, found);
-        } else if path.extension().is_some_and(|extension| extension == "rs" || extension == "sh") {
+        } else if path
+            .extension()
+            .is_some_and(|extension| extension == "rs" || extension == "sh")
+        {
             found.push(path);
         }
     }
@@ -172,8 +370,17 @@ fn sources(directory: &Path, found: &mut Vec<PathBuf>) {
 /// The words that follow a verb such as `set` in the hook's messages, the pods' scripts and the recovery guides.
 fn named_in_remedies() -> BTreeSet<String> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let guides = ["dead-node", "diagnose", "failed-upgrades", "rabbitmq/recover", "recover", "runbook"];
-    let mut files = guides.map(|guide| root.join(format!("docs/{guide}.md"))).to_vec();
+    let guides = [
+        "dead-node",
+        "diagnose",
+        "failed-upgrades",
+        "rabbitmq/recover",
+        "recover",
+        "runbook",
+    ];
+    let mut files = guides
+        .map(|guide| root.join(format!("docs/{guide}.md")))
+        .to_vec();
     for directory in ["hooks", "src/generate/src/templates"] {
         sources(&root.join(directory), &mut files);
     }
@@ -192,36 +399,67 @@ fn changed(schema: &Value) -> Value {
     let mut choices = schema["enum"].as_array().into_iter().flatten();
     match default {
         Value::Bool(is_set) => json!(!is_set),
-        _ => choices.find(|choice| *choice != default).unwrap_or(default).clone(),
+        _ => choices
+            .find(|choice| *choice != default)
+            .unwrap_or(default)
+            .clone(),
     }
 }
 
 #[test]
 fn every_field_that_a_remedy_names_can_be_set_in_each_example() {
-    let (named, mut tried) = (named_in_remedies(), BTreeSet::new());
-    let bases: Vec<(&str, Description)> = models().map(|model| (model.chart, model.description().unwrap())).collect();
-    for (chart, base) in bases.iter().filter(|(_, base)| base.schema_at("stopped").is_some()) {
+    let (named, mut tried, mut locked) = (named_in_remedies(), BTreeSet::new(), BTreeSet::new());
+    let bases: Vec<(&str, Description)> = models()
+        .map(|model| (model.chart, model.description().unwrap()))
+        .collect();
+    for (chart, base) in bases
+        .iter()
+        .filter(|(_, base)| base.schema_at("stopped").is_some())
+    {
         let mut offerings = examples::all();
         offerings.retain(|offering| offering.base() == *chart);
         offerings.push(examples::sound(&file(chart, "others: Locked")));
-        let fields = base.fields().into_iter().filter(|field| named.contains(field.path));
-        for field in fields.filter(|field| !DECISIONS.split_whitespace().any(|place| is_within(field.path, place)) || field.schema["x-recovery"] == true) {
-            let values = field.path.rsplit('.').fold(changed(field.schema), |value, key| json!({ key: value }));
+        let fields = base
+            .fields()
+            .into_iter()
+            .filter(|field| named.contains(field.path));
+        for field in fields.filter(|field| {
+            !DECISIONS
+                .split_whitespace()
+                .any(|place| is_within(field.path, place))
+                || field.schema["x-recovery"] == true
+        }) {
+            let values = field
+                .path
+                .rsplit('.')
+                .fold(changed(field.schema), |value, key| json!({ key: value }));
             for offering in &offerings {
                 // A field of a component that the offering turns off is never asked for.
                 let complete = offering.complete(&offering.merged(""));
                 let is_off = field.visible.terms.iter().any(|term| {
                     offering.description().schema_at(&term.path).is_none()
-                        && midships_model::condition::at(&complete, &term.path).is_some_and(|value| !term.values.contains(value))
+                        && midships_model::condition::at(&complete, &term.path)
+                            .is_some_and(|value| !term.values.contains(value))
                 });
                 let findings = offering.validate(&values.to_string(), None).unwrap();
-                let is_locked = findings.iter().any(|finding| finding.rule == "unknown-field");
-                assert!(is_off || !is_locked, "{} of {chart} locks {}: mark it as a recovery field", offering.name(), field.path);
+                let is_locked = findings
+                    .iter()
+                    .any(|finding| finding.rule == "unknown-field");
+                locked.extend((is_locked && !is_off).then(|| field.path.to_owned()));
                 tried.extend((!is_off).then(|| field.path.to_owned()));
             }
         }
     }
-    for path in ["recovery.confirmation", "brokers.discardUnreadMessages", "stopped", "persistence.storage.lostNodes"] {
+    assert!(
+        locked.is_empty(),
+        "mark these as recovery fields: {locked:?}"
+    );
+    for path in [
+        "recovery.confirmation",
+        "brokers.discardUnreadMessages",
+        "stopped",
+        "persistence.storage.lostNodes",
+    ] {
         assert!(tried.contains(path), "{path} is not among {tried:?}");
     }
 }

@@ -48,7 +48,7 @@ fn paths(description: &Description) -> Vec<String> {
 #[test]
 fn every_example_is_a_chart_whose_templates_and_fields_agree() {
     let examples = examples::all();
-    assert_eq!(examples.len(), 5);
+    assert_eq!(examples.len(), 6);
     for offering in examples {
         let chart = offering.chart().unwrap();
         assert_eq!(offering.lint(&chart).unwrap(), Vec::<String>::new());

@@ -10,6 +10,8 @@ pub mod condition;
 pub mod description;
 pub mod desired;
 pub mod fields;
+#[cfg(test)]
+mod in_place_tests;
 pub mod input;
 pub mod manifest;
 pub mod midships_console;

@@ -5,10 +5,8 @@
 
 use serde_json::{Value, json};
 
-use crate::description::is_within;
-
 /// Fields and groups by their full path.
-const PLACES: [&str; 27] = [
+const PLACES: [&str; 29] = [
     "allowDataLossOnStop",
     "backup.beforeUpgrade",
     "backup.timeoutMinutes",
@@ -19,6 +17,8 @@ const PLACES: [&str; 27] = [
     "brokers.drainMinutes",
     "brokers.keptVolumes",
     "brokers.naming",
+    "brokers.newGroupsFrom",
+    "brokers.orderedTopics",
     "checkReplacements",
     "cookie.allowRotation",
     "featureFlags",
@@ -51,7 +51,9 @@ pub(crate) fn mark(path: &str, schema: &mut Value) {
         for (name, property) in properties {
             mark(format!("{path}.{name}").trim_start_matches('.'), property);
         }
-    } else if PLACES.iter().any(|place| is_within(path, place))
+    } else if PLACES
+        .iter()
+        .any(|place| format!("{path}.").starts_with(&format!("{place}.")))
         || SUFFIXES.iter().any(|suffix| path.ends_with(suffix))
     {
         schema["x-recovery"] = json!(true);

@@ -1,9 +1,7 @@
 //! Paths of fields in objects: what stands there, and how the place is named.
 
 use crate::document::{Document, Id};
-use crate::kubernetes;
 use crate::object::{Object, joined};
-use crate::policy::Selector;
 
 /// One part of a path.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -18,7 +16,7 @@ pub(crate) enum Part {
 
 /// Where a path begins.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum Start {
+pub(crate) enum Start {
     Object,
     Pod,
     Container,
@@ -27,8 +25,8 @@ enum Start {
 /// A path that has been read.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct Field {
-    start: Start,
-    parts: Vec<Part>,
+    pub start: Start,
+    pub parts: Vec<Part>,
 }
 
 /// A place that a path leads to.
@@ -74,25 +72,6 @@ impl Field {
             parts.remove(0);
         }
         Some(Self { start, parts })
-    }
-
-    /// What to write instead of a path that no selected object has.
-    pub(crate) fn correction(&self, selector: &Selector) -> Option<String> {
-        let mismatch = match self.start {
-            Start::Pod => kubernetes::in_pod(&self.parts),
-            Start::Container => kubernetes::in_container(&self.parts),
-            Start::Object => {
-                if let Some(Part::Name(first)) = self.parts.first()
-                    && let Some(meant) = ["pod", "container"]
-                        .into_iter()
-                        .find(|start| first.trim_end_matches('s').eq_ignore_ascii_case(start))
-                {
-                    return Some(format!("start it with `{meant}`"));
-                }
-                kubernetes::in_object(selector, &self.parts)
-            }
-        };
-        mismatch.map(|mismatch| mismatch.advice)
     }
 
     /// Whether the path starts at `pod` or `container`.

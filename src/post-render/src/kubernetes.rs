@@ -12,7 +12,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde::de::value::{MapDeserializer, SeqDeserializer};
 use serde::de::{self, DeserializeOwned, Deserializer, IntoDeserializer, Visitor};
 
-use crate::field::Part;
+use crate::field::{Field, Part, Start};
 use crate::pattern::{matches_any, nearest};
 use crate::policy::Selector;
 
@@ -71,18 +71,37 @@ pub(crate) struct Mismatch {
     is_typo: bool,
 }
 
+/// What to write instead of a path that no selected object has.
+pub(crate) fn correction(field: &Field, selector: &Selector) -> Option<String> {
+    let mismatch = match field.start {
+        Start::Pod => in_pod(&field.parts),
+        Start::Container => in_container(&field.parts),
+        Start::Object => {
+            if let Some(Part::Name(first)) = field.parts.first()
+                && let Some(meant) = ["pod", "container"]
+                    .into_iter()
+                    .find(|start| first.trim_end_matches('s').eq_ignore_ascii_case(start))
+            {
+                return Some(format!("start it with `{meant}`"));
+            }
+            in_object(selector, &field.parts)
+        }
+    };
+    mismatch.map(|mismatch| mismatch.advice)
+}
+
 /// Checks a path that starts at a pod spec.
-pub(crate) fn in_pod(parts: &[Part]) -> Option<Mismatch> {
+fn in_pod(parts: &[Part]) -> Option<Mismatch> {
     follow::<core_v1::PodSpec>(parts)
 }
 
 /// Checks a path that starts at a container. An ephemeral container has all fields of the others.
-pub(crate) fn in_container(parts: &[Part]) -> Option<Mismatch> {
+fn in_container(parts: &[Part]) -> Option<Mismatch> {
     follow::<core_v1::EphemeralContainer>(parts)
 }
 
 /// Checks a path that starts at the selected objects.
-pub(crate) fn in_object(selector: &Selector, parts: &[Part]) -> Option<Mismatch> {
+fn in_object(selector: &Selector, parts: &[Part]) -> Option<Mismatch> {
     if let [Part::Name(first), rest @ ..] = parts
         && first == "metadata"
     {

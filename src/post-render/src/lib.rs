@@ -24,6 +24,8 @@ mod schema;
 mod simple;
 mod stream;
 mod unchecked;
+#[cfg(test)]
+mod unchecked_tests;
 mod warnings;
 mod yaml;
 

@@ -202,7 +202,11 @@ impl PostRenderer {
         if !self.policy.deny.is_empty()
             && let Ok(text) = std::str::from_utf8(stream)
         {
-            found.extend(unchecked::of(&self.policy, self.namespace.as_deref(), text));
+            found.extend(unchecked::of(
+                &self.policy,
+                self.namespace.as_deref(),
+                chunks(text),
+            ));
         }
         found
     }
@@ -542,7 +546,7 @@ fn has_directives(text: &str) -> bool {
 }
 
 /// The pieces of a text between the markers `---`, each but the first with its marker.
-pub(crate) fn chunks(text: &str) -> impl Iterator<Item = &str> {
+fn chunks(text: &str) -> impl Iterator<Item = &str> {
     let mut rest = Some(text);
     let whole = has_directives(text);
     std::iter::from_fn(move || {

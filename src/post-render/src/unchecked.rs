@@ -7,15 +7,18 @@ use crate::document::{Document, Reader};
 use crate::object::{Object, objects};
 use crate::policy::{Deny, Policy};
 use crate::simple;
-use crate::stream::chunks;
 use crate::warnings::has_custom_kind;
 
 /// One warning for each such value.
-pub(crate) fn of(policy: &Policy, namespace: Option<&str>, text: &str) -> Vec<String> {
+pub(crate) fn of<'a>(
+    policy: &Policy,
+    namespace: Option<&str>,
+    chunks: impl Iterator<Item = &'a str>,
+) -> Vec<String> {
     let checks_images = policy.deny.iter().any(Deny::checks_images);
     let requires = policy.deny.iter().any(|rule| !rule.required.is_empty());
     // Rendering parses every document again, so skip those that cannot have such a value.
-    let candidates = chunks(text).filter(|chunk| {
+    let candidates = chunks.filter(|chunk| {
         (requires
             && ["{}", "[]", "\"\"", "''"]
                 .iter()
@@ -79,52 +82,4 @@ fn problems(rule: &Deny, document: &Document<'_>, object: &Object<'_>) -> Vec<St
         }
     }
     found
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::{Policy, PostRenderer};
-
-    fn warnings(rule: &str, stream: &str) -> Vec<String> {
-        let policy = Policy::read(&format!("deny: [{{name: a, {rule}}}]")).unwrap();
-        let renderer = PostRenderer::new(policy, None, None);
-        assert!(renderer.render(stream.into()).is_ok(), "{stream}");
-        renderer.warnings(stream.as_bytes())
-    }
-
-    #[test]
-    fn an_empty_required_value_passes_with_a_warning() {
-        for (value, count) in [
-            ("{}", 1),
-            ("[]", 1),
-            ("''", 1),
-            ("\"\"", 1),
-            ("{a: ''}", 0),
-            ("0", 0),
-        ] {
-            let stream = format!("apiVersion: a.test/v1\nkind: Cache\nspec:\n  owner: {value}\n");
-            let found = warnings("required: [{path: spec.owner}]", &stream);
-            assert_eq!(found.len(), count, "{value}: {found:?}");
-        }
-    }
-
-    #[test]
-    fn a_refused_image_of_a_custom_resource_passes_with_a_warning() {
-        for (spec, count) in [
-            ("{image: 'old/a:1'}", 1),
-            (
-                "{imageName: 'old/a:1', pools: [{exporterImage: 'old/b:1'}]}",
-                2,
-            ),
-            ("{image: 'new/a:1', imagePullPolicy: Always}", 0),
-        ] {
-            let stream = format!("apiVersion: a.test/v1\nkind: Cache\nspec: {spec}\n");
-            for rule in [
-                "images: {forbidden: ['old/*']}",
-                "images: {allowed: ['new/*']}",
-            ] {
-                assert_eq!(warnings(rule, &stream).len(), count, "{rule} {spec}");
-            }
-        }
-    }
 }

@@ -109,7 +109,8 @@ fn of_checks(rule: &Deny, mirrors: &[Mirror]) -> Vec<String> {
         problems.push("it checks pods, but the selected kinds have none; select workloads, or remove `match.kinds`".to_owned());
     }
     for check in rule.forbidden.iter().chain(&rule.required) {
-        let fix = Field::read(&check.path).and_then(|field| field.correction(&rule.selector));
+        let fix = Field::read(&check.path)
+            .and_then(|field| crate::kubernetes::correction(&field, &rule.selector));
         problems.extend(fix.map(|fix| format!("the path `{}` finds nothing; {fix}", check.path)));
     }
     for pattern in rule.images.allowed.iter().chain(&rule.images.forbidden) {

@@ -2,6 +2,8 @@
 
 mod actions;
 mod completion;
+#[cfg(test)]
+mod completion_tests;
 mod contexts;
 #[cfg(test)]
 mod convention_tests;

@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use midships_generate::{Answer, Change, Changes, Effect, Risk, RiskKind, Side, ValuesFiles, render, shown};
+use midships_generate::{
+    Answer, Change, Changes, Effect, Risk, RiskKind, Side, ValuesFiles, render, shown,
+};
 use snafu::{ResultExt, ensure};
 
 use super::offering::Target;

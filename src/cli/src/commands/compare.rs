@@ -2,11 +2,12 @@
 
 use std::path::Path;
 
-use midships_generate::{Comparison, Offering, UpgradeOutcome};
+use midships_generate::{Comparison, UpgradeOutcome};
 use snafu::ResultExt;
 
 use super::change::describe;
-use super::offering::sound;
+use super::install::version_numbers;
+use super::offering::{of_options, sound};
 use super::{Error, JsonSnafu, OutputSnafu, ValidateSnafu, Verdict, read_text};
 use crate::arguments::{self, Format};
 use crate::printer::Printer;
@@ -16,11 +17,13 @@ use crate::printer::Printer;
 /// # Errors
 /// When a file cannot be read, or the previous offering is invalid.
 pub fn run(
-    offering: &Offering,
     previous: &Path,
     options: &arguments::Offering,
     printer: &mut Printer<'_>,
 ) -> Result<Verdict, Error> {
+    let Some(offering) = of_options(options, printer)? else {
+        return Ok(Verdict::Refused);
+    };
     let previous = sound(previous, &[], None, printer)?;
     let mut releases = Vec::new();
     for file in &options.values {
@@ -38,10 +41,22 @@ pub fn run(
         printer.data(line).context(OutputSnafu)?;
     }
     let version = offering.version();
-    if previous.version() == version {
+    if previous.name() != offering.name() {
+        printer.note(format_args!(
+            "warning: the files are of different offerings, {} and {}",
+            previous.name(),
+            offering.name()
+        ));
+    } else if previous.version() == version {
         printer.note(format_args!(
             "warning: both files have version {version}; raise it before you publish a change"
         ));
+    } else if version_numbers(previous.version()) > version_numbers(version) {
+        printer.note(format_args!(
+            "error: --previous has the higher version, {}; swap the files, or raise the version",
+            previous.version()
+        ));
+        return Ok(Verdict::Refused);
     }
     if comparison.compatible {
         return Ok(Verdict::Done);

@@ -2,7 +2,7 @@
 
 pub mod change;
 pub mod check;
-mod compare;
+pub mod compare;
 pub mod completions;
 pub mod form;
 pub mod generate;

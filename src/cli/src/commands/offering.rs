@@ -11,8 +11,8 @@ use snafu::{ResultExt, ensure};
 
 use super::{
     ChangeSnafu, ChartsSnafu, Error, ForeignChartSnafu, GenerateSnafu, NoTargetSnafu,
-    OfferingSnafu, OutputSnafu, ReadSnafu, RefusedOfferingSnafu, ValidateSnafu, Verdict, compare,
-    counted, is_coloured, output, read_text,
+    OfferingSnafu, OutputSnafu, ReadSnafu, RefusedOfferingSnafu, ValidateSnafu, Verdict, counted,
+    is_coloured, output, read_text,
 };
 use crate::printer::Printer;
 use crate::{arguments, input};
@@ -117,36 +117,9 @@ impl Target {
 /// # Errors
 /// When a file cannot be read or written, or a chart of that name is there that is none of an offering.
 pub fn run(options: &arguments::Offering, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
-    let offering = match read(&options.file, &[], None)? {
-        Ok(offering) => offering.for_portal(options.portal.form()),
-        Err(refusal) => {
-            printer.data(&refusal.shown).context(OutputSnafu)?;
-            printer.note(format_args!("error: {}", refusal.sum()));
-            return Ok(Verdict::Refused);
-        }
+    let Some(offering) = of_options(options, printer)? else {
+        return Ok(Verdict::Refused);
     };
-    if let Some(form) = options.portal.form() {
-        for path in form.missing_inputs(offering.form()) {
-            printer.note(format_args!(
-                "warning: the portal cannot draw the required field `{path}`, so users must set it in YAML; add a preset, or make it optional"
-            ));
-        }
-    }
-    if !offering.warnings().is_empty() {
-        let (text, file) = (
-            read_text(&options.file)?,
-            options.file.display().to_string(),
-        );
-        printer.note(generate::render(
-            offering.warnings(),
-            &text,
-            &file,
-            is_coloured(),
-        ));
-    }
-    if let Some(previous) = &options.previous {
-        return compare::run(&offering, previous, options, printer);
-    }
     let name = offering.name();
     let wanted = offering.outputs().context(ChartsSnafu)?;
     let (file, out) = (
@@ -176,6 +149,50 @@ pub fn run(options: &arguments::Offering, printer: &mut Printer<'_>) -> Result<V
         printer,
     );
     Ok(Verdict::Done)
+}
+
+/// Reads the file that `midships offering` names, and prints its warnings. If it has errors, it prints those instead.
+///
+/// # Errors
+/// When the file cannot be read.
+pub fn of_options(
+    options: &arguments::Offering,
+    printer: &mut Printer<'_>,
+) -> Result<Option<Offering>, Error> {
+    let offering = match read(&options.file, &[], None)? {
+        Ok(offering) => offering.for_portal(options.portal.form()),
+        Err(refusal) => {
+            printer.data(&refusal.shown).context(OutputSnafu)?;
+            printer.note(format_args!("error: {}", refusal.sum()));
+            return Ok(None);
+        }
+    };
+    if let Some(form) = options.portal.form() {
+        for path in form.missing_inputs(offering.form()) {
+            printer.note(format_args!(
+                "warning: the portal cannot draw the required field `{path}`, so users must set it in YAML; add a preset, or make it optional"
+            ));
+        }
+    }
+    warn(&offering, &options.file, printer)?;
+    Ok(Some(offering))
+}
+
+/// Prints the warnings about an offering's file.
+///
+/// # Errors
+/// When the file cannot be read.
+pub fn warn(offering: &Offering, path: &Path, printer: &mut Printer<'_>) -> Result<(), Error> {
+    if !offering.warnings().is_empty() {
+        let (text, file) = (read_text(path)?, path.display().to_string());
+        printer.note(generate::render(
+            offering.warnings(),
+            &text,
+            &file,
+            is_coloured(),
+        ));
+    }
+    Ok(())
 }
 
 /// The file that every chart of an offering has, and no other.

@@ -8,7 +8,7 @@ use midships_generate::{Chart, OwnImage, portal_charts};
 use midships_publish::{Package, Timestamp};
 use snafu::{OptionExt, ResultExt, ensure};
 
-use super::offering::sound;
+use super::offering::{sound, warn};
 use super::{
     ChartsSnafu, Error, ForeignArchiveSnafu, NoChartSnafu, OutputSnafu, PackageSnafu,
     SameChartSnafu, Verdict, write,
@@ -100,10 +100,9 @@ pub fn chosen(
         chosen.retain(|chart| options.names.contains(&chart.name));
     }
     for file in &options.offerings {
-        let chart = sound(file, images, docs, printer)?
-            .for_portal(portal)
-            .chart()
-            .context(ChartsSnafu)?;
+        let offering = sound(file, images, docs, printer)?;
+        warn(&offering, file, printer)?;
+        let chart = offering.for_portal(portal).chart().context(ChartsSnafu)?;
         ensure!(
             chosen.iter().all(|known| known.name != chart.name),
             SameChartSnafu { name: chart.name }

@@ -3,7 +3,7 @@
 use midships_model::change::{Change, Effect};
 use midships_model::condition::at;
 use midships_model::description::{Field, is_empty};
-use midships_model::risk::Risk;
+use midships_model::risk::{Assessment, Risk};
 use midships_model::rules::{Finding, REQUIRED};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -35,7 +35,7 @@ pub struct Comparison {
     pub compatible: bool,
     /// The fields whose values the new version may refuse.
     pub fields: Vec<NarrowedField>,
-    /// The given releases. Without any: one with the defaults of each size, and examples of releases that would be stranded.
+    /// The given releases. Without any: one with the defaults of each size, and examples of releases that are refused.
     pub releases: Vec<ReleaseUpgrade>,
 }
 
@@ -120,31 +120,36 @@ impl Offering {
                     &json!({ size: name }),
                 )?);
             }
-            if sizes.is_empty() {
-                upgrades.push(versions.upgrade("a release with the defaults", &json!({}))?);
-            }
+            // A release that names no size follows the default one.
+            upgrades.push(versions.upgrade("a release with the defaults", &json!({}))?);
         }
         let mut fields = Vec::new();
         let has_stranded = upgrades
             .iter()
             .any(|upgrade| upgrade.outcome == UpgradeOutcome::Stranded);
+        let defaults_upgrade = upgrades
+            .iter()
+            .all(|upgrade| upgrade.outcome == UpgradeOutcome::Upgrades);
         for field in previous
             .description()
             .fields()
             .iter()
             .filter(|_| versions.have_one_base())
         {
-            let Some(text) = versions.narrowing(field) else {
-                continue;
-            };
-            fields.push(NarrowedField {
+            let text = versions.narrowing(field);
+            // A rule between two fields can refuse a value of a field whose own bounds are unchanged.
+            let is_exposed = previous.form().schema_at(field.path).is_some();
+            // Where the defaults are refused, every example would repeat that.
+            if releases.is_empty()
+                && !has_stranded
+                && (text.is_some() || is_exposed && defaults_upgrade)
+            {
+                upgrades.extend(versions.refused_example(field, text.is_some())?);
+            }
+            fields.extend(text.map(|text| NarrowedField {
                 path: field.path.to_owned(),
                 text,
-            });
-            // Where the defaults are stranded, every example would repeat that.
-            if releases.is_empty() && !has_stranded {
-                upgrades.extend(versions.stranded_example(field)?);
-            }
+            }));
         }
         let all_upgrade = upgrades
             .iter()
@@ -244,8 +249,12 @@ impl Versions<'_> {
         }
     }
 
-    /// A release that sets only this field, to a value that strands it.
-    fn stranded_example(&self, field: &Field<'_>) -> Result<Option<ReleaseUpgrade>, ValidateError> {
+    /// A release that sets only this field, to a value that is refused. For a narrowed field, only one that strands it is news.
+    fn refused_example(
+        &self,
+        field: &Field<'_>,
+        is_narrowed: bool,
+    ) -> Result<Option<ReleaseUpgrade>, ValidateError> {
         let mut values = self.old.extremes(field.path);
         if field.schema["type"] == "string" && values.is_empty() {
             // No bound says what a name or a volume size can be.
@@ -260,7 +269,8 @@ impl Versions<'_> {
             {
                 let name = format!("a release with {}: {}", field.path, yaml::scalar(&value));
                 let upgrade = self.upgrade(&name, &given)?;
-                if upgrade.outcome == UpgradeOutcome::Stranded {
+                let is_refused = upgrade.outcome != UpgradeOutcome::Upgrades;
+                if upgrade.outcome == UpgradeOutcome::Stranded || is_refused && !is_narrowed {
                     return Ok(Some(upgrade));
                 }
             }
@@ -279,18 +289,6 @@ impl Versions<'_> {
             return Ok(upgrade);
         }
         let current = self.old.merged(&given.to_string());
-        let assess = |values: &Value| {
-            let wanted = self.new.merged(&values.to_string());
-            self.new
-                .target()
-                .assess(&self.old.target(), &current, &wanted)
-        };
-        let refused = |values: &Value| {
-            let changes = assess(values).changes.into_iter();
-            changes
-                .filter(|change| change.effect == Effect::Refused)
-                .collect::<Vec<_>>()
-        };
         // An example release has no values for the fields that were required before.
         let mut findings = errors(self.new, given)?;
         let missing = errors(self.old, given)?;
@@ -308,7 +306,7 @@ impl Versions<'_> {
             .iter()
             .map(|finding| finding.path.clone())
             .collect();
-        for change in refused(&values) {
+        for change in self.refused(&current, &values) {
             let (old, new) = (yaml::scalar(&change.old), yaml::scalar(&change.new));
             upgrade.refusals.push(format!(
                 "{}: {old} would become {new}. {}",
@@ -316,55 +314,105 @@ impl Versions<'_> {
             ));
             paths.push(change.path);
         }
-        paths.extend(self.new.completion.size_field().map(str::to_owned));
-        let faults = |values: &Value| -> Result<usize, ValidateError> {
-            let errors = errors(self.new, values)?.into_iter();
-            Ok(errors.filter(|finding| finding.rule != REQUIRED).count() + refused(values).len())
-        };
+        if !paths.is_empty() {
+            // The refusal may name a locked field, and depend on one that the release sets.
+            let fields = self.new.description().fields().into_iter();
+            let own = fields.filter(|field| at(&values, field.path).is_some());
+            let own = own
+                .map(|field| field.path)
+                .chain(self.new.completion.size_field());
+            let others: Vec<String> = own
+                .map(str::to_owned)
+                .filter(|path| !paths.contains(path))
+                .collect();
+            paths.extend(others);
+        }
         for path in paths {
-            let Some(schema) = self.new.description().schema_at(&path) else {
-                continue;
-            };
-            let candidates = at(&current, &path).cloned().into_iter();
-            let mut candidates: Vec<Value> = candidates.chain(self.new.extremes(&path)).collect();
-            candidates.extend(schema.get("default").cloned());
-            // A value that is only refused for its change is closer to a way out than an invalid one.
-            let rank = |values: &Value| -> Result<(bool, usize), ValidateError> {
-                let mut errors = errors(self.new, values)?.into_iter();
-                let is_invalid =
-                    errors.any(|finding| finding.path == path && finding.rule != REQUIRED);
-                Ok((is_invalid, faults(values)?))
-            };
-            let (mut best, mut edit) = (rank(&values)?, None);
-            for candidate in candidates {
-                let mut edited = values.clone();
-                put(&mut edited, &path, &candidate);
-                let found = rank(&edited)?;
-                if found < best {
-                    (best, edit) = (found, Some((edited, candidate)));
-                }
-            }
-            if let Some((edited, value)) = edit {
+            if let Some(value) = self.better_value(&current, &values, &path)? {
                 upgrade
                     .edits
                     .push(format!("set {path} to {}", yaml::scalar(&value)));
-                values = edited;
-            } else if schema["x-required"] == true
-                && at(&self.new.merged(&values.to_string()), &path).is_none_or(is_empty)
+                put(&mut values, &path, &value);
+            } else if self.is_required(&path) && findings.iter().any(|finding| finding.path == path)
             {
                 upgrade.edits.push(format!("set {path}"));
             }
         }
-        if faults(&values)? == 0 {
+        if self.faults(&current, &values, "")?.1 == 0 {
             upgrade.outcome = if upgrade.refusals.is_empty() {
                 UpgradeOutcome::Upgrades
             } else {
                 UpgradeOutcome::NeedsNewValues
             };
         }
-        let assessment = assess(&values);
+        let assessment = self.assess(&current, &values);
         (upgrade.changes, upgrade.risks) = (assessment.changes, assessment.risks);
         Ok(upgrade)
+    }
+
+    /// The changes from a release's `current` values, with their defaults, to `values` in the new version.
+    fn assess(&self, current: &Value, values: &Value) -> Assessment {
+        let wanted = self.new.merged(&values.to_string());
+        self.new
+            .target()
+            .assess(&self.old.target(), current, &wanted)
+    }
+
+    fn refused(&self, current: &Value, values: &Value) -> Vec<Change> {
+        let mut changes = self.assess(current, values).changes;
+        changes.retain(|change| change.effect == Effect::Refused);
+        changes
+    }
+
+    fn is_required(&self, path: &str) -> bool {
+        let schema = self.new.description().schema_at(path);
+        schema.is_some_and(|schema| schema["x-required"] == true)
+    }
+
+    /// Whether the field at `path` is invalid, and how many obstacles there are. Only its user knows a value for a required field.
+    fn faults(
+        &self,
+        current: &Value,
+        values: &Value,
+        path: &str,
+    ) -> Result<(bool, usize), ValidateError> {
+        let mut errors = errors(self.new, values)?;
+        errors.retain(|finding| finding.rule != REQUIRED && !self.is_required(&finding.path));
+        let is_invalid = errors.iter().any(|finding| finding.path == path);
+        Ok((
+            is_invalid,
+            errors.len() + self.refused(current, values).len(),
+        ))
+    }
+
+    /// The value of a field that leaves the fewest obstacles, if that is not the one that it has.
+    fn better_value(
+        &self,
+        current: &Value,
+        values: &Value,
+        path: &str,
+    ) -> Result<Option<Value>, ValidateError> {
+        let Some(schema) = self.new.description().schema_at(path) else {
+            return Ok(None);
+        };
+        let (kept, default) = (at(current, path).cloned(), schema.get("default").cloned());
+        let candidates = kept
+            .into_iter()
+            .chain(self.new.extremes(path))
+            .chain(default);
+        let (mut best, mut better) = (self.faults(current, values, path)?, None);
+        for candidate in candidates.filter(|value| !self.is_required(path) || !is_empty(value)) {
+            if best == (false, 0) {
+                break;
+            }
+            let mut edited = values.clone();
+            put(&mut edited, path, &candidate);
+            let found = self.faults(current, &edited, path)?;
+            if found < best {
+                (best, better) = (found, Some(candidate));
+            }
+        }
+        Ok(better)
     }
 }
 

@@ -88,6 +88,24 @@ impl Completion {
         Some(&field.name)
     }
 
+    /// The map keys in `values` that own fields overwrite, each with the name of that field.
+    pub(crate) fn overwritten_keys(&self, values: &Value) -> Vec<(String, &str)> {
+        let own = self
+            .own
+            .iter()
+            .filter(|field| !is_empty(&values[&field.name]));
+        let keys = own.flat_map(|field| {
+            let differs = move |value: &Value| word(value) != word(&values[&field.name]);
+            let given = field.targets.iter().filter(move |MapKey { map, key }| {
+                at(values, map)
+                    .and_then(|map| map.get(key))
+                    .is_some_and(differs)
+            });
+            given.map(|MapKey { map, key }| (format!("{map}.{key}"), field.name.as_str()))
+        });
+        keys.collect()
+    }
+
     /// The names of the sizes.
     pub(crate) fn sizes(&self) -> Vec<&str> {
         let choice = self.choice.iter();

@@ -11,7 +11,7 @@ use midships_model::condition::word;
 use midships_model::description::{Description, DescriptionError};
 
 use super::metadata::Maintainer;
-use super::own_fields::OwnField;
+use super::own_fields::{Level, OwnField};
 use super::range::{Range, is_quantity};
 use crate::registry::CHARTS;
 
@@ -26,29 +26,6 @@ pub(super) enum Others {
     Hidden,
     /// Lock them to the base chart's defaults, or to `presets`. Fields that a recovery needs stay hidden.
     Locked,
-}
-
-/// The form level at which a field is shown.
-#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub(super) enum Level {
-    /// Common settings.
-    #[default]
-    Basic,
-    /// Less common settings.
-    Advanced,
-    /// Settings that require detailed product knowledge.
-    Expert,
-}
-
-impl Level {
-    pub(super) fn word(self) -> &'static str {
-        match self {
-            Self::Basic => "basic",
-            Self::Advanced => "advanced",
-            Self::Expert => "expert",
-        }
-    }
 }
 
 /// A field or a group of fields that forms show.

@@ -1,25 +1,39 @@
 //! Finds mistakes in the Helm templates that an offering has in `extraManifests`, before anyone installs its chart.
 
 use midships_model::description::{Description, OF_PARENTS, is_within};
-use midships_model::rules::Severity;
+use midships_model::rules::{Finding, Severity};
 
 use super::file::{File, groups};
-use super::findings::Findings;
+use super::findings::{Findings, finding};
+use super::own_fields::OwnField;
+use crate::namespace::ALIASES;
+use crate::rendered::Chart;
 use crate::template::actions::{self, Action, Piece, Pipeline, Term};
 use crate::validate::nearest;
 
 /// The functions of Go's templates, Sprig and Helm.
 const FUNCTIONS: &str = include_str!("helm-functions.txt");
-/// The functions whose result is one YAML scalar, whatever text they get.
-const QUOTING: [&str; 8] = [
-    "quote",
-    "toJson",
-    "mustToJson",
-    "toRawJson",
-    "b64enc",
-    "sha256sum",
-    "sha1sum",
-    "len",
+/// The functions whose result is valid YAML, or has none of the text that they get.
+const QUOTING: &str = "quote toJson mustToJson toRawJson toYaml b64enc sha256sum sha1sum len \
+    eq ne not empty contains hasPrefix hasSuffix has hasKey regexMatch";
+/// Helm's built-in objects, and what the chart adds.
+const ROOTS: [&str; 8] = [
+    "Values",
+    "Release",
+    "Chart",
+    "Files",
+    "Capabilities",
+    "Template",
+    "Subcharts",
+    "midships",
+];
+const RELEASE: [&str; 6] = [
+    "Name",
+    "Namespace",
+    "Revision",
+    "Service",
+    "IsInstall",
+    "IsUpgrade",
 ];
 
 /// What is wrong with a template, and the fix.
@@ -75,6 +89,53 @@ pub(super) fn judge(file: &File, base: &Description, findings: &mut Findings) {
             );
         }
     }
+}
+
+/// The errors for included names that are close to those of the chart's named templates. A parent chart may define any other.
+pub(super) fn unknown_includes(file: &File, chart: impl FnOnce() -> Option<Chart>) -> Vec<Finding> {
+    let mut included = Vec::new();
+    for (steps, excerpt) in file.excerpts() {
+        let manifests = excerpt
+            .get("extraManifests")
+            .and_then(|list| list.as_array());
+        for text in manifests
+            .into_iter()
+            .flatten()
+            .filter_map(|manifest| manifest.as_str())
+        {
+            let names = text
+                .split("include \"")
+                .skip(1)
+                .filter_map(|rest| rest.split_once('"')?.0.split_once('.'));
+            let own = names
+                .filter(|(chart, _)| [file.name.as_str(), file.chart.as_str()].contains(chart));
+            included.extend(own.map(|(_, name)| (steps.clone(), name)));
+        }
+    }
+    let chart = included.first().and_then(|_| chart());
+    let aliases = chart
+        .and_then(|mut chart| String::from_utf8(chart.files.remove(ALIASES)?).ok())
+        .unwrap_or_default();
+    let known: Vec<&str> = aliases
+        .lines()
+        .filter_map(|line| Some(line.split('"').nth(1)?.split_once('.')?.1))
+        .collect();
+    let misspelled = included.iter().filter_map(|(steps, name)| {
+        let near = nearest(name, &known).filter(|_| !known.contains(name))?;
+        let steps: Vec<&str> = steps
+            .iter()
+            .map(String::as_str)
+            .chain(["extraManifests"])
+            .collect();
+        Some(finding(
+            &steps,
+            "offering-template",
+            format!("an include of the unknown template `{name}`"),
+            "the chart's named templates".to_owned(),
+            format!("did you mean `{}.{near}`?", file.chart),
+        ))
+    });
+    misspelled.collect()
 }
 
 /// An open `if`, `with`, `range` or `define`.
@@ -161,9 +222,12 @@ impl Checker<'_> {
             });
         }
         let assigned = action.head.iter().flat_map(|word| word.split(','));
-        for name in assigned.filter(|word| word.starts_with('$')) {
-            self.variables.push((name.to_owned(), is_text));
-        }
+        let names: Vec<&str> = assigned.filter(|word| word.starts_with('$')).collect();
+        // Of two variables, the first is a key or an index.
+        let variables = names
+            .iter()
+            .map(|name| ((*name).to_owned(), is_text && Some(name) == names.last()));
+        self.variables.extend(variables);
         if is_text && action.head.is_empty() && !is_block {
             let action = actions::print(&[Piece::Action(action.clone())]);
             self.refuse(
@@ -200,7 +264,7 @@ impl Checker<'_> {
                     "use `quote` instead",
                 );
             }
-            is_text &= !QUOTING.iter().any(|name| function.is(name));
+            is_text &= !QUOTING.split_whitespace().any(|name| function.is(name));
         }
         is_text
     }
@@ -208,7 +272,7 @@ impl Checker<'_> {
     /// Checks a word, and tells whether it stands for a user's text.
     fn word(&mut self, word: &str) -> bool {
         let start = word.split('.').next().unwrap_or_default();
-        let mut is_text = word == "." && self.has_text_dot();
+        let mut is_text = start.is_empty() && self.has_text_dot();
         if start.starts_with('$') {
             match self.variables.iter().rfind(|(name, _)| name == start) {
                 Some((_, holds_text)) => is_text = *holds_text,
@@ -220,11 +284,45 @@ impl Checker<'_> {
         } else if word.starts_with(|letter: char| letter.is_ascii_alphabetic()) {
             self.function(start);
         }
-        let path = word[start.len()..].strip_prefix(".Values.");
-        is_text
-            | path
-                .filter(|_| start.is_empty() || start.starts_with('$'))
-                .is_some_and(|path| self.value(path))
+        if let Some(field) = self
+            .file
+            .fields
+            .iter()
+            .find(|field| word.trim_matches('"') == field.name)
+        {
+            // As in `index .Values "name"`.
+            self.read.push(field.name.clone());
+        }
+        let path = &word[start.len()..];
+        let is_dot_root = self.blocks.iter().all(|block| block.keyword == "if");
+        if start == "$" || start.is_empty() && is_dot_root {
+            self.built_in(path);
+        }
+        match path
+            .strip_prefix(".Values")
+            .filter(|_| start.is_empty() || start.starts_with('$'))
+        {
+            Some("") => self.file.fields.iter().any(OwnField::is_free_text),
+            Some(rest) if rest.starts_with('.') => self.value(&rest[1..]),
+            _ => is_text,
+        }
+    }
+
+    /// Checks the start of a path from the root. Helm renders an unknown one as nothing.
+    fn built_in(&mut self, path: &str) {
+        let mut steps = path.split('.').skip(1).filter(|step| !step.is_empty());
+        let (name, known) = match (steps.next(), steps.next()) {
+            (Some("Release"), Some(name)) => (name, &RELEASE[..]),
+            (Some(name), _) => (name, &ROOTS[..]),
+            (None, _) => return,
+        };
+        if !known.contains(&name) {
+            let hint = nearest(name, known).map_or_else(
+                || format!("write .Values{path} for a value"),
+                |near| format!("did you mean `{near}`?"),
+            );
+            self.refuse(format!("`{path}`, which Helm does not have"), hint);
+        }
     }
 
     fn function(&mut self, name: &str) {
@@ -243,7 +341,7 @@ impl Checker<'_> {
         });
     }
 
-    /// Checks a path below `.Values`, and tells whether it is an own field with free text.
+    /// Checks a path below `.Values`, and tells whether it has the free text of an own field.
     fn value(&mut self, path: &str) -> bool {
         if let Some(field) = self.file.fields.iter().find(|field| field.name == path) {
             self.read.push(field.name.clone());
@@ -267,6 +365,8 @@ impl Checker<'_> {
                 hint,
             );
         }
-        false
+        let fields = self.file.fields.iter().filter(|field| field.is_free_text());
+        let mut keys = fields.flat_map(|field| &field.sets);
+        keys.any(|key| is_within(key, path))
     }
 }

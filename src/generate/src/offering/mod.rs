@@ -13,6 +13,7 @@ mod locks;
 mod manifests;
 mod metadata;
 mod narrowed;
+mod own_field_checks;
 mod own_fields;
 mod range;
 pub(crate) mod short;
@@ -201,7 +202,7 @@ impl Offering {
         let mut findings = Findings::default();
         let states = States::of_file(&file, &base, &mut findings);
         if findings.0.is_empty() {
-            own_fields::judge(&file, &base, &states, &mut findings);
+            own_field_checks::judge(&file, &base, &states, &mut findings);
             manifests::judge(&file, &base, &mut findings);
             locks::judge(&file, &base, &states, &mut findings);
         }
@@ -248,7 +249,11 @@ impl Offering {
             portal: None,
             warnings,
         };
-        let findings = offering.defaults_findings()?;
+        let mut findings = offering.defaults_findings()?;
+        findings.extend(offering.directive_findings());
+        findings.extend(manifests::unknown_includes(&offering.file, || {
+            offering.chart().ok()
+        }));
         if findings.is_empty() {
             Ok(Reading::Offering(Box::new(offering)))
         } else {
@@ -467,6 +472,30 @@ impl Offering {
             !of_other_size(steps) && at(&values, path).is_some()
         });
         set.map(|(steps, _)| format!("{}.{path}", dotted(&steps)))
+    }
+
+    /// The defaults, bounds and choices of own fields that a server would not start with.
+    fn directive_findings(&self) -> Vec<Finding> {
+        let fields = self.file.fields.iter().enumerate();
+        let rejected = fields.filter_map(|(index, field)| {
+            let mut values = field.known_values().into_iter();
+            let finding = values.find_map(|value| {
+                let mut findings = self
+                    .rejected_directives(&json!({ &field.name: value }).to_string())
+                    .into_iter();
+                findings.find(|finding| field.sets.contains(&finding.path))
+            })?;
+            Some(Finding {
+                path: format!("fields[{index}].sets"),
+                found: format!("{} for {}", finding.found, finding.path),
+                hint: "change the field's default, choices or bounds".to_owned(),
+                place: None,
+                related: Vec::new(),
+                suggestion: None,
+                ..finding
+            })
+        });
+        rejected.collect()
     }
 
     /// What the rules of the base chart say of the defaults with each size. What a form must be told is no fault.

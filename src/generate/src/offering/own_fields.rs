@@ -1,18 +1,34 @@
 //! The fields that an offering adds to those of its base chart.
 
-use midships_model::condition::{at, word};
-use midships_model::description::{Description, OF_PARENTS, is_empty};
+use midships_model::description::{Description, is_empty};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::file::{File, Level};
-use super::findings::Findings;
-use super::states::{State, States, WORDS_OF_YAML, simplified};
-use crate::validate::nearest;
-
-const RULE: &str = "offering-field";
 const DEFAULT_MAX_LENGTH: u64 = 253;
+
+/// The form level at which a field is shown.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Level {
+    /// Common settings.
+    #[default]
+    Basic,
+    /// Less common settings.
+    Advanced,
+    /// Settings that require detailed product knowledge.
+    Expert,
+}
+
+impl Level {
+    pub(super) fn word(self) -> &'static str {
+        match self {
+            Self::Basic => "basic",
+            Self::Advanced => "advanced",
+            Self::Expert => "expert",
+        }
+    }
+}
 
 /// The type of a field.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -96,7 +112,7 @@ pub(super) struct MapKey {
 
 impl MapKey {
     /// Splits a path after the map field that it starts with. The key can contain dots.
-    fn of(path: &str, base: &Description) -> Option<Self> {
+    pub(super) fn of(path: &str, base: &Description) -> Option<Self> {
         maps(base).into_iter().find_map(|map| {
             let key = path.strip_prefix(map)?.strip_prefix('.')?;
             Some(Self {
@@ -108,7 +124,7 @@ impl MapKey {
 }
 
 /// The paths of the fields that map names to scalars.
-fn maps(base: &Description) -> Vec<&str> {
+pub(super) fn maps(base: &Description) -> Vec<&str> {
     let is_text = |kind: &Value| {
         kind == "string" || (kind.as_array()).is_some_and(|kinds| kinds.contains(&json!("string")))
     };
@@ -142,6 +158,19 @@ impl OwnField {
     pub(super) fn sample(&self) -> Value {
         let default = Some(self.default_value()).filter(|value| !is_empty(value));
         default.unwrap_or_else(|| json!(self.choices.first().map_or("1", String::as_str)))
+    }
+
+    /// The default, the bounds and the choices.
+    pub(super) fn known_values(&self) -> Vec<Value> {
+        let bounds = [self.minimum, self.maximum]
+            .into_iter()
+            .flatten()
+            .map(Value::from);
+        let choices = self.choices.iter().map(|choice| json!(choice));
+        bounds
+            .chain(choices)
+            .chain([self.default_value()])
+            .collect()
     }
 
     /// The field's schema, in the form that the base chart's fields have.
@@ -189,7 +218,7 @@ impl OwnField {
         if self.is_free_text() {
             schema["x-text"] = json!(true);
             schema["maxLength"] = json!(max_length);
-            if patterns.is_empty() {
+            if patterns.is_empty() || self.pattern.is_some() {
                 patterns.push(json!(ONE_LINE));
             }
             patterns.dedup();
@@ -208,7 +237,7 @@ impl OwnField {
     }
 
     /// The keys of the field that its type does not have.
-    fn misplaced_keys(&self) -> Vec<&'static str> {
+    pub(super) fn misplaced_keys(&self) -> Vec<&'static str> {
         let (is_string, is_integer) = (self.kind == Type::String, self.kind == Type::Integer);
         let keys = [
             ("required", self.required && !is_string),
@@ -229,135 +258,3 @@ impl OwnField {
 
 /// Text without line breaks. A rule of the base chart refuses other control characters.
 const ONE_LINE: &str = r"^[^\r\n]*$";
-
-/// Whether Helm, browsers and this program all read a regular expression. Rust's own syntax is close to Go's; the rest has no flags.
-fn is_portable(pattern: &str) -> bool {
-    let mut groups = pattern.split("(?").skip(1);
-    regex::Regex::new(pattern).is_ok() && groups.all(|rest| rest.starts_with(':'))
-}
-
-/// Finds the mistakes in an offering's own fields.
-pub(super) fn judge(file: &File, base: &Description, states: &States<'_>, findings: &mut Findings) {
-    let mut taken: Vec<&str> = OF_PARENTS.into_iter().chain(WORDS_OF_YAML).collect();
-    taken.extend(file.sizes.iter().map(|sizes| sizes.field.as_str()));
-    let mut keys = Vec::new();
-    for (index, field) in file.fields.iter().enumerate() {
-        let index = index.to_string();
-        let mut refuse = |steps: &[&str], found: String, allowed: &str, hint: &str| {
-            let steps = [&["fields", index.as_str()], steps].concat();
-            findings.add(&steps, RULE, found, allowed.to_owned(), hint.to_owned());
-        };
-        if taken.contains(&field.name.as_str()) || base.schema_at(&field.name).is_some() {
-            let allowed = "a name that the base chart, the sizes, other fields and YAML do not use";
-            refuse(
-                &["name"],
-                json!(field.name).to_string(),
-                allowed,
-                "choose another name",
-            );
-        }
-        taken.push(&field.name);
-        for key in field.misplaced_keys() {
-            let allowed = "minimum and maximum on an integer; required, and either choices or pattern and maxLength, on a string";
-            let found = format!("{key}, which does not apply to this field");
-            refuse(&[key], found, allowed, "remove it, or change the type");
-        }
-        if let Some(pattern) = field.pattern.as_ref().filter(|text| !is_portable(text)) {
-            let allowed = "a regular expression without flags, lookarounds or backreferences";
-            refuse(
-                &["pattern"],
-                json!(pattern).to_string(),
-                allowed,
-                "correct the pattern",
-            );
-            continue;
-        }
-        let default = field.default_value();
-        let schema = field.schema(base);
-        if !jsonschema::is_valid(&schema, &default) {
-            let hint = "set a default that the field's type and bounds allow";
-            refuse(
-                &["default"],
-                default.to_string(),
-                &crate::schema::allowed(&schema),
-                hint,
-            );
-        }
-        for (place, path) in field.sets.iter().enumerate() {
-            let target = MapKey::of(path, base);
-            let problem = match &target {
-                None => Some(unknown_map(path, base)),
-                Some(target) if keys.contains(target) => Some((
-                    "a key that only one field sets".to_owned(),
-                    "remove one of them".to_owned(),
-                )),
-                Some(target) => target_problem(field, target, base, states),
-            };
-            if let Some((allowed, hint)) = problem {
-                refuse(
-                    &["sets", &place.to_string()],
-                    json!(path).to_string(),
-                    &allowed,
-                    &hint,
-                );
-            }
-            keys.extend(target);
-        }
-    }
-}
-
-/// What is allowed instead of a path that is no key of a map, and the fix.
-fn unknown_map(path: &str, base: &Description) -> (String, String) {
-    let maps = maps(base);
-    let mut starts = path.match_indices('.').map(|(end, _)| &path[..end]);
-    let hint = match starts.find_map(|start| nearest(start, &maps)) {
-        Some(near) => format!("did you mean a key of `{near}`?"),
-        None => "write the map's path, a dot and the key; use exposed for other fields".to_owned(),
-    };
-    (format!("a key of {}", maps.join(", ")), hint)
-}
-
-/// What is allowed instead of a key that a field cannot set, and the fix.
-fn target_problem(
-    field: &OwnField,
-    MapKey { map, key }: &MapKey,
-    base: &Description,
-    states: &States<'_>,
-) -> Option<(String, String)> {
-    let schema = base.schema_at(map)?;
-    if simplified(base.condition(map), states).is_none() {
-        let allowed = format!("a key of {map} only when {}", base.condition(map));
-        return Some((
-            allowed,
-            "remove the key, or change the locked values".to_owned(),
-        ));
-    }
-    let is_fixed = match states.of(map)? {
-        State::Locked(value) => value.get(key).is_some(),
-        State::Sized(values) => values.iter().any(|value| value.get(key).is_some()),
-        State::Exposed(_) | State::Hidden => states.default_of(map)?.get(key).is_some(),
-    };
-    if is_fixed {
-        let allowed = "a key that locked, presets and sizes do not set".to_owned();
-        return Some((allowed, "move that value to the field's default".to_owned()));
-    }
-    let bounds = [field.minimum, field.maximum].into_iter().flatten();
-    let values = bounds.map(Value::from).chain([field.default_value()]);
-    let mut texts = values
-        .map(|value| word(&value))
-        .chain(field.choices.clone());
-    let keys = schema.get("propertyNames");
-    if keys.is_some_and(|keys| !jsonschema::is_valid(keys, &json!(key))) || key.is_empty() {
-        return Some((
-            format!("a valid key of {map}"),
-            "correct the key".to_owned(),
-        ));
-    }
-    let member = at(schema, "additionalProperties")?;
-    let wrong =
-        texts.find(|text| !text.is_empty() && !jsonschema::is_valid(member, &json!(text)))?;
-    Some((
-        format!("a map that accepts the value {}", json!(wrong)),
-        "change the field's default, choices or bounds".to_owned(),
-    ))
-}

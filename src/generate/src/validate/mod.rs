@@ -141,6 +141,19 @@ pub(crate) fn idle(target: &Target<'_>, text: &str) -> Vec<Finding> {
         };
         placed(finding, &root, target.described().defaults())
     });
+    let overwritten = target.completion.overwritten_keys(&values).into_iter();
+    let findings = findings.chain(overwritten.map(|(path, own)| {
+        let finding = Finding {
+            path,
+            rule: NO_EFFECT.to_owned(),
+            found: format!("a value that {own} replaces"),
+            allowed: "keys that no field of the offering sets".to_owned(),
+            hint: format!("remove the key, and set {own}"),
+            severity: Severity::Warning,
+            ..Finding::default()
+        };
+        placed(finding, &root, target.described().defaults())
+    }));
     let findings = findings.chain(ignored::warnings(target.described(), &root, &values));
     let findings = findings.chain(
         size::warning(&values).map(|finding| placed(finding, &root, target.described().defaults())),

@@ -13,7 +13,10 @@ fn values_of_examples() -> Vec<(Offering, Vec<&'static str>)> {
             "{size: large, brokers: {storage: {className: fast}}, networkPolicy: {clients: [{pods: {a: b}}]}}",
         ],
         "shared-name-servers" => vec!["", "nameServers: {count: 5, storage: {mode: EmptyDir}}"],
-        "billed-cache" => vec!["costCenter: '0815'", "{costCenter: 4711, evictionSamples: 20}"],
+        "billed-cache" => vec![
+            "costCenter: '0815'",
+            "{costCenter: 4711, evictionSamples: 20}",
+        ],
         "team-cache" => vec![
             "",
             "server: {resources: {limits: {memory: 4096Mi, cpu: 0.5}}}",
@@ -67,7 +70,10 @@ fn an_offering_is_its_base_chart_with_the_values_that_it_stands_for() {
                 if let Some(manifests) = completed.get_mut("extraManifests") {
                     let mut text = manifests.to_string();
                     for (name, value) in offering.merged(values).as_object().unwrap() {
-                        text = text.replace(&format!(".Values.{name} "), &format!("`{}` ", value.as_str().unwrap_or_default()));
+                        text = text.replace(
+                            &format!(".Values.{name} "),
+                            &format!("`{}` ", value.as_str().unwrap_or_default()),
+                        );
                     }
                     *manifests = serde_json::from_str(&text).unwrap();
                 }
@@ -76,7 +82,9 @@ fn an_offering_is_its_base_chart_with_the_values_that_it_stands_for() {
                 let [own, base] = [&own, &base].map(|rendered| {
                     let mut lines = without_origin(rendered);
                     // That key has the text of the manifests.
-                    lines.retain(|line| !line.starts_with("  manifest.json: ") || !line.contains("extraManifests"));
+                    lines.retain(|line| {
+                        !line.starts_with("  manifest.json: ") || !line.contains("extraManifests")
+                    });
                     lines
                 });
                 assert_eq!(own, base, "{name}: {values}");

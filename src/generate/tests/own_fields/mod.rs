@@ -8,7 +8,13 @@ use super::{examples, helm_on, sampled_helms, text};
 fn objects(offering: &Offering, program: &str, values: &str) -> Result<Vec<Value>, String> {
     let root = tempfile::tempdir().unwrap();
     write_files(root.path(), offering.name(), &offering.outputs().unwrap()).unwrap();
-    let output = helm_on(offering.name(), program, root.path(), &["template", "orders"], values);
+    let output = helm_on(
+        offering.name(),
+        program,
+        root.path(),
+        &["template", "orders"],
+        values,
+    );
     if !output.status.success() {
         return Err(text(&output.stderr));
     }
@@ -17,7 +23,10 @@ fn objects(offering: &Offering, program: &str, values: &str) -> Result<Vec<Value
 }
 
 fn named<'a>(objects: &'a [Value], name: &str) -> &'a Value {
-    objects.iter().find(|object| object["metadata"]["name"] == name).unwrap()
+    objects
+        .iter()
+        .find(|object| object["metadata"]["name"] == name)
+        .unwrap()
 }
 
 #[test]
@@ -25,12 +34,35 @@ fn named<'a>(objects: &'a [Value], name: &str) -> &'a Value {
 fn own_fields_set_labels_settings_and_manifests() {
     let offering = examples::named("billed-cache");
     for program in sampled_helms() {
-        let all = objects(&offering, &program, "{costCenter: 4711, tier: gold, evictionSamples: 7}").unwrap();
-        assert_eq!(named(&all, "orders-redis-billing")["data"], json!({"costCenter": "4711", "tier": "gold"}));
-        assert_eq!(named(&all, "orders-redis")["metadata"]["labels"]["example.org/cost-center"], "4711");
-        assert!(named(&all, "orders-redis-configuration").to_string().contains("maxmemory-samples 7"));
-        for wrong in ["", "costCenter: abc", "{costCenter: 4711, tier: tin}", "{costCenter: 4711, evictionSamples: 2}"] {
-            assert!(!offering.validate(wrong, None).unwrap().is_empty(), "{wrong}");
+        let all = objects(
+            &offering,
+            &program,
+            "{costCenter: 4711, tier: gold, evictionSamples: 7}",
+        )
+        .unwrap();
+        assert_eq!(
+            named(&all, "orders-redis-billing")["data"],
+            json!({"costCenter": "4711", "tier": "gold"})
+        );
+        assert_eq!(
+            named(&all, "orders-redis")["metadata"]["labels"]["example.org/cost-center"],
+            "4711"
+        );
+        assert!(
+            named(&all, "orders-redis-configuration")
+                .to_string()
+                .contains("maxmemory-samples 7")
+        );
+        for wrong in [
+            "",
+            "costCenter: abc",
+            "{costCenter: 4711, tier: tin}",
+            "{costCenter: 4711, evictionSamples: 2}",
+        ] {
+            assert!(
+                !offering.validate(wrong, None).unwrap().is_empty(),
+                "{wrong}"
+            );
             assert!(objects(&offering, &program, wrong).is_err(), "{wrong}");
         }
     }
@@ -41,13 +73,24 @@ fn own_fields_set_labels_settings_and_manifests() {
 fn the_text_of_an_own_field_stays_text() {
     let offering = examples::sound(
         r#"{chart: rabbitmq, name: plan, version: 1.0.0, title: P, description: P.,
-        fields: [{name: note, title: N, help: N., sets: [commonAnnotations.note]}, {name: quota, type: integer, title: Q, help: Q., default: 2000000}],
+        fields: [{name: note, title: Note, help: N., sets: [commonAnnotations.note]}, {name: quota, type: integer, title: Q, help: Q., default: 2000000}],
         locked: {extraManifests: ['{apiVersion: v1, kind: ConfigMap, metadata: {name: own}, data: {note: {{ quote .Values.note }}, quota: "{{ .Values.quota }}"}}']}}"#,
     );
-    for (program, note) in sampled_helms().iter().cycle().zip([r#"{{ fail "a" }}, b: "c" \n # 名"#, "}, kind: Secret, x: {", "null", "010"]) {
+    for (program, note) in sampled_helms().iter().cycle().zip([
+        r#"{{ fail "a" }}, b: "c" \n # 名"#,
+        "}, kind: Secret, x: {",
+        "null",
+        "010",
+    ]) {
         let all = objects(&offering, program, &json!({ "note": note }).to_string()).unwrap();
-        assert_eq!(named(&all, "own")["data"], json!({"note": note, "quota": "2000000"}));
-        assert_eq!(named(&all, "orders-rabbitmq")["metadata"]["annotations"]["note"], note);
+        assert_eq!(
+            named(&all, "own")["data"],
+            json!({"note": note, "quota": "2000000"})
+        );
+        assert_eq!(
+            named(&all, "orders-rabbitmq")["metadata"]["annotations"]["note"],
+            note
+        );
     }
 }
 
@@ -55,9 +98,18 @@ fn the_text_of_an_own_field_stays_text() {
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn helm_has_every_function_that_a_manifest_may_use() {
     // Older versions of Helm lack these.
-    let newer = ["mustToToml", "mustToYaml", "toYamlPretty", "fromToml", "sha512sum"];
+    let newer = [
+        "mustToToml",
+        "mustToYaml",
+        "toYamlPretty",
+        "fromToml",
+        "sha512sum",
+    ];
     let functions = include_str!("../../src/offering/helm-functions.txt").split_whitespace();
-    let calls: Vec<String> = functions.filter(|name| !newer.contains(name)).map(|name| format!("{{{{ {name} }}}}")).collect();
+    let calls: Vec<String> = functions
+        .filter(|name| !newer.contains(name))
+        .map(|name| format!("{{{{ {name} }}}}"))
+        .collect();
     let manifest = format!("{{{{ if false }}}}{}{{{{ end }}}}", calls.concat());
     let file = json!({"chart": "redis", "name": "plan", "version": "1.0.0", "title": "P", "description": "P.", "locked": {"extraManifests": [manifest]}});
     for program in sampled_helms() {

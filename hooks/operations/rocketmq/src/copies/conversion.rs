@@ -11,23 +11,24 @@ use crate::desired::Broker;
 
 const CLOSED_SINCE: &str = "closedSince";
 
-/// Whether a volume of the group is known to have a fixed role, or not to have one. A converted group may have brokers that are down.
-fn has_volume(group: &[&Broker], has_fixed_role: bool, facts: Facts<'_>) -> Result<bool, Gap> {
+/// Whether a broker of the group may have a fixed role. For one that does not respond, the controllers' record then decides.
+pub(super) fn is_due(group: &[&Broker], facts: Facts<'_>) -> Result<bool, Gap> {
     for broker in group {
-        if available(facts.volume(broker))?.is_some_and(|it| it.has_fixed_role == has_fixed_role) {
+        if available(facts.volume(broker))?.is_none_or(|it| it.has_fixed_role) {
             return Ok(true);
         }
     }
     Ok(false)
 }
 
-pub(super) fn is_due(group: &[&Broker], facts: Facts<'_>) -> Result<bool, Gap> {
-    has_volume(group, true, facts)
-}
-
 /// Whether a volume is converted. Its broker does not start without controllers, so nothing may keep them from being enabled again.
 pub(super) fn has_begun(group: &[&Broker], facts: Facts<'_>) -> Result<bool, Gap> {
-    has_volume(group, false, facts)
+    for broker in group {
+        if available(facts.volume(broker))?.is_some_and(|it| !it.has_fixed_role) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// The conversion restarts containers and not pods, so the rules have checked only a version that runs already.

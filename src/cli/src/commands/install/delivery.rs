@@ -93,6 +93,10 @@ impl Delivery {
         )? {
             Ok(_) => {
                 printer.note(format_args!("Using the published chart {chart}:{version}"));
+                if options.offering.is_some() {
+                    printer
+                        .note("Edits to the offering file apply only after you raise its version.");
+                }
                 return Ok(delivery);
             }
             Err(why) if why.contains("not found") => {}

@@ -21,6 +21,7 @@ use snafu::ResultExt;
 
 use self::delivery::Delivery;
 use self::release::Existing;
+pub(super) use self::tools::version_numbers;
 use self::tools::{Tools, attempt, output, parsed, problem, shown};
 use super::offering::sound;
 use super::output::shell_word;

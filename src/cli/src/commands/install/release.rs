@@ -108,7 +108,7 @@ fn is_generated(tools: &Tools, computed: &Value, options: &Install) -> Result<bo
     }
     // An offering can lock the image, which removes it from the values.
     let manifest = output(&mut tools.helm(&["get", "manifest", &options.release]))?;
-    Ok(manifest.contains("midships"))
+    Ok(manifest.contains("\n    midships/cluster: "))
 }
 
 /// The chart version of a revision, unless it is of another chart or newer than this program.

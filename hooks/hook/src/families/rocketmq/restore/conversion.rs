@@ -51,7 +51,7 @@ pub async fn survey(client: &Client, desired: &Desired) -> Survey {
             ));
             let releases = group
                 .iter()
-                .map(|broker| Files(client, broker).run(&["release"]));
+                .map(|broker| Files(client, broker).run(&["cancel-hold"]));
             is_held = join_all(releases).await.iter().any(Result::is_err);
         }
         if is_unconverted && !is_held {

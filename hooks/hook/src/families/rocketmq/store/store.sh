@@ -402,7 +402,7 @@ case "$command" in
     mv "$data/hold.new" "$data/hold"
     restart
     ;;
-  release)
+  cancel-hold)
     if has_fixed_role; then rm -f "$data/hold" "$data/held"; fi
     ;;
   register)

@@ -131,3 +131,30 @@ fn controllers_are_disabled_only_before_the_conversion_has_touched_a_broker() {
         assert!(matches!(check(&start), Outcome::Refused(_)));
     }
 }
+
+#[test]
+fn a_volume_that_cannot_be_read_does_not_count_as_converted() {
+    let mut start = fixed([9; 3]);
+    let (_, mut converted) = outcome(&start, Task::EnableControllers, release(true, 1));
+    for server in &mut start.servers {
+        server.is_silent = true;
+    }
+    let (waited, _) = outcome(&start, Task::EnableControllers, release(true, 1));
+    assert!(matches!(waited, Outcome::Refused(_)), "{waited}");
+    // The controllers' record is evidence too.
+    converted.servers[2].is_silent = true;
+    assert_eq!(
+        outcome(&converted, Task::EnableControllers, release(true, 1)).0,
+        UNCHANGED
+    );
+}
+
+#[test]
+fn controllers_can_be_enabled_again_while_converted_brokers_wait_for_them() {
+    let (_, mut start) = outcome(&fixed([9; 3]), Task::EnableControllers, release(true, 1));
+    start.servers[1].boot = None;
+    assert_eq!(
+        outcome(&start, Task::CheckMode, release(true, 1)).0,
+        UNCHANGED
+    );
+}

@@ -33,6 +33,8 @@ pub struct Server {
     pub late_writes: u64,
     /// When its server has started or will start, unless it is down.
     pub boot: Option<Moment>,
+    /// Whether its volume cannot be read.
+    pub is_silent: bool,
     /// The staged parts in the order of their arrival, with their messages.
     staged: Vec<(String, BTreeMap<u64, u64>)>,
 }
@@ -178,6 +180,10 @@ impl Simulation for Group {
             Query::Log(broker) => Answer::Log(self.running(broker, now)?.report()),
             Query::IsMaster(broker) => Answer::IsMaster(self.running(broker, now)?.is_master),
             Query::IsOpen(broker) => Answer::IsOpen(self.running(broker, now)?.closed.is_none()),
+            Query::Volume(broker) if self.server(broker).is_silent => Err(Unanswered {
+                object: broker.pod.clone(),
+                why: "timed out".to_owned(),
+            })?,
             Query::Volume(broker) => Answer::Volume(self.server(broker).volume.clone()),
             Query::Pod(broker) => {
                 let mut pod = self.server(broker).pod;

@@ -23,13 +23,20 @@ if grep -q '^tls-port ' "$settings/redis.conf"; then
   secured='--tls --cacert /config/tls/ca.crt'
 fi
 
+# Prints a short file without starting a process. Call it in a subshell.
+print_file() {
+  while IFS= read -r line || [ -n "$line" ]; do
+    printf '%s\n' "$line"
+  done <"$1"
+}
+
 # The pods, as the release has them now: these files follow it while a server runs.
 servers() {
-  cat "$settings/servers"
+  print_file "$settings/servers"
 }
 
 sentinels() {
-  cat "$settings/sentinels"
+  print_file "$settings/sentinels"
 }
 
 # The address of a name. The images have one of these programs.
@@ -127,26 +134,39 @@ known_of() {
   sed -n 's,^.*/history-\([0-9]*\)[^0-9]*$,\1,p' "$looked/$1" | sed -n 1p
 }
 
-# Whom a Sentinel names, and how new that is.
-named_of() {
-  if grep -q '^config-epoch$' "$looked/$1"; then
-    sed -n 1p "$looked/$1" | tr -d '\r'
-  fi
+# Reads a Sentinel's response without starting a process. Sets $reported_master and $reported_epoch, which are empty if it monitors no
+# master, and fails if it did not respond.
+read_report() {
+  reported_master='' reported_epoch='' report_start='' report_key=''
+  while IFS= read -r report_line || [ -n "$report_line" ]; do
+    report_line="${report_line%[[:cntrl:]]}"
+    report_start="${report_start:-:$report_line}"
+    if [ "$report_key" = config-epoch ]; then
+      reported_master="${report_start#:}" reported_epoch="$report_line"
+      return 0
+    fi
+    case "$report_line" in *'No such master'*) return 0 ;; esac
+    report_key="$report_line"
+  done <"$looked/$1"
+  return 1
 }
 
-epoch_of() {
-  sed -n '/^config-epoch$/{n;p;}' "$looked/$1" | sed -n 1p | tr -d '\r'
+# The master that a Sentinel names.
+named_of() {
+  read_report "$1" || true
+  echo "$reported_master"
 }
 
 has_answered() {
-  grep -q -e '^config-epoch$' -e 'No such master' "$looked/$1"
+  read_report "$1"
 }
 
 # How many Sentinels name a server.
 naming() {
   count=0
   for sentinel in $(sentinels); do
-    if [ "$(named_of "$sentinel")" = "$1" ]; then
+    read_report "$sentinel" || true
+    if [ "$reported_master" = "$1" ]; then
       count=$((count + 1))
     fi
   done
@@ -155,7 +175,7 @@ naming() {
 
 # Looks at all Sentinels. The newest choice counts, also if most have not heard of it yet: its leader has asked them for it.
 look_at_sentinels() {
-  (umask 077 && mkdir -p "$looked")
+  [ -d "$looked" ] || (umask 077 && mkdir -p "$looked")
   printf 'sentinel get-master-addr-by-name %s\nsentinel master %s\n' "$master_name" "$master_name" >"$looked/question"
   others=
   for sentinel in $(sentinels); do
@@ -176,13 +196,11 @@ look_at_sentinels() {
   all_sentinels=0
   for sentinel in $(sentinels); do
     all_sentinels=$((all_sentinels + 1))
-    if has_answered "$sentinel"; then
+    if read_report "$sentinel"; then
       answering=$((answering + 1))
-      address="$(named_of "$sentinel")"
-      its="$(epoch_of "$sentinel")"
-      if [ -n "$address" ] && [ "${its:-0}" -gt "$epoch" ]; then
-        named="$address"
-        epoch="${its:-0}"
+      if [ -n "$reported_master" ] && [ "${reported_epoch:-0}" -gt "$epoch" ]; then
+        named="$reported_master"
+        epoch="${reported_epoch:-0}"
       fi
     fi
   done

@@ -86,7 +86,12 @@ has_turn() {
 
 # What the Sentinel thinks of the master, by what it tells on the standard input.
 flags() {
-  tr -d '\r' | sed -n '/^flags$/{n;p;}'
+  key=
+  while IFS= read -r line || [ -n "$line" ]; do
+    line="${line%[[:cntrl:]]}"
+    [ "$key" != flags ] || echo "$line"
+    key="$line"
+  done
 }
 
 # Whether it tells of a master that is well and whose place no other one is taking.
@@ -110,7 +115,7 @@ is_well() {
 
 # The link that Kubernetes puts in place when all files of a Secret are there.
 certificate() {
-  readlink /config/tls/..data || true
+  [ ! -L /config/tls/..data ] || readlink /config/tls/..data || true
 }
 
 # Has the kubelet start the Sentinel again when there is another certificate, while all is well; after ten minutes also if it is not, since

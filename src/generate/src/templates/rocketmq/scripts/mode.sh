@@ -40,6 +40,7 @@ choose_mode() {
     apply_mode
   else
     echo 'the group has an elected master, but this volume is from before: starting as a replica until a hook Job converts it'
+    # shellcheck disable=SC2034
     MIDSHIPS_BROKER_ID=99 MIDSHIPS_STARTS_CLOSED=
   fi
 }

@@ -1,0 +1,141 @@
+//! Finds the mistakes in an offering's own fields.
+
+use midships_model::condition::{at, word};
+use midships_model::description::{Description, OF_PARENTS};
+use serde_json::json;
+
+use super::file::File;
+use super::findings::Findings;
+use super::own_fields::{MapKey, OwnField, maps};
+use super::states::{State, States, WORDS_OF_YAML, simplified};
+use crate::validate::nearest;
+
+const RULE: &str = "offering-field";
+
+/// Whether Helm, browsers and this program all read a regular expression. Rust's own syntax is close to Go's; the rest has no flags.
+fn is_portable(pattern: &str) -> bool {
+    let mut groups = pattern.split("(?").skip(1);
+    regex::Regex::new(pattern).is_ok() && groups.all(|rest| rest.starts_with(':'))
+}
+
+/// Finds the mistakes in an offering's own fields.
+pub(super) fn judge(file: &File, base: &Description, states: &States<'_>, findings: &mut Findings) {
+    let mut taken: Vec<&str> = OF_PARENTS.into_iter().chain(WORDS_OF_YAML).collect();
+    taken.extend(file.sizes.iter().map(|sizes| sizes.field.as_str()));
+    let mut keys = Vec::new();
+    for (index, field) in file.fields.iter().enumerate() {
+        let index = index.to_string();
+        let mut refuse = |steps: &[&str], found: String, allowed: &str, hint: &str| {
+            let steps = [&["fields", index.as_str()], steps].concat();
+            findings.add(&steps, RULE, found, allowed.to_owned(), hint.to_owned());
+        };
+        if taken.contains(&field.name.as_str()) || base.schema_at(&field.name).is_some() {
+            let allowed = "a name that the base chart, the sizes, other fields and YAML do not use";
+            refuse(
+                &["name"],
+                json!(field.name).to_string(),
+                allowed,
+                "choose another name",
+            );
+        }
+        taken.push(&field.name);
+        for key in field.misplaced_keys() {
+            let allowed = "minimum and maximum on an integer; required, and either choices or pattern and maxLength, on a string";
+            let found = format!("{key}, which does not apply to this field");
+            refuse(&[key], found, allowed, "remove it, or change the type");
+        }
+        if let Some(pattern) = field.pattern.as_ref().filter(|text| !is_portable(text)) {
+            let allowed = "a regular expression without flags, lookarounds or backreferences";
+            refuse(
+                &["pattern"],
+                json!(pattern).to_string(),
+                allowed,
+                "correct the pattern",
+            );
+            continue;
+        }
+        let default = field.default_value();
+        let schema = field.schema(base);
+        if !jsonschema::is_valid(&schema, &default) {
+            let hint = "set a default that the field's type and bounds allow";
+            refuse(
+                &["default"],
+                default.to_string(),
+                &crate::schema::allowed(&schema),
+                hint,
+            );
+        }
+        for (place, path) in field.sets.iter().enumerate() {
+            let target = MapKey::of(path, base);
+            let problem = match &target {
+                None => Some(unknown_map(path, base)),
+                Some(target) if keys.contains(target) => Some((
+                    "a key that only one field sets".to_owned(),
+                    "remove one of them".to_owned(),
+                )),
+                Some(target) => target_problem(field, target, base, states),
+            };
+            if let Some((allowed, hint)) = problem {
+                refuse(
+                    &["sets", &place.to_string()],
+                    json!(path).to_string(),
+                    &allowed,
+                    &hint,
+                );
+            }
+            keys.extend(target);
+        }
+    }
+}
+
+/// What is allowed instead of a path that is no key of a map, and the fix.
+fn unknown_map(path: &str, base: &Description) -> (String, String) {
+    let maps = maps(base);
+    let mut starts = path.match_indices('.').map(|(end, _)| &path[..end]);
+    let hint = match starts.find_map(|start| nearest(start, &maps)) {
+        Some(near) => format!("did you mean a key of `{near}`?"),
+        None => "write the map's path, a dot and the key; use exposed for other fields".to_owned(),
+    };
+    (format!("a key of {}", maps.join(", ")), hint)
+}
+
+/// What is allowed instead of a key that a field cannot set, and the fix.
+fn target_problem(
+    field: &OwnField,
+    MapKey { map, key }: &MapKey,
+    base: &Description,
+    states: &States<'_>,
+) -> Option<(String, String)> {
+    let schema = base.schema_at(map)?;
+    if simplified(base.condition(map), states).is_none() {
+        let allowed = format!("a key of {map} only when {}", base.condition(map));
+        return Some((
+            allowed,
+            "remove the key, or change the locked values".to_owned(),
+        ));
+    }
+    let is_fixed = match states.of(map)? {
+        State::Locked(value) => value.get(key).is_some(),
+        State::Sized(values) => values.iter().any(|value| value.get(key).is_some()),
+        State::Exposed(_) | State::Hidden => states.default_of(map)?.get(key).is_some(),
+    };
+    if is_fixed {
+        let allowed = "a key that locked, presets and sizes do not set".to_owned();
+        return Some((allowed, "move that value to the field's default".to_owned()));
+    }
+    let mut texts = field.known_values().into_iter().map(|value| word(&value));
+    let keys = schema.get("propertyNames");
+    if keys.is_some_and(|keys| !jsonschema::is_valid(keys, &json!(key))) || key.is_empty() {
+        return Some((
+            format!("a valid key of {map}"),
+            "correct the key".to_owned(),
+        ));
+    }
+    let member = at(schema, "additionalProperties")?;
+    let wrong =
+        texts.find(|text| !text.is_empty() && !jsonschema::is_valid(member, &json!(text)))?;
+    Some((
+        format!("a map that accepts the value {}", json!(wrong)),
+        "change the field's default, choices or bounds".to_owned(),
+    ))
+}
