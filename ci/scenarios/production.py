@@ -25,7 +25,7 @@ from .sabotage import hook_processes, pod_processes
 from .trial import Trial, scenario, until
 
 PAGE, RELEASED = "production.md", "3999e7f"
-BROKER_CONFIGURATION, CREATE_USER, LIST_USERS, NO_PERMISSION = 26, 3001, 3005, 16
+CONSUMER_OFFSET, BROKER_CONFIGURATION, CREATE_USER, LIST_USERS, NO_PERMISSION = 14, 26, 3001, 3005, 16
 
 
 @scenario("defaults-to-production", needs_power=True)
@@ -138,7 +138,7 @@ def reproduce_rejection(release: RabbitMQ) -> None:
     release.api(*queue)
     release.api("vhosts/trial", "PUT", {"default_queue_type": "quorum"})
     said = str(release.request(*queue))
-    release.trial.check("inequivalent arg 'x-queue-type'" in said, f"the same declaration is still accepted: {said}")
+    release.trial.check("inequivalent arg" in said and "x-queue-type" in said, f"the same declaration is still accepted: {said}")
     release.api("vhosts/trial", "DELETE")
 
 
@@ -240,19 +240,24 @@ def users(trial: Trial) -> None:
         def as_user(name: str, key: str) -> list[Server]:
             return [Server(address, keys=f"{name} {keys[key]}") for address in addresses]
 
-        def may_send(key: str, topic: str) -> list[bool]:
+        def may_use(key: str, topic: str) -> list[bool]:
             fields = {"producerGroup": "p", "defaultTopic": "TBW102", "defaultTopicQueueNums": 1}
             fields |= {"sysFlag": 0, "bornTimestamp": 1, "flag": 0}
-            return [it.response(10, "a", topic=topic, queueId=0, **fields)["code"] != NO_PERMISSION for it in as_user("shop", key)]
+            master, replica = as_user("shop", key)
+            # A replica rejects a message before it checks any permission, so it gets a consumer's request.
+            sent = master.response(10, "a", topic=topic, queueId=0, **fields)
+            asked = replica.response(CONSUMER_OFFSET, topic=topic, queueId=0, consumerGroup="g")
+            return [it["code"] != NO_PERMISSION for it in (sent, asked)]
 
-        trial.equal([may_send("first", "orders"), may_send("first", "bills")], [[True] * 2, [False] * 2], "permissions at first")
+        trial.equal([may_use("first", "orders"), may_use("first", "bills")], [[True] * 2, [False] * 2], "permissions at first")
         trial.check(as_user("shop", "first")[0].read("orders", 0, "g"), "the user reads nothing")
         for broker in as_user("administrator", "secretKey"):
             broker.call(CREATE_USER, json.dumps({"username": "manual", "password": keys["first"]}), username="manual")
         for mistake, phrase in (({"secretKey": "absent"}, "is missing or empty"), ({"name": "administrator"}, "has this user too")):
             trial.check(phrase in release.refused("upgrade", {"accessControl": {"users": [shop | mistake]}}), f"no refusal: {phrase}")
-        release.succeed("upgrade", {"accessControl": {"users": [shop | {"secretKey": "second", "publish": ["bill*"]}]}})
-        found = [may_send("first", "bills"), may_send("second", "orders"), may_send("second", "bills")]
+        changed = shop | {"secretKey": "second", "publish": ["bill*"], "subscribe": ["bill*"]}
+        release.succeed("upgrade", {"accessControl": {"users": [changed]}})
+        found = [may_use("first", "bills"), may_use("second", "orders"), may_use("second", "bills")]
         trial.equal(found, [[False] * 2, [False] * 2, [True] * 2], "permissions after the change")
         release.succeed("upgrade", {"accessControl": {"users": []}})
         for broker in as_user("administrator", "secretKey"):

@@ -67,7 +67,8 @@ fn optional_arguments_need_their_alternatives() {
         ("change old --chart redis", false),
         ("change old new --chart redis --format json", true),
         ("package --out site --hook-image-ref host:5000/hook", false),
-        ("package --out site --hook-image-ref a/b:1@sha256:0f", true),
+        ("package --out site --hook-image-ref a/b:1@sha256:0f", false),
+        ("package --out site --hook-image-ref a/b:1", true),
     ] {
         let words = ["midships"].into_iter().chain(line.split(' '));
         assert_eq!(Arguments::try_parse_from(words).is_ok(), is_valid, "{line}");

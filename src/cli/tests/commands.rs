@@ -620,13 +620,13 @@ fn an_offering_is_made_checked_and_packed() {
     output:   |
     output:   = help: the default is "small"
     output:
-    output: error[unknown-field]: brokers: found a field locked by the offering queue
-    output:  --> wrong.yaml:2:1
+    output: error[unknown-field]: brokers.groups: found a field locked by the offering queue
+    output:  --> wrong.yaml:2:11
     output:   |
     output: 2 | brokers: {groups: 1}
-    output:   | ^^^^^^^
+    output:   |           ^^^^^^
     output:   |
-    output:   = note: allowed: size, commonLabels, nameOverride, fullnameOverride, platform
+    output:   = note: allowed: allowRestart, newGroupsFrom, orderedTopics, keptVolumes, drainMinutes, discardDeadLetters, discardUnreadMessages, storage, pod, discardGroups, naming
     output:   = help: remove the field
     output:
     notes: error: wrong.yaml: 2 errors for chart queue

@@ -221,7 +221,7 @@ fn the_author_is_warned_about_locks_that_do_not_hold_or_that_block_a_recovery() 
     );
     expect_one(
         "rocketmq",
-        "exposed: [{path: brokers.storage.mode, choices: [StorageClass]}]",
+        "locked: {brokers: {enabled: true}}, exposed: [{path: brokers.storage.mode, choices: [StorageClass]}]",
         "lock brokers.pod.volumes too",
     );
     assert_eq!(
@@ -422,7 +422,7 @@ fn every_field_that_a_remedy_names_can_be_set_in_each_example() {
         let fields = base
             .fields()
             .into_iter()
-            .filter(|field| named.contains(field.path));
+            .filter(|field| named.contains(field.path) || field.schema["x-recovery"] == true);
         for field in fields.filter(|field| {
             !DECISIONS
                 .split_whitespace()
@@ -458,7 +458,7 @@ fn every_field_that_a_remedy_names_can_be_set_in_each_example() {
         "recovery.confirmation",
         "brokers.discardUnreadMessages",
         "stopped",
-        "persistence.storage.lostNodes",
+        "persistence.storage.replaceVolumes",
     ] {
         assert!(tried.contains(path), "{path} is not among {tried:?}");
     }

@@ -56,7 +56,7 @@ fn every_example_is_a_chart_whose_templates_and_fields_agree() {
         assert_eq!(chart, again, "the same file gives the same bytes");
         assert_eq!(
             offering.validate("", None).unwrap().len(),
-            usize::from(offering.name() == "team-brokers")
+            usize::from(["team-brokers", "billed-cache"].contains(&offering.name()))
         );
     }
 }

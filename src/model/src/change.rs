@@ -265,6 +265,13 @@ pub fn words(mutability: &str) -> (&'static str, &'static str) {
             "Changing this stops or starts all pods. Clients cannot connect while the release is stopped.",
             "更改会停止或启动所有 Pod。Release 停止期间客户端无法连接。",
         ),
+        operation => operation_words(operation),
+    }
+}
+
+/// What an operation does, in English and in Chinese.
+fn operation_words(operation: &str) -> (&'static str, &'static str) {
+    match operation {
         "change_name_servers" => (
             "Changing this updates the name server list of every broker (change_name_servers). \
              Brokers before 4.9.4 need a rolling restart.",

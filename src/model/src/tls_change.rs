@@ -49,10 +49,10 @@ pub(crate) fn assess(chart: &str, old: &Value, new: &Value, assessment: &mut Ass
         return;
     }
     let has = |values: &Value, pointer| values.pointer(pointer).is_some_and(|name| name != "");
-    let (had_tls, has_tls) = (has(old, "/tls/secretName"), has(new, "/tls/secretName"));
+    let (was_secured, is_secured) = (has(old, "/tls/secretName"), has(new, "/tls/secretName"));
     let splits_servers = match chart {
-        "redis-sentinel" | "redis-cluster" => !had_tls && has_tls,
-        "rocketmq" => had_tls && !has_tls && old["controllers"]["enabled"] == true,
+        "redis-sentinel" | "redis-cluster" => !was_secured && is_secured,
+        "rocketmq" => was_secured && !is_secured && old["controllers"]["enabled"] == true,
         _ => false,
     };
     if splits_servers {

@@ -142,7 +142,8 @@ fn pipeline(rest: &mut &str) -> Pipeline {
         } else if let Some(next) = rest.strip_prefix('(') {
             *rest = next;
             let inner = pipeline(rest);
-            *rest = rest.strip_prefix(')').unwrap_or(rest);
+            // Without its closing parenthesis, the action is malformed.
+            *rest = rest.strip_prefix(')').unwrap_or_default();
             let fields = if rest.starts_with('.') {
                 word(rest)
             } else {

@@ -30,11 +30,11 @@ pub struct Wanted {
 impl Wanted {
     /// `changes` are those of this upgrade.
     pub fn of(values: &Values, changes: &[Change]) -> Self {
-        let changed = |path| changes.iter().find(|it| it.path == path);
+        let change_of = |path| changes.iter().find(|it| it.path == path);
         let types = |it: &Change| {
             [&it.old, &it.new].map(|settings| default_queue_type(settings).to_owned())
         };
-        let setting = changed("tuning.configuration")
+        let setting = change_of("tuning.configuration")
             .map(types)
             .filter(|[old, new]| old != new);
         let vhosts = values.topology.vhosts.iter();
@@ -42,7 +42,7 @@ impl Wanted {
             declared: vhosts
                 .map(|it| (it.name.clone(), it.default_queue_type.name()))
                 .collect(),
-            is_changed: setting.is_some() || changed("topology.vhosts").is_some(),
+            is_changed: setting.is_some() || change_of("topology.vhosts").is_some(),
             setting,
         }
     }

@@ -123,10 +123,10 @@ fn an_unfit_group_is_refused_before_any_broker_stops() {
 #[test]
 fn controllers_are_disabled_only_before_the_conversion_has_touched_a_broker() {
     let check = |start: &Group| outcome(start, Task::CheckMode, release(false, 1)).0;
-    let [untouched, mut held, mut converted] = [(); 3].map(|()| fixed([9; 3]));
+    let [untouched, mut held] = [(); 2].map(|()| fixed([9; 3]));
     assert_eq!(check(&untouched), UNCHANGED);
     held.hold(&untouched.brokers[2], 0);
-    converted.servers[0].volume.has_fixed_role = false;
+    let (_, converted) = outcome(&untouched, Task::EnableControllers, release(true, 1));
     for start in [held, converted] {
         assert!(matches!(check(&start), Outcome::Refused(_)));
     }
