@@ -310,6 +310,10 @@ fn a_new_version_is_compared_with_the_previous_one() {
             "{old} to {new}"
         );
     }
+}
+
+#[test]
+fn a_comparison_sees_the_default_size_and_the_base_chart() {
     let (_, queue) = examples::texts()
         .into_iter()
         .find(|(path, _)| path.ends_with("order-queue.yaml"))
@@ -327,7 +331,7 @@ fn a_new_version_is_compared_with_the_previous_one() {
         ["redis", "redis-sentinel"].map(|chart| examples::sound(&file(chart, "")));
     assert_eq!(
         sentinel.compare(&redis, &[]).unwrap().releases[0].outcome,
-        Stranded
+        UpgradeOutcome::Stranded
     );
     for offering in examples::all() {
         let comparison = offering.compare(&offering, &[]).unwrap();

@@ -279,7 +279,7 @@ impl Simulation for Group {
                 self.server(broker).closed.get_or_insert(now);
             }
             Command::Hold(broker, boot) if self.server(broker).boot == Some(*boot) => {
-                self.hold(broker, now)
+                self.hold(broker, now);
             }
             Command::Forget(..)
                 if self
