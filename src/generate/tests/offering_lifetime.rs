@@ -441,9 +441,14 @@ fn every_field_that_a_remedy_names_can_be_set_in_each_example() {
                 // A field of a component that the offering turns off is never asked for.
                 let complete = offering.complete(&offering.merged(""));
                 let is_off = field.visible.terms.iter().any(|term| {
-                    offering.description().schema_at(&term.path).is_none()
-                        && midships_model::condition::at(&complete, &term.path)
-                            .is_some_and(|value| !term.values.contains(value))
+                    let possible = match offering.description().schema_at(&term.path) {
+                        Some(schema) => schema["enum"].as_array().cloned(),
+                        None => midships_model::condition::at(&complete, &term.path)
+                            .map(|value| vec![value.clone()]),
+                    };
+                    possible.is_some_and(|values| {
+                        !values.iter().any(|value| term.values.contains(value))
+                    })
                 });
                 let findings = offering.validate(&values.to_string(), None).unwrap();
                 let is_locked = findings
