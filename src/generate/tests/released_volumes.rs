@@ -75,7 +75,7 @@ impl Volume {
     /// The markers that the hook finds.
     fn marks(&self) -> Vec<String> {
         let is_mark = |line: &&str| {
-            !["id ", "epoch ", "kibibytes "]
+            !["id ", "version ", "epoch ", "kibibytes "]
                 .iter()
                 .any(|key| line.starts_with(key))
         };
