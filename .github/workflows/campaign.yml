@@ -37,7 +37,7 @@ jobs:
         with:
           init-shell: none
       - run: ci/prepare-runner debian
-      - run: cargo build --locked --workspace --bins
+      - run: cargo build --locked
       - run: ci/testbed up
       - run: ci/campaign "$CHART" --seed "$GITHUB_RUN_ID" --minutes 60
         env:

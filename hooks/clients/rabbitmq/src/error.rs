@@ -1,6 +1,8 @@
 //! Why a request failed.
 
-use rabbitmq_http_client::error::{ErrorDetails, HttpClientError};
+#[cfg(feature = "http-client-errors")]
+use rabbitmq_http_client::error::HttpClientError;
+use serde_json::Value;
 use snafu::Snafu;
 
 /// A failed request. The message does not repeat the node's address.
@@ -39,12 +41,9 @@ impl Error {
     }
 
     pub(crate) fn rejected(status: reqwest::StatusCode, body: &str) -> Self {
-        let details = ErrorDetails::from_json(body);
-        let reason = details
-            .as_ref()
-            .and_then(ErrorDetails::reason)
-            .unwrap_or(body)
-            .trim();
+        let details: Value = serde_json::from_str(body).unwrap_or_default();
+        let reason = details["reason"].as_str().or(details["error"].as_str());
+        let reason = reason.unwrap_or(body).trim();
         Self::Rejected {
             status: status.as_u16(),
             reason: if reason.is_empty() {
@@ -80,6 +79,7 @@ impl From<serde_json::Error> for Error {
     }
 }
 
+#[cfg(feature = "http-client-errors")]
 impl From<HttpClientError> for Error {
     fn from(error: HttpClientError) -> Self {
         match error {

@@ -1,7 +1,7 @@
 //! A client for the RabbitMQ management API, versions 3.13 to 4.3.
 //!
-//! `rabbitmq_http_client` hashes passwords. Requests do not go through that library: it cannot stream responses, select
-//! columns or change queue replicas, and it resolves a backtrace for every error, which is routine while a node restarts.
+//! It does not use `rabbitmq_http_client`, which cannot stream responses, select columns or change queue replicas. That library also
+//! resolves a backtrace for every error, and errors are routine while a node restarts.
 
 mod array;
 mod client;

@@ -2,15 +2,22 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use rabbitmq_http_client::password_hashing::{
-    base64_encoded_salted_password_hash_sha256 as hash, salt,
-};
 use secrecy::{ExposeSecret, SecretString};
 use serde_json::Value;
+use sha2::{Digest, Sha256};
+
+/// The stored form of a password: the salt, followed by the digest of the salt and the password.
+fn hash(salt: &[u8], password: &SecretString) -> String {
+    let digest = Sha256::new()
+        .chain_update(salt)
+        .chain_update(password.expose_secret())
+        .finalize();
+    STANDARD.encode([salt, &digest[..]].concat())
+}
 
 /// Adds a password's hash to the fields of a user, which must be a JSON object.
 pub fn set(user: &mut Value, password: &SecretString) {
-    user["password_hash"] = hash(&salt(), password.expose_secret()).into();
+    user["password_hash"] = hash(&fastrand::u32(..).to_be_bytes(), password).into();
     user["hashing_algorithm"] = "rabbit_password_hashing_sha256".into();
 }
 
@@ -21,7 +28,7 @@ pub fn matches(user: &Value, password: &SecretString) -> bool {
     let bytes = STANDARD.decode(stored).unwrap_or_default();
     bytes
         .get(..4)
-        .is_some_and(|salt| hash(salt, password.expose_secret()) == stored)
+        .is_some_and(|salt| hash(salt, password) == stored)
 }
 
 #[cfg(test)]

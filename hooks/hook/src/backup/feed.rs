@@ -23,7 +23,7 @@ use midships_operations_redis::cluster_standby::{configuration, incompatibility}
 
 use super::arguments::Feed;
 use super::job::{Release, mismatch, note};
-use super::record::{avoid_huge_pages, mounted};
+use super::record::mounted;
 use super::storage;
 use crate::families::redis;
 use crate::input::arguments::Access;
@@ -178,7 +178,6 @@ impl Site for Feeder {
 }
 
 pub fn run(arguments: &Feed) -> Result<(), Failure> {
-    avoid_huge_pages();
     let (feeder, release) = Feeder::new(arguments)?;
     let listener = TcpListener::bind(any_address(FEEDER_PORT).as_slice())
         .map_err(|error| Failure::Crash(format!("port {FEEDER_PORT}: {error}")))?;

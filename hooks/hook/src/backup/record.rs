@@ -160,14 +160,7 @@ impl Site for Recorder<'_> {
     }
 }
 
-/// The allocator asks for huge pages, which triples the memory of mostly idle threads. Failing here only costs that memory.
-pub fn avoid_huge_pages() {
-    #[cfg(target_os = "linux")]
-    let _ = rustix::thread::disable_transparent_huge_pages(true);
-}
-
 pub fn run(arguments: &Record) -> Result<(), Failure> {
-    avoid_huge_pages();
     let values = arguments
         .place
         .desired
