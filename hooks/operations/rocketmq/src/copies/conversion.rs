@@ -77,6 +77,40 @@ pub(super) fn irreversible(broker: &Broker, facts: Facts<'_>) -> Result<Option<P
     }))
 }
 
+/// The held replicas of an unconverted group whose master has lost its volume. Only they can restore it, with their fixed roles.
+pub(super) fn needed_for_restore<'a>(
+    group: &[&'a Broker],
+    facts: Facts<'_>,
+) -> Result<Vec<&'a Broker>, Gap> {
+    let mut held = Vec::new();
+    for broker in group {
+        let is_master = broker.fixed_id() == Some(0);
+        // A volume that cannot be read may be converted already.
+        match available(facts.volume(broker))? {
+            Some(volume) if volume.has_fixed_role && (volume.is_empty || !is_master) => {
+                held.extend(volume.held.map(|_| *broker));
+            }
+            _ => return Ok(Vec::new()),
+        }
+    }
+    Ok(held)
+}
+
+/// Lets a held broker start with its fixed role.
+pub(super) fn cancel_hold(broker: &Broker, facts: Facts<'_>) -> Assessment {
+    let volume = facts.volume(broker)?;
+    if volume.held.is_none() || !volume.has_fixed_role {
+        return Ok(Verdict::Done);
+    }
+    Ok(act(
+        [Command::CancelHold(broker.clone())],
+        format!(
+            "starting {} with its fixed role, to restore its master",
+            broker.pod
+        ),
+    ))
+}
+
 /// Closes a master, and gives producers `seconds` to move to other groups.
 pub(super) fn drain(master: &Broker, seconds: u64, facts: Facts<'_>) -> Assessment {
     if facts.volume(master)?.held.is_some() {

@@ -35,6 +35,8 @@ pub enum Task {
     EnableControllers,
     /// Before an apply that enables or disables the controllers, every broker is fit for that. It changes nothing.
     CheckMode,
+    /// No interrupted conversion holds the replicas of a fixed master that has lost its volume.
+    CancelHolds,
 }
 
 /// A task for one release.
@@ -138,6 +140,12 @@ impl CopyOperation {
                     nothing()
                 }
             }),
+            Task::CancelHolds => self.each_group(|group| {
+                let held = conversion::needed_for_restore(group, facts)?.into_iter();
+                Ok(Ok(held
+                    .map(|it| CopyStep::new(it, Goal::HoldCanceled))
+                    .collect()))
+            }),
             Task::CheckMode if desired.is_elected() => self.each_group(|group| {
                 if conversion::has_begun(group, facts)? {
                     return nothing();
@@ -192,7 +200,7 @@ impl Operation for CopyOperation {
             | Task::AlignReplicas => "seed_replicas",
             Task::RewindOffsets => "rewind_offsets",
             Task::RecoverControllers { .. } => "recover_controllers",
-            Task::EnableControllers | Task::CheckMode => "enable_controllers",
+            Task::EnableControllers | Task::CheckMode | Task::CancelHolds => "enable_controllers",
         }
     }
 
@@ -257,6 +265,7 @@ impl Operation for CopyOperation {
                     Task::RecoverControllers { .. } => "the controllers know every broker group",
                     Task::EnableControllers => "no broker has a fixed role",
                     Task::CheckMode => "every broker is fit for the change",
+                    Task::CancelHolds => "no restore is waiting for a held replica",
                     _ => "no replica is waiting for older messages",
                 }
                 .to_owned(),

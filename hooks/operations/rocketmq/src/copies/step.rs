@@ -18,6 +18,7 @@ pub(super) enum Goal {
     ReplicaSeeded { donor: Broker, log_end: u64 },
     OffsetsRewound,
     BrokerHeld,
+    HoldCanceled,
     MasterDrained { seconds: u64 },
     MasterRegistered,
     ReplicaRegistered { master: Broker, is_given_up: bool },
@@ -44,6 +45,7 @@ impl CopyStep {
             Goal::ReplicaSeeded { donor, log_end } => seed::assess(broker, donor, *log_end, facts),
             Goal::OffsetsRewound => offsets::rewind(broker, facts),
             Goal::BrokerHeld => registration::hold(broker, facts),
+            Goal::HoldCanceled => conversion::cancel_hold(broker, facts),
             Goal::MasterDrained { seconds } => conversion::drain(broker, *seconds, facts),
             Goal::MasterRegistered => registration::register_master(broker, facts),
             Goal::ReplicaRegistered {
@@ -64,6 +66,7 @@ impl Step for CopyStep {
             Goal::ReplicaSeeded { .. } => "replica_seeded",
             Goal::OffsetsRewound => "offsets_rewound",
             Goal::BrokerHeld => "broker_held",
+            Goal::HoldCanceled => "hold_canceled",
             Goal::MasterDrained { .. } => "master_drained",
             Goal::MasterRegistered => "master_registered",
             Goal::ReplicaRegistered { .. } => "replica_registered",
@@ -91,7 +94,7 @@ impl Step for CopyStep {
 
     fn assess(&self, _: Direction, seen: &Observation) -> Verdict<Command> {
         let remedy = match self.goal {
-            Goal::ReplicaSeeded { .. } | Goal::OffsetsRewound => {
+            Goal::ReplicaSeeded { .. } | Goal::OffsetsRewound | Goal::HoldCanceled => {
                 "get the pod running, then run `reconcile`"
             }
             _ => "get the pod running, then run `recover-controllers` again",

@@ -62,7 +62,9 @@ pub struct Volume {
     pub held: Option<Log>,
     /// Whether its broker is named by role, and has not been converted for controllers.
     pub has_fixed_role: bool,
-    /// Whether the pod has the scripts and the settings for that conversion.
+    /// Whether it has no store.
+    pub is_empty: bool,
+    /// Whether the pod has the scripts and the settings for the conversion for controllers.
     pub can_convert: bool,
     /// The RocketMQ version that has last run on it, if that is recorded.
     pub version: String,
@@ -172,6 +174,8 @@ pub enum Command {
     Settle(Broker),
     /// Stops a broker that has run since this time, and keeps it from starting.
     Hold(Broker, u64),
+    /// Lets a held broker start again, if it still has its fixed role.
+    CancelHold(Broker),
     /// Makes the controllers forget these IDs of a broker's group, unless one is alive.
     Forget(Broker, BTreeSet<i64>),
     /// Starts a held broker with its messages, but without its ID and epochs.

@@ -19,14 +19,15 @@ pub struct Survey {
     pub is_due: bool,
     /// Whether a volume could not be read.
     pub has_silent_pod: bool,
+    /// Whether the conversion has stopped a broker of a group in which no volume is converted.
+    pub has_held_group: bool,
     /// Whether no volume of some group could be read.
     has_unknown_group: bool,
     /// The groups in which the conversion has touched no volume that could be read.
     pub fixed_groups: Vec<String>,
 }
 
-/// Reads each volume once. If a master has lost its volume before its group was converted, it lets the held replicas start again with
-/// their fixed roles, because only they can restore it.
+/// Reads each volume once.
 pub async fn survey(client: &Client, desired: &Desired) -> Survey {
     let mut survey = Survey::default();
     for group in groups(desired) {
@@ -41,19 +42,8 @@ pub async fn survey(client: &Client, desired: &Desired) -> Survey {
         survey.has_silent_pod |= volumes.len() < group.len();
         survey.has_unknown_group |= volumes.is_empty();
         let is_unconverted = !volumes.is_empty() && volumes.iter().all(|it| it.has_fixed_role);
-        let mut is_held = volumes.iter().any(|it| it.held.is_some());
-        let has_empty_master =
-            matches!(reports.first(), Some(Ok(lines)) if lines.contains("empty"));
-        if is_unconverted && is_held && has_empty_master && volumes.len() == group.len() {
-            log::note(&format!(
-                "{} has lost its volume, so its replicas keep their fixed roles until it is restored",
-                group[0].pod
-            ));
-            let releases = group
-                .iter()
-                .map(|broker| Files(client, broker).run(&["cancel-hold"]));
-            is_held = join_all(releases).await.iter().any(Result::is_err);
-        }
+        let is_held = volumes.iter().any(|it| it.held.is_some());
+        survey.has_held_group |= is_unconverted && is_held;
         if is_unconverted && !is_held {
             survey.fixed_groups.push(group[0].name.clone());
         }

@@ -318,6 +318,7 @@ impl Adapter for Brokers {
                 let request = Request::UpdateBrokerConfiguration { properties };
                 self.servers.call(&broker, request).await.map(drop)
             }
+            Command::CancelHold(broker) => run(broker, "cancel-hold").await,
             Command::Forget(broker, ids) => self.forget(&broker, ids).await,
             Command::Register(broker) => run(broker, "register").await,
             Command::Empty(broker) => run(broker, "register-empty").await,

@@ -351,6 +351,10 @@ impl StoreOperations {
                 Ok(conversion::await_survey(client, desired).await)
             })?;
         }
+        if found.has_held_group {
+            self.finish(Task::CancelHolds, execution)?;
+            found = survey()?;
+        }
         let mut fixed = self.clone();
         fixed.restores.desired = desired.with_fixed_roles(&found.fixed_groups);
         if !found.fixed_groups.is_empty() {

@@ -114,6 +114,7 @@ pub fn parse(lines: &BTreeSet<String>) -> Volume {
     volume.has_stage = lines.contains("restore");
     volume.has_seed = lines.contains("seed");
     volume.has_fixed_role = lines.contains("fixed-role");
+    volume.is_empty = lines.contains("empty");
     volume.can_convert = lines.contains("converts");
     volume.version = lines
         .iter()

@@ -158,3 +158,27 @@ fn controllers_can_be_enabled_again_while_converted_brokers_wait_for_them() {
         UNCHANGED
     );
 }
+
+#[test]
+fn held_replicas_start_again_only_to_restore_the_master_of_an_unconverted_group() {
+    let mut start = fixed([0, 9, 5]);
+    (start.servers[0].volume.is_empty, start.servers[0].boot) = (true, None);
+    for broker in start.brokers.clone().iter().skip(1) {
+        start.hold(broker, 0);
+    }
+    let operation = CopyOperation::new(Task::CancelHolds, release(true, 1));
+    exercise_operation(&start, &operation, &["hold_canceled"]);
+    let (_, end) = run_operation(&start, &operation);
+    assert!(end.servers.iter().all(|it| it.volume.held.is_none()));
+
+    let obstacles: [fn(&mut Group); 3] = [
+        |group| group.servers[0].volume.is_empty = false,
+        |group| group.servers[2].volume.has_fixed_role = false,
+        |group| group.servers[2].is_silent = true,
+    ];
+    for obstacle in obstacles {
+        let mut start = start.clone();
+        obstacle(&mut start);
+        assert_eq!(run_operation(&start, &operation).0, UNCHANGED);
+    }
+}

@@ -281,6 +281,12 @@ impl Simulation for Group {
             Command::Hold(broker, boot) if self.server(broker).boot == Some(*boot) => {
                 self.hold(broker, now);
             }
+            Command::CancelHold(broker) if self.server(broker).volume.has_fixed_role => {
+                let server = self.server(broker);
+                if server.volume.held.take().is_some() {
+                    server.boot = Some(now + START);
+                }
+            }
             Command::Forget(..)
                 if self
                     .election(now)
