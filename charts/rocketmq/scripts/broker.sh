@@ -37,6 +37,7 @@ record_namespace
 broker_version="$(echo "$home"/lib/rocketmq-broker-*.jar | sed -n 's/.*rocketmq-broker-\([0-9]*\.[0-9]*\.[0-9]*\).*/\1/p')"
 require_compatible_store "$broker_version"
 avoid_crash_recovery "$broker_version"
+keep_key_index
 # The init container writes the address of a load balancer.
 [ -n "$advertised_host" ] || advertised_host="$(cat /var/rocketmq/advertised-host)"
 

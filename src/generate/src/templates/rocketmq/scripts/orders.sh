@@ -144,6 +144,13 @@ avoid_crash_recovery() {
   esac
 }
 
+# Crash recovery deletes each file of the key index that is newer than the checkpoint's third time, which advances only when a file is
+# full. It then indexes only the newest commit log files, so a search by key would miss all older messages.
+keep_key_index() {
+  [ -e /data/store/abort ] && [ -s /data/store/checkpoint ] || return 0
+  printf '\177' | dd of=/data/store/checkpoint bs=1 seek=16 conv=notrunc 2>/dev/null || true
+}
+
 # A restored broker would adopt the empty tables of a peer that has not restarted yet, if that is or becomes the master. It would also
 # replicate the messages that `helm test` has left there.
 await_restored_peers() {

@@ -1,68 +1,6 @@
-//! The start-up decisions about empty and copied volumes, and the restore's file operations, run with this machine's shell.
-#![cfg(test)]
+//! The start of RocketMQ brokers, and the file operations of restores and seeds.
 
-use std::fs;
-use std::path::Path;
-use std::process::{Command, Output};
-
-/// A pod's file system in a directory.
-struct Pod(tempfile::TempDir);
-
-impl Pod {
-    fn new(files: &[(&str, &str)]) -> Self {
-        let pod = Self(tempfile::tempdir().unwrap());
-        for (name, text) in files {
-            let path = pod.0.path().join(name);
-            fs::create_dir_all(path.parent().unwrap()).unwrap();
-            fs::write(path, text).unwrap();
-        }
-        pod
-    }
-
-    /// Runs commands after a file of the repository. With `function`, only that function is read.
-    fn run(&self, file: &str, function: Option<&str>, commands: &str) -> Output {
-        self.run_with("", file, function, commands)
-    }
-
-    /// The same, after commands that set what the file needs.
-    fn run_with(&self, setup: &str, file: &str, function: Option<&str>, commands: &str) -> Output {
-        let mut script = fs::read_to_string(
-            Path::new(env!("CARGO_MANIFEST_DIR"))
-                .join("../..")
-                .join(file),
-        )
-        .unwrap();
-        if let Some(name) = function {
-            let rest = &script[script.find(&format!("{name}() {{")).unwrap()..];
-            script = rest[..rest.find("\n}\n").unwrap() + 3].to_owned();
-        }
-        for place in [
-            "/data",
-            "/config/",
-            "/var/rocketmq/",
-            "/var/lib/",
-            "/scripts/",
-            "/etc/",
-            "/dev/termination-log",
-        ] {
-            script = script.replace(place, &format!(".{place}"));
-        }
-        Command::new("sh")
-            .args(["-euc", &format!("{setup}\n{script}\n{commands}")])
-            .current_dir(self.0.path())
-            .output()
-            .unwrap()
-    }
-
-    fn read(&self, name: &str) -> String {
-        fs::read_to_string(self.0.path().join(name)).unwrap_or_default()
-    }
-}
-
-fn printed(output: &Output) -> String {
-    assert!(output.status.success(), "{output:?}");
-    String::from_utf8_lossy(&output.stdout).into_owned()
-}
+use super::*;
 
 #[test]
 fn an_empty_master_starts_only_when_all_its_replicas_are_empty() {
@@ -103,95 +41,6 @@ fn an_empty_master_starts_only_when_all_its_replicas_are_empty() {
         assert!(
             said.contains(expected) && said.contains("started") == (expected == "started"),
             "{expected}: {said}"
-        );
-    }
-}
-
-#[test]
-fn a_pod_that_was_copied_from_another_namespace_is_refused() {
-    for (search, rendered, name, is_refused) in [
-        (
-            "shop.svc.cluster.local",
-            "shop",
-            "r-0.r.shop.svc.cluster.local",
-            false,
-        ),
-        ("staging.svc.cluster.local", "shop", "", true),
-        (
-            "staging.svc.cluster.local",
-            "staging",
-            "shop.svc.cluster.local",
-            true,
-        ),
-        ("shop.svc.cluster.local", "shop", "mq.example.com", false),
-        ("example.com", "shop", "shop.svc.cluster.local", false),
-    ] {
-        let pod = Pod::new(&[
-            (
-                "etc/resolv.conf",
-                &format!("search {search} svc.cluster.local\n"),
-            ),
-            ("scripts/namespace", rendered),
-        ]);
-        let output = pod.run(
-            "charts/redis/scripts/namespace.sh",
-            None,
-            &format!("refuse_copy '{name}'"),
-        );
-        let is_explained =
-            String::from_utf8_lossy(&output.stderr).contains("run helm install in staging");
-        assert_eq!(
-            (!output.status.success(), is_explained),
-            (is_refused, is_refused),
-            "{search} {name}: {output:?}"
-        );
-    }
-}
-
-#[test]
-fn a_copied_cluster_volume_forgets_the_addresses_of_its_original() {
-    let [own, other] = ["1", "2"].map(|digit| digit.repeat(40));
-    let nodes = |address| {
-        format!(
-            "{own} 10.0.0.1:6379@16379 myself,master - 0 0 1 connected 0-9\n{other} {address},host master - 0 0 2 connected 10\n"
-        )
-    };
-    for (recorded, address) in [
-        ("r.staging.svc", "10.0.0.2:6379@16379"),
-        ("r.shop.svc", "127.0.0.1:1@1"),
-    ] {
-        let pod = Pod::new(&[
-            ("data/nodes.conf", &nodes("10.0.0.2:6379@16379")),
-            ("data/midships-domain", recorded),
-        ]);
-        let commands = "sync() { :; }; run=. nodes=data/nodes.conf MIDSHIPS_SERVERS=r.staging.svc; forget_foreign_addresses";
-        printed(&pod.run(
-            "charts/redis-cluster/scripts/cluster.sh",
-            Some("forget_foreign_addresses"),
-            commands,
-        ));
-        assert_eq!(pod.read("data/nodes.conf"), nodes(address));
-        assert_eq!(pod.read("data/midships-domain").trim(), "r.staging.svc");
-    }
-}
-
-#[test]
-fn the_time_series_module_is_told_of_each_new_topology_before_8_10() {
-    for (version, refreshes) in [("8.8.0", 2), ("8.10.1", 0)] {
-        let pod = Pod::new(&[("modules.conf", "loadmodule /modules/redistimeseries.so\n")]);
-        let commands = format!(
-            r#"run=. refreshed=refreshed server=version; version() {{ echo 'Redis server v={version} sha=0'; }}
-            ask() {{ if [ "$1" = cluster ]; then echo "a 10.0.0.1:1@2 myself,master - 0 $pong 1 connected $slots"; else echo "$1" >>sent; echo OK; fi; }}
-            pong=1 slots=0-9; refresh_time_series; pong=2; refresh_time_series; slots=0-5; refresh_time_series"#
-        );
-        printed(&pod.run(
-            "charts/redis-cluster/scripts/cluster.sh",
-            Some("refresh_time_series"),
-            &commands,
-        ));
-        assert_eq!(
-            pod.read("sent"),
-            "timeseries.REFRESHCLUSTER\n".repeat(refreshes)
         );
     }
 }
@@ -390,6 +239,19 @@ fn a_hold_ends_when_a_broker_has_run_since() {
 }
 
 #[test]
+fn after_a_crash_only_the_index_time_of_the_checkpoint_moves_into_the_future() {
+    let checkpoint = "physicallogical_index___confirm_";
+    for (mark, expected) in [
+        ("data/store/abort", checkpoint.replace("index", "\x7fndex")),
+        ("data/store/lock", checkpoint.to_owned()),
+    ] {
+        let pod = Pod::new(&[("data/store/checkpoint", checkpoint), (mark, "")]);
+        printed(&pod.run(ORDERS, None, "keep_key_index"));
+        assert_eq!(pod.read("data/store/checkpoint"), expected);
+    }
+}
+
+#[test]
 fn a_master_is_ready_only_when_each_name_server_that_responds_lists_it() {
     let (lists, lacks) = (
         r#"echo 'brokerAddrTable{0:"m:1"}'"#,
@@ -566,131 +428,6 @@ fn java_releases_that_fail_on_cgroup_v2_do_not_detect_the_container() {
     }
 }
 
-/// Runs `site.sh` on the volume of a master whose configuration has an order. The times are seconds after that order.
-fn take_site_role(order: &str, saved: Option<i32>, answered: Option<i32>) -> Pod {
-    let configuration = format!("replica-announce-ip \"midships-order-{order}\"\n");
-    let pod = Pod::new(&[
-        ("redis.conf", &configuration),
-        ("data/nodes", "n"),
-        ("data/aof", "a"),
-    ]);
-    let touch = |file, seconds: Option<i32>| {
-        seconds
-            .map(|seconds| format!("echo x >{file}; touch -d @{} {file}", 1_000 + seconds))
-            .unwrap_or_default()
-    };
-    let commands = format!(
-        "run=. configuration=redis.conf snapshot=data/rdb nodes=data/nodes nodes_copy=data/copy forgotten=data/forgotten
-        remove_append_only_file() {{ rm data/aof; }}; has_append_only_file() {{ [ -e data/aof ]; }}; sync() {{ :; }}
-        remove_data() {{ remove_append_only_file; }}
-        touch -d @1000 redis.conf\n{}\n{}\ntake_site_role",
-        touch("data/rdb", saved),
-        touch("answered", answered)
-    );
-    printed(&pod.run("charts/redis-cluster/scripts/site.sh", None, &commands));
-    pod
-}
-
-#[test]
-fn only_a_shutdown_that_follows_an_order_changes_the_role_and_the_aof_goes_only_with_a_newer_rdb_file()
- {
-    for order in ["demote", "promote", "join"] {
-        for saved in [None, Some(-100), Some(1), Some(100)] {
-            for answered in [None, Some(-3), Some(1), Some(60)] {
-                let pod = take_site_role(order, saved, answered);
-                let exists = |name: &str| pod.0.path().join("data").join(name).exists();
-                let is_obeyed = answered < Some(60);
-                let drops_aof =
-                    is_obeyed && (order == "join" || (order == "demote" && saved > Some(0)));
-                assert_eq!(
-                    [exists("midships-standby"), exists("nodes"), exists("aof")],
-                    [is_obeyed && order == "demote", !is_obeyed, !drops_aof],
-                    "{order}, saved {saved:?}, answered {answered:?}"
-                );
-            }
-        }
-    }
-}
-
-#[test]
-fn a_server_waits_for_an_aof_manifest_that_is_cut_off_anywhere() {
-    let manifest = "file appendonly.aof.2.base.rdb seq 2 type b\nfile appendonly.aof.9.incr.aof seq 9 type i\n\
-                    file appendonly.aof.10.incr.aof seq 10 type i startoffset 7\n";
-    let path = "appendonlydir/appendonly.aof.manifest";
-    for length in 0..=manifest.len() {
-        let pod = Pod::new(&[
-            (path, &manifest[..length]),
-            ("appendonlydir/appendonly.aof.2.base.rdb", "REDIS"),
-            ("appendonlydir/appendonly.aof.9.incr.aof", "*1"),
-            ("appendonlydir/appendonly.aof.10.incr.aof", "*1"),
-            ("appendonlydir/appendonly.aof.10.incr.aof.damaged-1", "*"),
-        ]);
-        let fault = pod.run(
-            "charts/redis/scripts/aof.sh",
-            None,
-            "starting=none; find_damage; echo $damage",
-        );
-        assert_eq!(
-            printed(&fault).trim().is_empty(),
-            length == manifest.len(),
-            "{length}"
-        );
-    }
-}
-
-#[test]
-fn a_server_waits_for_a_file_of_its_aof_that_is_missing_or_empty() {
-    let manifest = (
-        "appendonlydir/appendonly.aof.manifest",
-        "file a.base.rdb seq 1 type b\nfile a.incr.aof seq 1 type i\n",
-    );
-    let [base, increment] = ["appendonlydir/a.base.rdb", "appendonlydir/a.incr.aof"];
-    for (files, expected) in [
-        (vec![manifest, (base, "REDIS")], "a.incr.aof is missing"),
-        (vec![manifest, (increment, "")], "a.base.rdb is missing"),
-        (
-            vec![manifest, (base, ""), (increment, "")],
-            "a.base.rdb is truncated",
-        ),
-        (
-            vec![
-                manifest,
-                (base, "REDIS0011 cut"),
-                (increment, ""),
-                ("failed", ""),
-            ],
-            "a.base.rdb is truncated",
-        ),
-    ] {
-        let fault = Pod::new(&files).run(
-            "charts/redis/scripts/aof.sh",
-            None,
-            "starting=failed; find_damage; echo $damage",
-        );
-        assert!(printed(&fault).contains(expected), "{fault:?}");
-    }
-}
-
-#[test]
-fn a_server_waits_for_a_nodes_file_that_is_cut_off_anywhere() {
-    let nodes =
-        "a :0@0 myself,master - 0 0 1 connected 0-99\nvars currentEpoch 12 lastVoteEpoch 10\n";
-    for length in 0..=nodes.len() {
-        let pod = Pod::new(&[("data/nodes.conf", nodes), ("config/server/redis.conf", "")]);
-        let commands = format!(
-            "copy_nodes_file; head -c {length} $nodes_copy >$nodes; ask() {{ :; }}; copy_nodes_file; has_lost_nodes_file"
-        );
-        let script = "charts/redis-cluster/scripts/cluster.sh";
-        let output = pod.run_with("run=.", script, None, &commands);
-        assert_eq!(
-            output.status.success(),
-            length < nodes.len(),
-            "{length}: {output:?}"
-        );
-        assert_eq!(pod.read("data/midships-nodes.conf"), nodes);
-    }
-}
-
 #[test]
 fn a_broker_waits_for_a_commit_log_file_that_is_cut_off_but_not_for_an_empty_last_one() {
     let [first, second] = [0, 4].map(|offset| format!("data/store/commitlog/{offset:020}"));
@@ -730,31 +467,6 @@ fn a_broker_repairs_a_consume_queue_only_if_it_has_lost_no_entry() {
             whole[..if fault.is_empty() { 100 } else { length }]
         );
         assert_eq!(pod.read(&healthy), whole);
-    }
-}
-
-#[test]
-fn a_rabbitmq_node_waits_for_the_registry_of_its_metadata_store() {
-    let store = "var/lib/rabbitmq/mnesia/rabbit@a/coordination/rabbit@a";
-    let (member, registry) = (
-        format!("{store}/RABBIT1/config"),
-        format!("{store}/names.dets"),
-    );
-    for (files, is_damaged) in [
-        (vec![], false),
-        (vec![(&*member, "x"), (&*registry, "x")], false),
-        (vec![(&*member, "x"), (&*registry, "")], true),
-        (vec![(&*member, "x")], true),
-    ] {
-        let fault = Pod::new(&files).run(
-            "charts/rabbitmq/scripts/start.sh",
-            Some("metadata_fault"),
-            "metadata_fault",
-        );
-        assert_eq!(
-            printed(&fault).contains("names.dets is missing"),
-            is_damaged
-        );
     }
 }
 
@@ -846,71 +558,6 @@ fn a_broker_on_ipv6_is_asked_for_its_replication_status() {
     }
 }
 
-/// A pod whose cgroup has this memory limit, in the files of either cgroup version.
-fn limited(limit: &str, is_unified: bool, files: &[(&str, &str)]) -> Pod {
-    let file = if is_unified {
-        "sys/fs/cgroup/memory.max"
-    } else {
-        "sys/fs/cgroup/memory/memory.limit_in_bytes"
-    };
-    Pod::new(&[files, &[(file, &format!("{limit}\n"))]].concat())
-}
-
-/// Runs commands after a function of a chart's script, which can read the memory limit.
-fn with_memory_limit(pod: &Pod, file: &str, function: &str, commands: &str) -> String {
-    let reader =
-        include_str!("../src/templates/shared/scripts/memory.sh").replace("/sys/", "./sys/");
-    printed(&pod.run_with(&reader, file, Some(function), commands))
-}
-
-#[test]
-fn each_family_reduces_its_memory_settings_only_under_a_lowered_limit() {
-    let files = [
-        (
-            "config/server/redis.conf",
-            "# memory-limit 2048\nmaxmemory 1228mb\nmaxmemory-policy noeviction\n",
-        ),
-        (
-            "etc/rabbitmq/rabbitmq.conf",
-            "total_memory_available_override_value = 2147483648\nvm_memory_high_watermark.absolute = 300000000\n",
-        ),
-    ];
-    for (limit, is_unified, is_lowered) in [
-        ("max", true, false),
-        ("9223372036854771712", false, false),
-        ("2147483648", true, false),
-        ("1073741824", true, true),
-        ("1073741824", false, true),
-    ] {
-        let pod = limited(limit, is_unified, &files);
-        let lines = |chart| {
-            let script = format!("charts/{chart}/scripts/start.sh");
-            with_memory_limit(&pod, &script, "memory_lines", "memory_lines")
-        };
-        let java = with_memory_limit(
-            &pod,
-            "charts/rocketmq/scripts/java.sh",
-            "fit_memory",
-            "MIDSHIPS_HEAP_MEGABYTES=819 MIDSHIPS_DIRECT_MEMORY_MEGABYTES=512; fit_memory broker
-            echo $MIDSHIPS_HEAP_MEGABYTES $MIDSHIPS_DIRECT_MEMORY_MEGABYTES",
-        );
-        let expected = if is_lowered {
-            [
-                "maxmemory 614mb\n",
-                "total_memory_available_override_value = 1073741824\nvm_memory_high_watermark.absolute = 188743680\n",
-                "409 256\n",
-            ]
-        } else {
-            ["", "", "819 512\n"]
-        };
-        assert_eq!(
-            [lines("redis"), lines("rabbitmq"), java],
-            expected,
-            "{limit}"
-        );
-    }
-}
-
 #[test]
 fn rocketmq_logs_are_trimmed_only_above_their_bound() {
     let (old, live) = (
@@ -935,34 +582,6 @@ fn rocketmq_logs_are_trimmed_only_above_their_bound() {
             [3, text.len(), 0, 4]
         };
         assert_eq!(ends, expected);
-    }
-}
-
-#[test]
-fn the_memory_settings_of_redis_overwrite_no_variable_of_another_script() {
-    let conf = [(
-        "config/server/redis.conf",
-        "# memory-limit 2\nmaxmemory 2mb\n",
-    )];
-    let pod = limited("1048576", true, &conf);
-    let commands =
-        "set >before; memory_lines >/dev/null; set | grep -v -x -F -f before | cut -d = -f 1";
-    let assigned = with_memory_limit(
-        &pod,
-        "charts/redis/scripts/start.sh",
-        "memory_lines",
-        commands,
-    );
-    assert!(assigned.contains("memory_real"));
-    let scripts = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../charts/redis-sentinel/scripts");
-    for file in fs::read_dir(scripts).unwrap().map(|it| it.unwrap().path()) {
-        let script = fs::read_to_string(&file).unwrap();
-        for name in assigned.lines().filter(|name| name.len() > 1) {
-            assert!(
-                file.ends_with("start.sh") || !script.contains(&format!("{name}=")),
-                "{name} in {file:?}"
-            );
-        }
     }
 }
 
