@@ -29,6 +29,11 @@ fn tls_between_servers_changes_only_across_a_stop() {
     for (chart, start, change) in [
         ("redis-sentinel", vec![], secret.clone()),
         ("redis-cluster", vec![], secret.clone()),
+        (
+            "redis-cluster",
+            vec![secret.clone()],
+            ("/tls/secretName", json!("")),
+        ),
         ("rabbitmq", vec![secret], ("/tls/interNode", json!(true))),
     ] {
         assert!(is_refused(chart, &start, std::slice::from_ref(&change)));

@@ -51,7 +51,7 @@ pub(crate) fn assess(chart: &str, old: &Value, new: &Value, assessment: &mut Ass
     let has = |values: &Value, pointer| values.pointer(pointer).is_some_and(|name| name != "");
     let (was_secured, is_secured) = (has(old, "/tls/secretName"), has(new, "/tls/secretName"));
     let splits_servers = match chart {
-        "redis-sentinel" | "redis-cluster" => !was_secured && is_secured,
+        "redis-sentinel" | "redis-cluster" => was_secured != is_secured,
         "rocketmq" => was_secured && !is_secured && old["controllers"]["enabled"] == true,
         _ => false,
     };

@@ -2,12 +2,16 @@
 
 use std::io::ErrorKind;
 use std::path::Path;
+use std::sync::Arc;
 
 use midships_client_redis::Authorities;
 use midships_engine::step::Problem;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY, PRIVATE_KEY};
+use rustls::RootCertStore;
+use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
+use rustls::server::WebPkiClientVerifier;
 
 /// The field that names the Secret, in every chart that has one.
 pub const FIELD: &str = "tls.secretName";
@@ -41,6 +45,25 @@ impl Presented {
     pub fn is(&self, certificate: &CertificateDer<'_>) -> bool {
         self.chain.first().is_some_and(|own| own == certificate)
     }
+}
+
+/// Checks that servers which verify each other can present the certificate as clients. `field` is what requires that.
+pub fn check_client_usage(directory: &Path, field: &str) -> Result<(), Problem> {
+    let chain = certificates(directory, CERTIFICATE_KEY)?;
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(certificates(directory, AUTHORITIES_KEY)?);
+    let verifier =
+        WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::new(default_provider()))
+            .build()
+            .map_err(|error| unusable(AUTHORITIES_KEY, error))?;
+    let verified = verifier.verify_client_cert(&chain[0], &chain[1..], UnixTime::now());
+    verified.map(drop).map_err(|error| {
+        Problem::new(
+            field,
+            format!("nodes cannot use `tls.crt` as a client certificate: {error}"),
+            "issue it with the usages `server auth` and `client auth`",
+        )
+    })
 }
 
 pub fn private_key(directory: &Path) -> Result<PrivateKeyDer<'static>, Problem> {
@@ -153,8 +176,8 @@ pub fn unusable(key: &str, why: impl std::fmt::Display) -> Problem {
 #[cfg(test)]
 pub mod tests {
     use rcgen::{
-        BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair,
-        PKCS_ECDSA_P256_SHA256, SignatureAlgorithm,
+        BasicConstraints, CertificateParams, CertifiedIssuer, ExtendedKeyUsagePurpose, IsCa,
+        KeyPair, PKCS_ECDSA_P256_SHA256, SignatureAlgorithm,
     };
 
     use super::*;
@@ -166,12 +189,20 @@ pub mod tests {
 
     /// The same, where the private key is of an algorithm.
     pub fn secret_of(algorithm: &'static SignatureAlgorithm) -> [(&'static str, String); 3] {
+        issue(algorithm, Vec::new())
+    }
+
+    fn issue(
+        algorithm: &'static SignatureAlgorithm,
+        usages: Vec<ExtendedKeyUsagePurpose>,
+    ) -> [(&'static str, String); 3] {
         let mut of_authority = CertificateParams::new(Vec::new()).unwrap();
         of_authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let key = || KeyPair::generate_for(algorithm).unwrap();
         let authority = CertifiedIssuer::self_signed(of_authority, key()).unwrap();
         let own = key();
-        let of_server = CertificateParams::new(vec!["servers".to_owned()]).unwrap();
+        let mut of_server = CertificateParams::new(vec!["servers".to_owned()]).unwrap();
+        of_server.extended_key_usages = usages;
         let certificate = of_server.signed_by(&own, &authority).unwrap();
         [
             (AUTHORITIES_KEY, authority.pem()),
@@ -186,6 +217,20 @@ pub mod tests {
             std::fs::write(directory.path().join(key), content).unwrap();
         }
         directory
+    }
+
+    #[test]
+    fn a_certificate_that_lists_usages_needs_client_auth_between_servers() {
+        use ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
+        for (usages, is_usable) in [
+            (vec![], true),
+            (vec![ServerAuth, ClientAuth], true),
+            (vec![ServerAuth], false),
+        ] {
+            let secret = directory(&issue(&PKCS_ECDSA_P256_SHA256, usages));
+            assert!(Presented::read(secret.path()).is_ok());
+            assert_eq!(check_client_usage(secret.path(), FIELD).is_ok(), is_usable);
+        }
     }
 
     #[test]

@@ -10,7 +10,7 @@ use crate::planner::{Job, Planner};
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::survey::{absent, nothing};
-use crate::view::{View, ask_config_map, ask_pods, ask_program, told};
+use crate::view::{View, ask_config_map, ask_configuration, ask_pods, ask_program, told};
 use crate::vocabulary::Query;
 
 pub(crate) const CHECK_ACCESS: Planner = Planner {
@@ -20,11 +20,24 @@ pub(crate) const CHECK_ACCESS: Planner = Planner {
     plan,
 };
 
+const TLS_REPLICATION: &str = "tls-replication";
+const ACROSS_A_STOP: &str = "set `stopped: true` in the same upgrade, then start the release. Before a rollback, stop the release";
+
+/// Whether the servers connect to each other, and will do so without TLS.
+fn links_in_plaintext(desired: &Desired) -> bool {
+    desired.requirements.tls_secret.is_empty()
+        && (desired.is_cluster() || desired.watch().is_some())
+}
+
 fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
     let cluster = &job.desired.full_name;
     let ready = ready(job, View::new(seen).pods(cluster).unwrap_or_default());
     let servers = ready.iter().map(|(server, _)| ask_program(server));
-    seen.unasked(servers.chain([
+    let links = ready
+        .iter()
+        .filter(|_| links_in_plaintext(&job.desired))
+        .map(|(server, _)| ask_configuration(server, &[TLS_REPLICATION.to_owned()]));
+    seen.unasked(servers.chain(links).chain([
         ask_pods(cluster),
         ask_config_map(&job.desired.after_config_map()),
     ]))
@@ -90,13 +103,24 @@ fn refusal(job: &Job, ready: &[(&Server, &Pod)], view: View<'_>) -> Option<Probl
             "the change from {old:?} to {new:?} cannot be rolled out, because the running \
              servers are not reachable with it"
         );
-        return (old != *new).then(|| {
-            Problem::new(
-                "tls.secretName",
-                why,
-                "put both CAs into ca.crt if only the CA changes. Otherwise, set `stopped: true` in the same upgrade, then start the release",
-            )
-        });
+        let remedy = if old.is_empty() || new.is_empty() {
+            ACROSS_A_STOP.to_owned()
+        } else {
+            format!("put both CAs into ca.crt if only the CA changes. Otherwise, {ACROSS_A_STOP}")
+        };
+        return (old != *new).then(|| Problem::new("tls.secretName", why, remedy));
+    }
+    // Unless TLS is enforced, the Job reaches these servers on the plaintext port, which they do not use among themselves.
+    let uses_tls = |(server, _): &(&Server, &Pod)| {
+        let settings = view.configuration(server, &[TLS_REPLICATION.to_owned()]);
+        settings.is_ok_and(|it| it.get(TLS_REPLICATION).is_some_and(|value| value == "yes"))
+    };
+    if links_in_plaintext(desired) && ready.iter().all(uses_tls) {
+        return Some(Problem::new(
+            "tls.secretName",
+            "a rolling restart cannot turn TLS off, because the running servers use it among themselves",
+            ACROSS_A_STOP,
+        ));
     }
     let has_users = if desired.is_cluster() {
         desired.version.has_users()

@@ -1,5 +1,6 @@
 //! What `run`, `plan` and `backup` need to know about a Redis release.
 
+use std::path::Path;
 use std::rc::Rc;
 
 use midships_engine::runner::Surveys;
@@ -19,6 +20,7 @@ use crate::engine::members::Servers;
 use crate::engine::session::Session;
 use crate::families::registration::{Context, Release};
 use crate::input::arguments::Access;
+use crate::input::certificates::{FIELD, Presented, check_client_usage};
 use crate::input::late_secrets;
 use crate::input::secrets::{SecretReference, text_at};
 use crate::kubernetes::connection::block_on;
@@ -82,6 +84,12 @@ impl Release for Desired {
         {
             return Err(problem.into());
         }
+        // The check of the credentials reports a certificate that is missing or untrusted.
+        if let Some(directory) = &access.tls
+            && Presented::read(directory).is_ok()
+        {
+            self.check_certificate(directory)?;
+        }
         // A parent chart may create the Secrets in the same install.
         let Ok(client) = source::of_takeover(self).unwrap_or_else(|| credentials::client(access))
         else {
@@ -92,6 +100,15 @@ impl Release for Desired {
                 .unwrap_or_default();
         let refusal = block_on(preflight::refusal(&client, self, &disabled))?;
         refusal.map_or(Ok(()), |problem| Err(problem.into()))
+    }
+
+    fn check_certificate(&self, directory: &Path) -> Result<(), Problem> {
+        Presented::read(directory)?;
+        // The cluster bus verifies both ends, whatever `tls-auth-clients` says.
+        if self.is_cluster() {
+            check_client_usage(directory, FIELD)?;
+        }
+        Ok(())
     }
 
     fn warnings(&self, values: &Value, _: &Access) -> Result<Vec<String>, Failure> {

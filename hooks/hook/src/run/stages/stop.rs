@@ -123,10 +123,17 @@ pub fn check(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), P
         check_tls(change, it)?;
     }
     if let Some(directory) = &run.access.tls
-        && !run.file.rendering.is_stopped()
         && !(run.file.rendering.creates_secrets && late_secrets::is_empty(directory))
+        && let Err(problem) = run.release.check_certificate(directory)
     {
-        run.release.check_certificate(directory)?;
+        if !run.file.rendering.is_stopped() {
+            return Err(problem);
+        }
+        // An emergency stop must not depend on the Secret, which may also be created later.
+        run.warn(&[format!(
+            "the release cannot start with its TLS Secret yet: {}; {}",
+            problem.why, problem.remedy
+        )]);
     }
     if it.was_stopped() || it.compare(has_stale_consent) != Some(true) {
         return Ok(());

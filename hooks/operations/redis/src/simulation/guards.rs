@@ -94,6 +94,26 @@ fn a_tls_change_that_cuts_off_the_running_servers_is_refused() {
 }
 
 #[test]
+fn tls_that_is_not_enforced_is_not_turned_off_in_a_rolling_restart() {
+    for (mode, setting, expected) in [
+        (Mode::Cluster, "yes", Some("tls.secretName")),
+        (Mode::Sentinel, "yes", Some("tls.secretName")),
+        (Mode::Sentinel, "no", None),
+        (Mode::Standalone, "yes", None),
+    ] {
+        let operation = CHECK_ACCESS.bind(Values::of(mode).desired(), Run::Before);
+        let field = refused_field(mode, &operation, |_, response| {
+            if let Ok(Answer::Redis(midships_client_redis::Answer::Configuration(settings))) =
+                response
+            {
+                settings.insert("tls-replication".to_owned(), setting.to_owned());
+            }
+        });
+        assert_eq!(field.as_deref(), expected);
+    }
+}
+
+#[test]
 fn the_only_copy_keeps_its_host_path() {
     for (path, expected) in [("/new", Some("persistence.storage")), ("/old", None)] {
         let mut desired = Values::of(Mode::Standalone).desired();
