@@ -77,6 +77,18 @@ class FirstCommand(unittest.TestCase):
         }.items():
             self.assertEqual(self.run_command(f"bin/{arguments}")[1], expected, arguments)
 
+    def test_a_development_hook_is_reused_until_it_goes_to_a_registry(self):
+        self.script("cpu/debug/midships-hook", "")
+        for arguments, profile in {
+            "midships install cache redis": "dev",
+            "kubectl-midships doctor cache": "dev",
+            "midships install cache redis --registry=oci://r": "tools",
+            "midships publish oci://r --with-images": "tools",
+        }.items():
+            self.assertEqual(self.run_command(f"bin/{arguments}")[1].split()[0], profile, arguments)
+        self.script("cpu/tools/midships-hook", "")
+        self.assertEqual(self.run_command("bin/midships install cache redis")[1].split()[0], "tools")
+
     def test_try_generates_where_no_cluster_boots(self):
         said, built = self.run_command("ci/try", KUBECONFIG="/elsewhere")
         self.assertEqual(built, "dev --package=midships-cli")
