@@ -56,8 +56,8 @@ pub fn check_client_usage(directory: &Path, field: &str) -> Result<(), Problem> 
         WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::new(default_provider()))
             .build()
             .map_err(|error| unusable(AUTHORITIES_KEY, error))?;
-    let verified = verifier.verify_client_cert(&chain[0], &chain[1..], UnixTime::now());
-    verified.map(drop).map_err(|error| {
+    let outcome = verifier.verify_client_cert(&chain[0], &chain[1..], UnixTime::now());
+    outcome.map(drop).map_err(|error| {
         Problem::new(
             field,
             format!("nodes cannot use `tls.crt` as a client certificate: {error}"),

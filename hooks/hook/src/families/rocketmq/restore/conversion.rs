@@ -19,8 +19,8 @@ pub struct Survey {
     pub is_due: bool,
     /// Whether a volume could not be read.
     pub has_silent_pod: bool,
-    /// Whether the conversion has stopped a broker of a group in which no volume is converted.
-    pub has_held_group: bool,
+    /// The number of groups in which the conversion has stopped a broker, but has converted no volume.
+    pub held_groups: usize,
     /// Whether no volume of some group could be read.
     has_unknown_group: bool,
     /// The groups in which the conversion has touched no volume that could be read.
@@ -43,7 +43,7 @@ pub async fn survey(client: &Client, desired: &Desired) -> Survey {
         survey.has_unknown_group |= volumes.is_empty();
         let is_unconverted = !volumes.is_empty() && volumes.iter().all(|it| it.has_fixed_role);
         let is_held = volumes.iter().any(|it| it.held.is_some());
-        survey.has_held_group |= is_unconverted && is_held;
+        survey.held_groups += usize::from(is_unconverted && is_held);
         if is_unconverted && !is_held {
             survey.fixed_groups.push(group[0].name.clone());
         }

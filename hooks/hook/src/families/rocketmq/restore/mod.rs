@@ -351,7 +351,7 @@ impl StoreOperations {
                 Ok(conversion::await_survey(client, desired).await)
             })?;
         }
-        if found.has_held_group {
+        if found.held_groups > 0 {
             self.finish(Task::CancelHolds, execution)?;
             found = survey()?;
         }
