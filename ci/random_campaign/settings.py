@@ -12,6 +12,7 @@ from scenarios.redis_release import RedisRelease
 # These follow from a server's role, address, password or history, which two installs do not share.
 INDIVIDUAL = re.compile(
     r"pidfile|replicaof|slaveof|.*auth|requirepass|.*announce-.*|default_pass|broker(Id|Role|IP.)|haMasterAddress|.*[sS]ecretKey"
+    r"|cluster_nodes"
 )
 
 
@@ -21,7 +22,8 @@ def of_pod(release: ChartRelease, pod: str) -> dict[str, str]:
         lines = release.cli(pod, "CONFIG", "GET", "*").split("\n")
         return dict(zip(lines[::2], lines[1::2], strict=False))
     if isinstance(release, RabbitMQ):
-        script = '[io:format("~p=~0p~n", [K, V]) || {K, V} <- application:get_all_env(rabbit)], ok.'
+        # Without `k`, the order of a map's keys differs between two Erlang VMs.
+        script = '[io:format("~p=~0kp~n", [K, V]) || {K, V} <- application:get_all_env(rabbit)], ok.'
         text = release.run(int(pod.rpartition("-")[2]), "rabbitmqctl", "eval", script)
     else:
         ask = ["exec", "-n", release.namespace, pod, "-c", "broker", "--", "bash", "/scripts/remoting.bash", "127.0.0.1", "26", ""]
