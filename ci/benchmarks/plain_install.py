@@ -1,4 +1,4 @@
-"""The baseline of `ci/bench install`: a chart's images, resources and volumes as a plain chart, joined with the product's own tools."""
+"""The baseline of the cluster benchmarks: a chart's images, resources and volumes as a plain chart, joined with the product's own tools."""
 
 from __future__ import annotations
 
@@ -10,13 +10,14 @@ from pathlib import Path
 from typing import Any
 
 from scenarios.bed import Bed, output
+from scenarios.chart_release import ChartRelease
 from scenarios.rocketmq_client import Server
 
 from .measure import wait_for
 
 PASSWORD = "only-for-this-benchmark"
 CLUSTER_INFO = 106
-REDIS = f"exec redis-server --requirepass {PASSWORD} --masterauth {PASSWORD} --appendonly yes --repl-diskless-sync-delay 0"
+REDIS = f"exec redis-server --requirepass {PASSWORD} --masterauth {PASSWORD} --appendonly yes --save '' --repl-diskless-sync-delay 0"
 SENTINEL = f"echo 'requirepass {PASSWORD}' >sentinel.conf; exec redis-server sentinel.conf --sentinel"
 RABBITMQ = """export HOME=/data RABBITMQ_MNESIA_BASE=/data/mnesia RABBITMQ_CONFIG_FILE=/data/rabbitmq.conf RABBITMQ_USE_LONGNAME=true
 export RABBITMQ_ENABLED_PLUGINS_FILE=/data/plugins RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='+S 1:1 +sbwt none'
@@ -65,8 +66,18 @@ def launch(chart: str, labels: dict[str, str], name: str) -> tuple[str, int]:
     return REDIS + (" --cluster-enabled yes" if chart == "redis-cluster" else ""), 6379
 
 
-def plain(chart: str, namespace: str, original: dict[str, Any]) -> dict[str, Any]:
-    """A StatefulSet with the same image, resources and volume, and a probe every second."""
+def steady_probes(container: dict[str, Any], port: int) -> dict[str, Any]:
+    """A container's probes at their own periods, each as one command or one connection."""
+    probes = {}
+    for name in {"readinessProbe", "livenessProbe"} & container.keys():
+        ping = {"exec": {"command": ["redis-cli", "-p", str(port), "ping"]}}
+        timing = {key: container[name][key] for key in ("periodSeconds", "timeoutSeconds", "failureThreshold")}
+        probes[name] = (ping if "exec" in container[name] else {"tcpSocket": {"port": port}}) | timing
+    return probes | {"startupProbe": {"tcpSocket": {"port": port}, "periodSeconds": 1, "failureThreshold": 400}}
+
+
+def plain(chart: str, namespace: str, original: dict[str, Any], is_steady: bool) -> dict[str, Any]:
+    """A StatefulSet with the same image, resources and volume. It is probed every second, or as often as the original if `is_steady`."""
     spec, labels = original["spec"], original["metadata"]["labels"]
     name = original["metadata"]["name"].partition(f"{chart}-")[2]
     pod = spec["template"]["spec"]
@@ -78,10 +89,11 @@ def plain(chart: str, namespace: str, original: dict[str, Any]) -> dict[str, Any
         "workingDir": "/data",
         "env": [
             {"name": "NAMESPACE", "value": namespace},
-            {"name": "PASSWORD", "value": PASSWORD},
+            *({"name": name, "value": PASSWORD} for name in ("PASSWORD", "REDISCLI_AUTH")),
             *(it for it in pod["containers"][0].get("env", []) if "HEAP" in it["name"]),
         ],
         "readinessProbe": {"tcpSocket": {"port": port}, "periodSeconds": 1},
+        **(steady_probes(pod["containers"][0], port) if is_steady else {}),
         "volumeMounts": [{"name": "data", "mountPath": "/data"}, {"name": "tmp", "mountPath": "/tmp"}],
     }
     own = {"securityContext": pod["securityContext"], "containers": [container], "volumes": [{"name": "tmp", "emptyDir": {}}]}
@@ -99,14 +111,14 @@ def plain(chart: str, namespace: str, original: dict[str, Any]) -> dict[str, Any
 
 
 @contextmanager
-def chart_of(chart: str, namespace: str, originals: list[dict[str, Any]]) -> Iterator[str]:
+def chart_of(chart: str, namespace: str, originals: list[dict[str, Any]], *, is_steady: bool = False) -> Iterator[str]:
     """The directory of a chart without hooks or template logic."""
     services: dict[str, object] = {"plain": {"clusterIP": "None", "publishNotReadyAddresses": True, "selector": {"app": "plain"}}}
     for number in range(2 if chart == "rocketmq" else 0):
         selector = {"statefulset.kubernetes.io/pod-name": f"name-server-{number}"}
         services[f"names-{number}"] = {"selector": selector, "ports": [{"port": 9876}]}
     objects = [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": spec} for name, spec in services.items()]
-    objects += [{"apiVersion": "apps/v1", "kind": "StatefulSet", **plain(chart, namespace, original)} for original in originals]
+    objects += [{"apiVersion": "apps/v1", "kind": "StatefulSet", **plain(chart, namespace, original, is_steady)} for original in originals]
     with tempfile.TemporaryDirectory() as directory:
         Path(directory, "Chart.yaml").write_text("apiVersion: v2\nname: plain\nversion: 1.0.0\n")
         Path(directory, "templates").mkdir()
@@ -144,3 +156,14 @@ def check(bed: Bed, namespace: str, chart: str) -> None:
         node = f"rabbit@server-0.plain.{namespace}.svc.cluster.local"
         status = json.loads(in_first_pod(bed, namespace, f"HOME=/data rabbitmqctl --longnames -n {node} cluster_status --formatter json"))
         wait_for("one RabbitMQ cluster", lambda: len(status["running_nodes"]) == len(pod_ips(bed, namespace)), 0)
+
+
+@contextmanager
+def beside(release: ChartRelease) -> Iterator[str]:
+    """The namespace of a running baseline for an installed release, with that release's probe periods."""
+    bed, chart = release.bed, release.chart_name
+    originals = bed.api.list("statefulsets", release.namespace)
+    with bed.namespace(f"{release.namespace}-plain") as namespace, chart_of(chart, namespace, originals, is_steady=True) as directory:
+        install(bed, namespace, chart, directory)
+        check(bed, namespace, chart)
+        yield namespace

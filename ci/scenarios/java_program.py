@@ -39,10 +39,15 @@ class JavaProgram:
 
 
 @contextmanager
-def java_program(bed: Bed | None, home: Path, words: list[str], environment: dict[str, str] | None = None) -> Iterator[JavaProgram]:
-    """Compiles the class that the first word names, and starts it in the cluster's network, or without a bed on this machine."""
-    libraries = Path(output([CI / "load/build"]).strip()) / "lib/*"
-    output(["javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", libraries, "-d", home, Path(__file__).with_name(f"{words[0]}.java")])
+def java_program(
+    bed: Bed | None, home: Path, words: list[str], environment: dict[str, str] | None = None, *, sources: Path = Path(__file__).parent
+) -> Iterator[JavaProgram]:
+    """Compiles the class that the first word names, and starts it in the cluster's network, or without a bed on this machine.
+
+    It can use the RocketMQ client, and the jars in `home`.
+    """
+    libraries = f"{output([CI / 'load/build']).strip()}/lib/*:{home}/*"
+    output(["javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", libraries, "-d", home, sources / f"{words[0]}.java"])
     options = ["-Xmx200m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", f"-Duser.home={home}"]
     options.append("-Drocketmq.client.rebalance.waitInterval=2000")
     command = ["java", *options, "-cp", f"{home}:{libraries}", *words]
