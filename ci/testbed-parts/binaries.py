@@ -6,7 +6,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from places import CACHE, COSIGN, HELM3, HELM4, KUBERNETES, PARTS, PREBUILT, BedError, fingerprint, lock, say
+from places import CACHE, COSIGN, HELM3, HELM4, KUBERNETES, OLDEST, PARTS, PREBUILT, BedError, fingerprint, lock, say
 
 KUBERNETES_COMMANDS = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl"]
 VERSION_PACKAGE = "k8s.io/component-base/version"
@@ -57,19 +57,24 @@ def go_part(name, title, duration, programs, packages, linker_flags):
 class Prebuilt(Part):
     """A part from a conda-forge package, which falls back to the source build when the package cannot be installed."""
 
-    def __init__(self, package: str, source: Part, binary: str = "") -> None:
-        command = ["micromamba", "create", "-y", "-q", "-p", "OUT", "-c", "conda-forge", package]
-        super().__init__(source.name, package, "a few seconds", source.programs, command, [], "bin")
+    def __init__(self, name: str, version: str, source: Part, binary: str = "") -> None:
+        packages = OLDEST.get(name, [f"{name}={version}"])
+        command = ["micromamba", "create", "-y", "-q", "-p", "OUT", "-c", "conda-forge", *packages]
+        super().__init__(source.name, packages[0], "a few seconds", source.programs, command, [], "bin")
         self.source, self.binary = source, binary
+        self.is_required = name in OLDEST  # the sources are those of another version
         self.wanted = os.environ.get("MIDSHIPS_FROM_SOURCE") != "1"
 
     def path(self, program_name: str) -> Path:
         """The installed program, or else the one built from source."""
         installed = super().path(self.binary or program_name)
-        return installed if self.wanted and installed.exists() else self.source.path(program_name)
+        return installed if self.is_required or (self.wanted and installed.exists()) else self.source.path(program_name)
 
     def build(self) -> None:
         """Installs the package, or builds from source."""
+        if self.is_required:
+            super().build()
+            return
         if self.wanted and shutil.which("micromamba"):
             try:
                 super().build()
@@ -95,10 +100,10 @@ def parts():
     helm4 = go_part("helm4", f"Helm {HELM4}", "about 2 minutes", ["helm4"], ["helm.sh/helm/v4/cmd/helm"], helm.format(4, HELM4))
     return [
         Part("pause", "pause", "a second", ["pause"], ["gcc", "-static", "-O2", "-o", "OUTpause", "pause.c"], [PARTS / "pause.c"]),
-        Prebuilt(f"coredns={PREBUILT['coredns']}", go_part("dns", "CoreDNS", "about a minute", ["coredns"], ["."], "")),
-        Prebuilt(f"kubernetes-helm={PREBUILT['helm3']}", helm3, "helm"),
-        Prebuilt(f"kubernetes-helm={PREBUILT['helm4']}", helm4, "helm"),
-        Prebuilt(f"kubernetes={KUBERNETES}", kubernetes()),
+        Prebuilt("coredns", PREBUILT["coredns"], go_part("dns", "CoreDNS", "about a minute", ["coredns"], ["."], "")),
+        Prebuilt("kubernetes-helm", PREBUILT["helm3"], helm3, "helm"),
+        Prebuilt("kubernetes-helm", PREBUILT["helm4"], helm4, "helm"),
+        Prebuilt("kubernetes", KUBERNETES, kubernetes()),
     ]
 
 

@@ -49,6 +49,9 @@ HELM3 = "3.22.0"
 HELM4 = "4.3.1"
 # The conda-forge versions. HELM3 and HELM4 are the versions of the source build.
 PREBUILT = {"helm3": "3.19.0", "helm4": "4.2.0", "coredns": "1.8.4"}
+# With MIDSHIPS_OLDEST, the oldest supported versions replace Kubernetes and both Helms.
+OLDEST_PACKAGES = {"kubernetes": ["kubernetes-server=1.29.4", "kubernetes-client=1.29.4"], "kubernetes-helm": ["kubernetes-helm=3.14.4"]}
+OLDEST = OLDEST_PACKAGES if os.environ.get("MIDSHIPS_OLDEST") else {}
 COSIGN = "3.1.3"
 
 CONTROL_ADDRESS = f"{SUBNET}.0.1"
