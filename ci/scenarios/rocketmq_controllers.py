@@ -46,7 +46,7 @@ def restarts(trial: Trial) -> None:
         load.finish()
 
 
-@scenario("rocketmq-controllers-one-group")
+@scenario("rocketmq-controllers-one-group", variant_of="rocketmq-controllers")
 def one_group(trial: Trial) -> None:
     """5.4.0, elected masters: the brokers of the only group restart under load, whose sends fail meanwhile, but lose nothing."""
     with trial.bed.namespace("accept-controllers-one") as namespace:
@@ -75,7 +75,7 @@ def known_by_all(release: Release, group: str) -> dict[str, str]:
     return agreed if len(agreed) == len(found) else {}
 
 
-@scenario("rocketmq-controllers-access-control")
+@scenario("rocketmq-controllers-access-control", variant_of="rocketmq-controllers")
 def with_access_control(trial: Trial) -> None:
     """5.4.0, elected masters and access control: a drain is signed, another master is elected, and restarts hand groups over."""
     with trial.bed.namespace("accept-controllers-access") as namespace:
@@ -98,21 +98,10 @@ def evict_a_master(trial: Trial, release: Release) -> None:
     replace_drained(trial, release, f"{master.split('.')[0]}-0", evicted=True)
 
 
-@scenario("rocketmq-controllers-node-off", needs_power=True, alone=True)
-def node_off(trial: Trial) -> None:
-    """5.4.0, elected masters: the node of a master loses its power under load; another takes over, the old one comes back as a replica."""
-    lose_a_master(trial, "accept-election", "DLedger")
-
-
-@scenario("rocketmq-controllers-node-off-jraft", needs_power=True, alone=True)
-def node_off_jraft(trial: Trial) -> None:
-    """5.4.0: the same with controllers that agree by JRaft."""
-    lose_a_master(trial, "accept-election-jraft", "JRaft")
-
-
-def lose_a_master(trial: Trial, name: str, consensus: str) -> None:
-    """Powers a node off that has a master, and on again."""
-    with trial.bed.namespace(name) as namespace:
+@scenario("rocketmq-controllers-node-off", {"": "DLedger", "jraft": "JRaft"}, needs_power=True, alone=True)
+def lose_a_master(trial: Trial, consensus: str) -> None:
+    """On 5.4.0, the node of an elected master loses power under load. Another takes over, and the old one returns as a replica."""
+    with trial.bed.namespace("accept-election") as namespace:
         # Each broker of a group on another node, whatever else runs there.
         own = {"controllers": {"consensus": consensus}, "nameServers": {"count": 2}, "brokers": {"pod": {"antiAffinity": "Hard"}}}
         release = Release(trial, namespace, "5.4.0", values=merged(ELECTED, own))

@@ -118,20 +118,13 @@ def node_drain(trial: Trial) -> None:
         load.finish()
 
 
-@scenario("rocketmq-broker-killed", needs_power=True)
-def broker_killed(trial: Trial) -> None:
-    """5.5.0, nothing waits for disk or replica: each master is killed with -9 in turn under load; what was acknowledged stays."""
-    check_killed(trial, {"replicasPerGroup": 0})
-
-
-@scenario("rocketmq-broker-killed-synchronous", needs_power=True)
-def synchronous_broker_killed(trial: Trial) -> None:
-    """5.5.0: the same where sends wait for the disk and for a replica."""
-    check_killed(trial, {"flush": "Synchronous", "replication": "Synchronous"})
-
-
+@scenario(
+    "rocketmq-broker-killed",
+    {"": {"replicasPerGroup": 0}, "synchronous": {"flush": "Synchronous", "replication": "Synchronous"}},
+    needs_power=True,
+)
 def check_killed(trial: Trial, brokers: dict) -> None:
-    """Kills the masters of two groups, one after the other."""
+    """5.5.0: each master is killed with -9 in turn under load. Acknowledged messages stay, with or without synchronous writes."""
     with trial.bed.namespace("accept-broker-killed") as namespace:
         release = Release(trial, namespace, "5.5.0", values={"brokers": brokers})
         release.install()

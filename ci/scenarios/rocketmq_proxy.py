@@ -18,30 +18,19 @@ BROKERS = {
 }
 
 
-@scenario("rocketmq-proxy", needs_power=True)
-def grpc(trial: Trial) -> None:
-    """5.5.0: gRPC clients while proxies are added, renewed for another configuration, evicted and taken away."""
-    check_proxies(trial, f"--endpoints {{host}}:{GRPC}")
-
-
-@scenario("rocketmq-proxy-remoting", needs_power=True)
-def remoting(trial: Trial) -> None:
-    """5.5.0: the same with clients of the remoting protocol, of which a proxy that stops may leave a send unanswered."""
-    # Queues of consumers that are counted twice wait for 70 s, and until proxies and clients look again.
-    check_proxies(trial, f"--proxies {{host}}:{REMOTING} --drain 150", send_errors=None)
-
-
-def check_proxies(trial: Trial, through: str, send_errors: int | None = 0) -> None:
-    """Changes the proxies of a release in each way under load through them, which loses nothing; None: sends may fail."""
-    name = "remoting" if "--proxies" in through else "grpc"
-    with trial.bed.namespace(f"accept-proxy-{name}") as namespace:
+@scenario("rocketmq-proxy", {"": "grpc", "remoting": "remoting"}, needs_power=True)
+def check_proxies(trial: Trial, protocol: str) -> None:
+    """On 5.5.0, clients lose nothing while proxies are added, reconfigured, evicted and removed."""
+    with trial.bed.namespace(f"accept-proxy-{protocol}") as namespace:
         proxy = {"enabled": True, "replicas": 1}
         values = {"brokers": BROKERS, "proxy": proxy, "metrics": {"enabled": True}}
         release = Release(trial, namespace, "5.5.0", values=values)
         release.install()
         trial.equal(restarts(release), 0, "restarts of proxies while brokers came up")
         host = release.proxy(GRPC).rpartition(":")[0]
-        load = Load(release, watched=1, through=through.format(host=host))
+        # With remoting, queues of consumers that are counted twice wait for 70 s, and until proxies and clients look again.
+        through = f"--endpoints {host}:{GRPC}" if protocol == "grpc" else f"--proxies {host}:{REMOTING} --drain 150"
+        load = Load(release, watched=1, through=through)
         brokers = release.broker_lives()
         change(release, {"replicas": 3})
         first = names(release)
@@ -55,7 +44,8 @@ def check_proxies(trial: Trial, through: str, send_errors: int | None = 0) -> No
         until("the proxies know both name servers", lambda: settled(release), 300)
         change(release, {"replicas": 1})
         trial.equal(release.broker_lives(), brokers, "uid and restarts of each broker")
-        load.finish(send_errors=send_errors)
+        # A proxy that stops may leave a remoting send unanswered.
+        load.finish(send_errors=0 if protocol == "grpc" else None)
 
 
 def check_metrics(release: Release) -> None:
