@@ -14,7 +14,6 @@ from .bed import CI, merged, output, program
 from .chart_release import ChartRelease
 from .object_store import ObjectStore, backup_command, listed_backups
 from .redis_release import CLUSTER, SENTINEL, STANDALONE, RedisRelease
-from .thorough import ends_well
 from .trial import Trial, scenario
 
 Values = dict[str, Any]
@@ -205,9 +204,3 @@ def from_sentinel(single: RedisRelease, store: ObjectStore, recover: RestoreRele
     trial.equal(contents(single), before, "the target after the refusal")
     recover.succeed("upgrade", {"release": directory(old), "overwrite": "Everything"})
     check_restored(single, expected, acknowledged, "5.0 into 8")
-
-
-@scenario("redis-backup-servers", alone=True, needs_variable="MIDSHIPS_REDIS_SERVER")
-def against_servers(trial: Trial) -> None:
-    """The backup and restore tests against the server program that MIDSHIPS_REDIS_SERVER names, on loopback."""
-    ends_well(trial, "cargo", "test", "-p", "midships-backup-redis", "--", "--ignored")

@@ -214,18 +214,3 @@ def all_deleted(trial: Trial, version: str) -> None:
         check_gone(load, "in all rounds", ROUNDS * ON_THE_WAY)
         trial.figure("rounds", ROUNDS)
         trial.figure("seconds until one master", f"{min(times):.1f} to {max(times):.1f}, mean {sum(times) / len(times):.1f}")
-
-
-@scenario("redis-sentinel-power", needs_power=True, alone=True)
-def power(trial: Trial) -> None:
-    """7.4: the node of the master loses its power, under load, and comes back."""
-    with trial.bed.namespace("accept-redis-sentinel-power") as namespace:
-        release = install(trial, namespace, "Redis 7.4")
-        load = RedisLoad(trial, release.target())
-        master = release.master()
-        node = next(pod["spec"]["nodeName"] for pod in release.pods("server") if pod["metadata"]["name"] == master)
-        trial.bed.testbed("kill-node", node)
-        load.go_on(seconds=120)
-        trial.bed.testbed("start-node", node)
-        release.await_master(600)
-        check_gone(load, "with the node")

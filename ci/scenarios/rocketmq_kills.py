@@ -153,29 +153,6 @@ def kill_restarts(trial: Trial) -> None:
         load.finish()
 
 
-@scenario("rocketmq-kill-name-server-restarts", needs_power=True)
-def kill_name_server_restarts(trial: Trial) -> None:
-    """5.4.0: helm and the hook program killed with -9 amid the restarts of three name servers; the same upgrade carries the plan on."""
-    with trial.bed.namespace("accept-kill-name-servers") as namespace:
-        release = Release(trial, namespace, "5.4.0", values={"nameServers": {"count": 3}, "brokers": {"groups": 1, "replicasPerGroup": 0}})
-        release.install()
-        load = Load(release, known=3)
-
-        def uids() -> set[str]:
-            return {pod["metadata"]["uid"] for pod in release.pods("name-server")}
-
-        old, change = uids(), {"nameServers": {"heapMegabytes": 112}}
-        leave_open(trial, release, ("started", f"name_server_restarted/{release.full_name}-name-server-1"), change)
-        release.unlock()
-        halfway = uids()
-        trial.check(halfway - old and halfway & old, "the plan was not left between the first restart and the last")
-        release.succeed("upgrade", change)
-        trial.equal(uids() & old, set(), "name servers that were not restarted")
-        trial.equal(halfway - old - uids(), set(), "name servers that were restarted twice")
-        load.await_listed(3)
-        load.finish()
-
-
 @scenario("rocketmq-kill-restarts-rollback", needs_power=True)
 def kill_restarts_rollback(trial: Trial) -> None:
     """4.9.3: helm and the hook program killed with -9 after the first restart; helm rollback restarts no other broker."""

@@ -129,6 +129,7 @@ def killed(trial: Trial) -> None:
             after = lives(release.pods(component))
             trial.equal(after[renewed[0]], middle[renewed[0]], f"life of {renewed[0]}, which had been renewed")
             trial.equal([name for name in after if after[name] == before[name]], [], f"pods of {component} that were not renewed")
+        load.await_listed(2)
         load.finish()
 
 

@@ -17,8 +17,11 @@ SLOW_MINUTES = 5
 PARTS = 8  # of the rotation; each release runs two
 FORMER_NAMES = {
     "recover-from-mistakes": ["redis-recovery", "redis-sentinel-recovery", "redis-cluster-recovery", "rocketmq-recovery"],
+    "redis-backup-servers": ["redis-replay-versions"],
     "redis-cluster-to-valkey": ["redis-cluster-upgrade-to-valkey"],
+    "redis-sentinel-power": ["zone-loss"],
     "redis-sentinel-to-valkey": ["redis-sentinel-upgrade-to-valkey"],
+    "rocketmq-kill-name-server-restarts": ["rocketmq-restart-killed"],
 }
 
 
