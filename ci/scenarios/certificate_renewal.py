@@ -24,11 +24,6 @@ VALUES = {
     "tls": {"issuerRef": {"name": "internal-ca"}, "enforced": True},
     "selfHealing": {"enabled": True, "schedule": "* * * * *", "restarts": True},
 }
-SERVERS = {
-    "redis": (SENTINEL, {"servers": {"replicas": 1}}),
-    "rabbitmq": ("rabbitmq", {}),
-    "rocketmq": ("rocketmq", {"controllers": {"enabled": True}}),
-}
 PORTS = {"server": 6380, "sentinel": 26380, "name-server": 9876, "broker": 10911, "controller": 9878}
 # A Sentinel's Service keeps leading to it while it restarts, and a client library would then ask the next one.
 MOST_FAILURES_IN_A_ROW = 2
@@ -76,12 +71,8 @@ def renew(release: ChartRelease) -> None:
         raise Failed(f"these servers keep the old certificate: {stale(release, new)}") from timeout
 
 
-@scenario("renewal", SERVERS, alone=True)
 def renew_under_load(trial: Trial, chart: str, values: dict[str, Any]) -> None:
-    """Servers reload a renewed certificate. Sentinels restart themselves, and self-healing restarts RocketMQ controllers.
-
-    Every round trip opens new connections, and verifies the servers with the CA that it had before the renewal.
-    """
+    """Every round trip opens new connections, and verifies the servers with the CA that it had before the renewal."""
     with cert_manager(trial.bed), trial.bed.namespace(f"accept-{trial.scenario}") as namespace, tempfile.TemporaryDirectory() as home:
         release = release_of(trial, namespace, chart, VALUES | values)
         create_authority(release)
@@ -109,3 +100,21 @@ def renew_under_load(trial: Trial, chart: str, values: dict[str, Any]) -> None:
         trial.check("x" * (allowed + 1) not in "".join("x" if failure else "." for failure in results), f"round trips failed: {failures}")
         until("doctor has no finding", lambda: not findings(release), 120, 5)
         release.helm_test()
+
+
+@scenario("renewal-redis", alone=True, product="redis")
+def redis(trial: Trial) -> None:
+    """Redis servers reload a renewed certificate, and Sentinels restart themselves."""
+    renew_under_load(trial, SENTINEL, {"servers": {"replicas": 1}})
+
+
+@scenario("renewal-rabbitmq", alone=True, product="rabbitmq")
+def rabbitmq(trial: Trial) -> None:
+    """A RabbitMQ node reloads a renewed certificate."""
+    renew_under_load(trial, "rabbitmq", {})
+
+
+@scenario("renewal-rocketmq", alone=True, product="rocketmq")
+def rocketmq(trial: Trial) -> None:
+    """RocketMQ brokers and name servers reload a renewed certificate, and self-healing restarts the controllers."""
+    renew_under_load(trial, "rocketmq", {"controllers": {"enabled": True}})

@@ -54,9 +54,20 @@ def install_repeatedly(trial: Trial, chart: str) -> None:
     trial.figure(f"{chart} install seconds", seconds)
 
 
-@scenario("default-installs", {family: family for family in ("redis", "rabbitmq", "rocketmq")}, alone=True)
-def default_installs(trial: Trial, family: str) -> None:
-    """Each chart of the family installs five times in a row with its defaults, beside two busy loops."""
-    for chart in IMAGES:
-        if chart.startswith(family):
-            install_repeatedly(trial, chart)
+@scenario("default-installs-redis", alone=True)
+def redis(trial: Trial) -> None:
+    """Each Redis chart installs five times in a row with its defaults, beside two busy loops."""
+    for chart in ("redis-sentinel", "redis", "redis-cluster"):
+        install_repeatedly(trial, chart)
+
+
+@scenario("default-installs-rabbitmq", alone=True)
+def rabbitmq(trial: Trial) -> None:
+    """RabbitMQ installs five times in a row with its defaults, beside two busy loops."""
+    install_repeatedly(trial, "rabbitmq")
+
+
+@scenario("default-installs-rocketmq", alone=True)
+def rocketmq(trial: Trial) -> None:
+    """RocketMQ installs five times in a row with its defaults, beside two busy loops."""
+    install_repeatedly(trial, "rocketmq")

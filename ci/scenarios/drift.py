@@ -150,18 +150,39 @@ def on_call(trial: Trial, chart: str, values: dict[str, Any]) -> Iterator[Engine
         yield Engineer(release_of(trial, namespace, chart, values), laptop, has_tls=False)
 
 
-@scenario("drift", {CLUSTER: (CLUSTER, {}, 4), SENTINEL: (SENTINEL, {"servers": {"replicas": 1}}, 3)}, needs_power=True, product="redis")
-@scenario("drift", {"rabbitmq": ("rabbitmq", {}, 3)}, needs_power=True, product="rabbitmq")
-@scenario("drift", {"rocketmq": ("rocketmq", {}, 4)}, needs_power=True, product="rocketmq")
-def with_helm(trial: Trial, chart: str, values: dict[str, Any], major: int) -> None:
-    """`doctor` names each random change to a release of Helm 3 or 4, and its command restores service."""
+def with_helm(trial: Trial, chart: str, values: dict[str, Any], major: int = 4) -> None:
+    """Installs a release with Helm, and makes the draws."""
     with on_call(trial, chart, values) as engineer:
         engineer.laptop.use_helm(major)
         engineer.release.install(major=major)
         Drill(engineer, output([*trial.bed.helm(major), "get", "manifest", engineer.release.name, "-n", engineer.release.namespace])).run()
 
 
-@scenario("drift-without-helm", needs_power=True, product="redis", variant_of="drift")
+@scenario("drift-redis-cluster", needs_power=True, product="redis")
+def redis_cluster(trial: Trial) -> None:
+    """Random changes to a Redis Cluster of six servers, under Helm 4."""
+    with_helm(trial, CLUSTER, {})
+
+
+@scenario("drift-redis-sentinel", needs_power=True, product="redis")
+def redis_sentinel(trial: Trial) -> None:
+    """Random changes to Redis with Sentinels, under Helm 3."""
+    with_helm(trial, SENTINEL, {"servers": {"replicas": 1}}, major=3)
+
+
+@scenario("drift-rabbitmq", needs_power=True, product="rabbitmq")
+def rabbitmq(trial: Trial) -> None:
+    """Random changes to RabbitMQ, under Helm 3."""
+    with_helm(trial, "rabbitmq", {}, major=3)
+
+
+@scenario("drift-rocketmq", needs_power=True, product="rocketmq")
+def rocketmq(trial: Trial) -> None:
+    """Random changes to RocketMQ, under Helm 4."""
+    with_helm(trial, "rocketmq", {})
+
+
+@scenario("drift-without-helm", needs_power=True, product="redis")
 def without_helm(trial: Trial) -> None:
     """Random changes to a Redis server that has no Helm history, as under Argo CD."""
     with on_call(trial, STANDALONE, {"authentication": {"source": "Secret", "secretName": "password"}}) as engineer:

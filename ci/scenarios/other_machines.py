@@ -125,7 +125,7 @@ def debian_kernel(trial: Trial) -> None:
             check_redis_keeps_keys(release)
 
 
-@scenario("debian-kernel-rocketmq", needs_power=True, alone=True, product="rocketmq", variant_of="debian-kernel")
+@scenario("debian-kernel-rocketmq", needs_power=True, alone=True, product="rocketmq")
 def debian_kernel_rocketmq(trial: Trial) -> None:
     """A RocketMQ broker on that node keeps a topic on NFS through a restart."""
     with emulated_node(trial, "host"), trial.bed.namespace("accept-debian-kernel") as namespace:

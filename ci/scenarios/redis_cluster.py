@@ -64,7 +64,7 @@ def to_valkey(trial: Trial) -> None:
         load.finish(repeated=0, longest_gap=LONGEST_GAP)
 
 
-@scenario("redis-cluster-node-drain", needs_power=True, alone=True, variant_of="redis-node-drain")
+@scenario("redis-cluster-node-drain", needs_power=True, alone=True)
 def node_drain(trial: Trial) -> None:
     """7.4: each node is drained in turn under load; masters hand over as their pods stop."""
     with trial.bed.namespace("accept-redis-drain") as namespace:
@@ -86,7 +86,7 @@ def drain_in_turn(release: RedisRelease, load: RedisLoad) -> None:
         load.go_on()
 
 
-@scenario("redis-cluster-installed-again", variant_of="redis-installed-again")
+@scenario("redis-cluster-installed-again")
 def installed_again(trial: Trial) -> None:
     """7.4: a cluster that is uninstalled and installed again has all its keys and slots."""
     with trial.bed.namespace("accept-redis-again") as namespace:

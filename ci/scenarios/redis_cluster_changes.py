@@ -104,7 +104,7 @@ def check_replicas(release: RedisRelease, number: int) -> None:
             trial.check(told_by.get("master_link_status", "up") == "up", f"{pod} is not connected to its master")
 
 
-@scenario("redis-cluster-certificates", {"": "Redis 7.2", "valkey-9-1": "Valkey 9.1"}, variant_of="redis-certificates")
+@scenario("redis-cluster-certificates", {"": "Redis 7.2", "valkey-9-1": "Valkey 9.1"})
 def check_certificates(trial: Trial, version: str) -> None:
     """The certificate of servers that speak TLS only is renewed under load; all present the new one, and no pod restarts."""
     with trial.bed.namespace("accept-redis-certificates") as namespace:

@@ -6,7 +6,7 @@ from .redis_release import CLUSTER, SENTINEL, RedisRelease
 from .trial import Trial, scenario
 
 
-@scenario("redis-cluster-too-few-nodes", needs_power=True, variant_of="redis-too-few-nodes")
+@scenario("redis-cluster-too-few-nodes", needs_power=True)
 def cluster(trial: Trial) -> None:
     """7.2: an installation with four servers of a shard that must keep apart is refused, and has made nothing."""
     with trial.bed.namespace("accept-redis-cluster-nodes") as namespace:
@@ -17,7 +17,7 @@ def cluster(trial: Trial) -> None:
             trial.equal(trial.bed.api.list(kind, namespace), [], f"{kind} after the refusal")
 
 
-@scenario("redis-sentinel-too-few-nodes", needs_power=True, variant_of="redis-too-few-nodes")
+@scenario("redis-sentinel-too-few-nodes", needs_power=True)
 def sentinel(trial: Trial) -> None:
     """7.2: three servers and three Sentinels that must keep apart are installed; five Sentinels are refused."""
     with trial.bed.namespace("accept-redis-sentinel-nodes") as namespace:

@@ -30,7 +30,7 @@ esac
 """
 
 
-@scenario("redis-cluster-password", {"": "Redis 7.2", "6-2": "Redis 6.2", "valkey-9-1": "Valkey 9.1"}, variant_of="redis-password")
+@scenario("redis-cluster-password", {"": "Redis 7.2", "6-2": "Redis 6.2", "valkey-9-1": "Valkey 9.1"})
 def check_cluster(trial: Trial, version: str) -> None:
     """A new password is taken beside the former one, then alone; no write of clients of both fails, and none is lost."""
     with trial.bed.namespace("accept-redis-password") as namespace:
@@ -49,7 +49,7 @@ def check_cluster(trial: Trial, version: str) -> None:
         check_shown(release, {new: True, former: False})
 
 
-@scenario("redis-sentinel-password", variant_of="redis-password")
+@scenario("redis-sentinel-password")
 def watched(trial: Trial) -> None:
     """7.2: the same of a set with Sentinels and HAProxy, which both go on to reach its servers; with the new one the master moves."""
     with trial.bed.namespace("accept-redis-sentinel-password") as namespace:
@@ -87,7 +87,7 @@ def check_sentinels(release: Set, expected: dict[str, bool]) -> None:
         trial.equal(release.flags(pod), "master", f"what {pod} thinks of the master")
 
 
-@scenario("redis-password-7-0", variant_of="redis-password")
+@scenario("redis-password-7-0")
 def single(trial: Trial) -> None:
     """7.0: the same of one server, whose exporter of metrics follows, and shows the password to nobody else."""
     with trial.bed.namespace("accept-redis-password-single") as namespace:

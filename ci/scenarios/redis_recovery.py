@@ -25,9 +25,26 @@ SCALED_OUT: dict[str, Values] = {
 NO_SUCH_NODE: Values = {"pod": {"nodeSelector": {"disk": "typo"}}}
 
 
-@scenario("redis", {"recovery": STANDALONE, "sentinel-recovery": SENTINEL, "cluster-recovery": CLUSTER}, variant_of="redis-recovery")
+@scenario("redis-recovery")
+def standalone(trial: Trial) -> None:
+    """Standalone: Helm alone recovers from a wrong StorageClass and from a Pending pod."""
+    recover(trial, STANDALONE)
+
+
+@scenario("redis-sentinel-recovery")
+def sentinel(trial: Trial) -> None:
+    """Sentinel: Helm alone recovers from a wrong StorageClass, Pending pods and a scale-out that never starts."""
+    recover(trial, SENTINEL)
+
+
+@scenario("redis-cluster-recovery")
+def cluster(trial: Trial) -> None:
+    """Cluster: Helm alone recovers from a wrong StorageClass, a Pending pod and a scale-out that never starts."""
+    recover(trial, CLUSTER)
+
+
 def recover(trial: Trial, chart: str) -> None:
-    """Helm alone recovers from a wrong StorageClass, a Pending pod and, where the chart scales, a scale-out that never starts."""
+    """Makes one mistake after another in a release of a chart, and corrects each with `helm upgrade` or `helm rollback`."""
     with trial.bed.namespace(f"accept-recover-{chart}") as namespace:
         release = RedisRelease(trial, namespace, "Redis 7.2", values=SMALLEST[chart], chart_name=chart)
         trial.bed.images(release.image)

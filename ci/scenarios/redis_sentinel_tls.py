@@ -20,7 +20,7 @@ SENTINEL_TLS_PORT = 26380
 RENEWED = 400
 
 
-@scenario("redis-sentinel-certificates", variant_of="redis-certificates")
+@scenario("redis-sentinel-certificates")
 def certificates(trial: Trial) -> None:
     """7.4, TLS only: the certificate is renewed while clients write by Sentinels and by HAProxy; servers go on, Sentinels restart in turn."""
     with trial.bed.namespace("accept-redis-sentinel-certificates") as namespace, TemporaryDirectory() as directory:

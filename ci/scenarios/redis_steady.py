@@ -19,7 +19,7 @@ MORE_MEMORY = {"server": {"resources": {"limits": {"memory": "288Mi"}}}}
 LONGEST_GAP_BESIDE_OTHERS = 4_000
 
 
-@scenario("redis-steady-7-0", variant_of="redis-steady")
+@scenario("redis-steady-7-0")
 def single(trial: Trial) -> None:
     """7.0: one server takes settings and a larger volume as it runs, is renewed once for more memory, and loses no write."""
     with trial.bed.namespace("accept-redis-steady") as namespace:
@@ -39,7 +39,7 @@ def single(trial: Trial) -> None:
             trial.equal(told(release, pod), TOLD, f"settings of {pod} after it was renewed")
 
 
-@scenario("redis-certificates-8-0", variant_of="redis-certificates")
+@scenario("redis-certificates-8-0")
 def certificates(trial: Trial) -> None:
     """8.0: the certificate of one server that speaks TLS only is renewed under load, without a restart."""
     with trial.bed.namespace("accept-redis-certificate") as namespace:
@@ -83,7 +83,7 @@ def killed(trial: Trial) -> None:
         load.finish(failed=None, has_outages=True)
 
 
-@scenario("redis-sentinel-steady", variant_of="redis-steady")
+@scenario("redis-sentinel-steady")
 def watched(trial: Trial) -> None:
     """7.4: a set takes settings and larger volumes as it runs; for more memory its servers are renewed in turn, and no write is lost."""
     with trial.bed.namespace("accept-redis-sentinel-steady") as namespace:
@@ -112,7 +112,7 @@ def check_upgrade(trial: Trial, version: str) -> None:
         load.finish(failed=None, longest_gap=LONGEST_GAP)
 
 
-@scenario("redis-sentinel-node-drain", needs_power=True, alone=True, variant_of="redis-node-drain")
+@scenario("redis-sentinel-node-drain", needs_power=True, alone=True)
 def node_drain(trial: Trial) -> None:
     """7.4: each node is drained in turn under load; the master hands over as its pod stops, and no write is lost."""
     with trial.bed.namespace("accept-redis-sentinel-drain") as namespace:
@@ -123,7 +123,7 @@ def node_drain(trial: Trial) -> None:
         load.finish(failed=None, longest_gap=LONGEST_GAP_BESIDE_OTHERS)
 
 
-@scenario("redis-sentinel-installed-again", variant_of="redis-installed-again")
+@scenario("redis-sentinel-installed-again")
 def installed_again(trial: Trial) -> None:
     """7.4: a set that is uninstalled and installed again has one master with all its keys."""
     with trial.bed.namespace("accept-redis-sentinel-again") as namespace:
