@@ -255,10 +255,29 @@ fn a_failure_after_planning_keeps_the_volume_and_reopens_the_master() {
     }
 }
 
+/// The StatefulSet recreates the evicted replica before its PVC is deleted.
+fn return_on_old_volume(servers: &mut Servers) {
+    let replica = servers.member("b");
+    (replica.uid, replica.is_ready) = (Some("again".to_owned()), true);
+    replica.role = Role::Replica { is_in_sync: true };
+}
+
+#[test]
+fn a_replica_that_returns_on_its_old_pvc_is_evicted_again() {
+    let mut start = Servers::new(Kind::Monitored, 2);
+    start.after_deletion = Some(return_on_old_volume);
+    let (outcome, mut end) = once(&discard("b"), start);
+    assert_eq!(outcome, Outcome::Done { changed: true });
+    assert_eq!(end.member("b").uid.as_deref(), Some("new"));
+}
+
 #[test]
 fn a_replica_that_outlives_the_deletion_of_its_pvc_is_never_promoted() {
     let mut start = Servers::new(Kind::Monitored, 2);
-    start.after_deletion = Some(|it| it.member("b").eviction_refusal = Some("budget".to_owned()));
+    start.after_deletion = Some(|it| {
+        return_on_old_volume(it);
+        it.member("b").eviction_refusal = Some("budget".to_owned());
+    });
     let (_, mut end) = once(&discard("b"), start);
     assert!(end.member("b").is_claim_deleted && end.member("b").is_excluded);
     for to in [None, Some("b".to_owned())] {
@@ -267,13 +286,16 @@ fn a_replica_that_outlives_the_deletion_of_its_pvc_is_never_promoted() {
 }
 
 #[test]
-fn a_replica_that_controllers_could_elect_never_outlives_the_deletion_of_its_pvc() {
-    let mut start = Servers::new(Kind::Elected, 2);
-    start.after_deletion = Some(|it| assert!(!it.member("b").is_ready));
-    assert_eq!(
-        once(&discard("b"), start).0,
-        Outcome::Done { changed: true }
-    );
+fn a_replica_that_a_failover_could_choose_is_evicted_before_its_pvc_is_deleted() {
+    for kind in [Kind::Coordinated, Kind::Monitored, Kind::Elected] {
+        let mut start = Servers::new(kind, 2);
+        start.after_deletion = Some(|it| assert!(!it.member("b").is_ready));
+        assert_eq!(
+            once(&discard("b"), start).0,
+            Outcome::Done { changed: true },
+            "{kind:?}"
+        );
+    }
 }
 
 #[test]
