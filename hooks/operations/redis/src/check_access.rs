@@ -111,11 +111,20 @@ fn refusal(job: &Job, ready: &[(&Server, &Pod)], view: View<'_>) -> Option<Probl
         return (old != *new).then(|| Problem::new("tls.secretName", why, remedy));
     }
     // Unless TLS is enforced, the Job reaches these servers on the plaintext port, which they do not use among themselves.
-    let uses_tls = |(server, _): &(&Server, &Pod)| {
-        let settings = view.configuration(server, &[TLS_REPLICATION.to_owned()]);
-        settings.is_ok_and(|it| it.get(TLS_REPLICATION).is_some_and(|value| value == "yes"))
+    let links: Vec<_> = ready
+        .iter()
+        .filter_map(|(server, _)| {
+            view.configuration(server, &[TLS_REPLICATION.to_owned()])
+                .ok()
+        })
+        .map(|settings| settings.get(TLS_REPLICATION).is_some_and(|it| it == "yes"))
+        .collect();
+    let uses_tls = if links.is_empty() {
+        applied("/tls/secretName").is_none_or(|name| !name.is_empty())
+    } else {
+        !links.contains(&false)
     };
-    if links_in_plaintext(desired) && ready.iter().all(uses_tls) {
+    if links_in_plaintext(desired) && uses_tls {
         return Some(Problem::new(
             "tls.secretName",
             "a rolling restart cannot turn TLS off, because the running servers use it among themselves",

@@ -40,6 +40,14 @@ pub fn secret(values: &Value) -> Option<SecretReference> {
     )
 }
 
+/// The cluster bus verifies both ends, whatever `tls-auth-clients` says.
+fn check_bus_usage(desired: &Desired, directory: &Path) -> Result<(), Problem> {
+    if desired.is_cluster() {
+        check_client_usage(directory, FIELD)?;
+    }
+    Ok(())
+}
+
 impl Release for Desired {
     fn addresses(&self) -> Vec<String> {
         let sentinels = self.watch().into_iter().flat_map(|watch| &watch.sentinels);
@@ -88,7 +96,7 @@ impl Release for Desired {
         if let Some(directory) = &access.tls
             && Presented::read(directory).is_ok()
         {
-            self.check_certificate(directory)?;
+            check_bus_usage(self, directory)?;
         }
         // A parent chart may create the Secrets in the same install.
         let Ok(client) = source::of_takeover(self).unwrap_or_else(|| credentials::client(access))
@@ -104,11 +112,7 @@ impl Release for Desired {
 
     fn check_certificate(&self, directory: &Path) -> Result<(), Problem> {
         Presented::read(directory)?;
-        // The cluster bus verifies both ends, whatever `tls-auth-clients` says.
-        if self.is_cluster() {
-            check_client_usage(directory, FIELD)?;
-        }
-        Ok(())
+        check_bus_usage(self, directory)
     }
 
     fn warnings(&self, values: &Value, _: &Access) -> Result<Vec<String>, Failure> {

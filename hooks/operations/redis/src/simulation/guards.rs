@@ -114,6 +114,39 @@ fn tls_that_is_not_enforced_is_not_turned_off_in_a_rolling_restart() {
 }
 
 #[test]
+fn a_server_that_does_not_report_its_tls_setting_is_no_proof_of_plaintext() {
+    let operation = CHECK_ACCESS.bind(Values::of(Mode::Cluster).desired(), Run::Before);
+    for (silent, applied, expected) in [
+        ("-0.", "", Some("tls.secretName")),
+        ("", "certificates", Some("tls.secretName")),
+        ("", "", None),
+    ] {
+        let field = refused_field(Mode::Cluster, &operation, |query, response| {
+            match (query, &mut *response) {
+                (
+                    Query::Redis { address, .. },
+                    Ok(Answer::Redis(midships_client_redis::Answer::Configuration(settings))),
+                ) => {
+                    settings.insert("tls-replication".to_owned(), "yes".to_owned());
+                    if address.contains(silent) {
+                        *response = Err(Unanswered {
+                            object: address.clone(),
+                            why: "timed out".to_owned(),
+                        });
+                    }
+                }
+                (_, Ok(Answer::Kubernetes(kubernetes::Answer::ConfigMap(Some(map))))) => {
+                    let file = serde_json::json!({"values": {"tls": {"secretName": applied}}});
+                    map.data.insert("desired.json".to_owned(), file.to_string());
+                }
+                _ => {}
+            }
+        });
+        assert_eq!(field.as_deref(), expected, "{silent:?} {applied:?}");
+    }
+}
+
+#[test]
 fn the_only_copy_keeps_its_host_path() {
     for (path, expected) in [("/new", Some("persistence.storage")), ("/old", None)] {
         let mut desired = Values::of(Mode::Standalone).desired();
