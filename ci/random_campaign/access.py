@@ -18,6 +18,7 @@ from .steps import Values
 
 # Each has a CA of its own.
 CERTIFICATES = ["tls-a", "tls-b"]
+HEADLESS = ["nodes", "servers", "server-pods", "sentinel-pods"]
 ADMINISTRATOR, USER_KEYS = "administrator", "user-keys"
 # The judge ignores these names.
 USERS = ["load-orders", "load-billing"]
@@ -36,7 +37,7 @@ def contents(hosts: tuple[str, ...]) -> dict[str, dict[str, str]]:
 def secret(release: ChartRelease, name: str) -> dict[str, str]:
     """The data of one Secret of a release's namespace."""
     zone = f"{release.namespace}.svc.cluster.local"
-    return contents((f"*.{zone}", f"*.{release.full_name}-nodes.{zone}"))[name]
+    return contents((f"*.{zone}", *(f"*.{release.full_name}-{service}.{zone}" for service in HEADLESS)))[name]
 
 
 def create_secrets(release: ChartRelease) -> None:

@@ -39,7 +39,7 @@ class Draw:
     versions: list[str]
     classes: list[str]  # StorageClasses, the default first
     excluded: set[str]  # kinds, accidents and surroundings
-    favored: set[str] = field(default_factory=set)  # kinds
+    favored: set[str] = field(default_factory=set)  # the same
 
     def allowed(self, names: list[str]) -> list[str]:
         """The names that are not excluded."""
@@ -71,11 +71,9 @@ class Draw:
             if not (others := one.others(values, self.versions, self.classes)):
                 return None
             change = one.change(random.choice(others), random)
-        accidents = self.allowed(self.accidents(kind, values))
-        accident = random.choice(accidents) if accidents and (kind == "wait" or random.random() < 0.4) else ""
+        accident = self.one_of(self.accidents(kind, values), 1 if kind == "wait" else 0.4)
         if (kind == "wait" and not accident) or not applies(kind, self.chart, values):
             return None
-        surroundings = self.allowed(SURROUNDINGS)
         return Step(
             kind,
             change,
@@ -83,9 +81,15 @@ class Draw:
             accident=accident,
             victim=random.randrange(100) if accident in OF_SERVERS else 0,
             delay=round(random.uniform(1, 20), 1) if accident and kind != "wait" else 0,
-            surrounding=random.choice(surroundings) if surroundings and kind not in UNDISTURBED and random.random() < 0.3 else "",
+            surrounding=self.one_of(SURROUNDINGS, 0 if kind in UNDISTURBED else 0.3),
             is_loaded=kind not in (*UNDISTURBED, "tls") and accident != EXPIRY and random.random() < 0.5,
         )
+
+    def one_of(self, names: list[str], probability: float) -> str:
+        """An allowed name with this probability, and otherwise the empty string. A favored name is more likely."""
+        names = self.allowed(names)
+        weights = [probability / len(names) * (FAVORED_WEIGHT if name in self.favored else 1) for name in names]
+        return self.random.choices([*names, ""], [*weights, 1 - probability if names else 1])[0]
 
     def accidents(self, kind: str, values: Values) -> list[str]:
         """The accidents after which the manual still promises all data."""

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from judges.comparison import Observation
-from judges.judge import Judge, Part
+from judges.judge import Judge
 from judges.rocketmq_client import RocketMQ
 from scenarios.bed import merged
 from scenarios.judging import LOAD_NAMES, UNREPLICATED, Baseline, expect_none, judge_of
@@ -26,12 +26,10 @@ from .health import await_health
 from .shapes import QUEUES
 from .steps import Step, Values
 from .subject import Outcome, Subject, release_of
-from .surroundings import surrounded
+from .surroundings import denied_pods, surrounded
 from .writes import writing
 
 IGNORED = (*LOAD_NAMES, *QUEUES)
-# Scheduled messages come due during a campaign, and RabbitMQ refuses to replace a volume with the others.
-WITHOUT: tuple[Part, ...] = (*UNREPLICATED, "scheduled messages")
 
 
 @dataclass
@@ -52,12 +50,15 @@ class Campaign:
         """Runs a step, recovers as an operator would, and checks what clients see."""
         subject, release = self.subject, self.subject.release
         before, preview = subject.identities(), subject.preview(step.values) if step.values and step.kind != "tls" else None
+        start = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
         with writing(release, may_fail_over=step.accident in OF_SERVERS) if step.is_loaded else nullcontext():
             with surrounded(release, step.surrounding), self.accident(step):
                 outcome = self.operate(step)
             release.trial.note(outcome.summary)
-            if step.accident not in OF_SERVERS and outcome.is_refusal and step.kind not in ("stop-and-start", "tls"):
-                release.trial.equal(subject.identities(), before, "pods and PVCs after a refusal")
+            if step.accident not in OF_SERVERS and step.kind not in ("stop-and-start", "tls"):
+                release.trial.equal(denied_pods(release, start) & before.keys(), set(), "pods that were stopped and could not return")
+                if outcome.is_refusal:
+                    release.trial.equal(subject.identities(), before, "pods and PVCs after a refusal")
             if outcome.code == 0 and preview and not step.accident:
                 self.check_prediction(preview, before)
             if outcome.code != 0:
@@ -205,7 +206,8 @@ class Campaign:
 
 def fill(subject: Subject, judge: Judge) -> Observation:
     """Fills the release, and repairs what the fill itself is known to leave, such as a replica's deleted topics."""
-    judge.fill(WITHOUT)
+    # Scheduled messages would come due during a campaign.
+    judge.fill(("scheduled messages", *(part for part in UNREPLICATED if part not in subject.shape.unreplicated)))
     await_health(subject, may_repair=True)
     return judge.observe()
 

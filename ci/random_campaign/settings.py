@@ -13,6 +13,8 @@ from scenarios.redis_release import RedisRelease
 INDIVIDUAL = re.compile(
     r"pidfile|replicaof|slaveof|.*auth|requirepass|.*announce-.*|default_pass|broker(Id|Role|IP.)|haMasterAddress|.*[sS]ecretKey"
     r"|cluster_nodes"
+    # A broker that has files also gets their size under its name before RocketMQ 4.5.2. The current name is compared.
+    r"|mapedFileSizeConsumeQueue"
 )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from random import Random
 
 from scenarios.bed import merged
-from scenarios.judging import JUDGED_BROKERS, JUDGED_ELECTED, RABBITMQ_PLUGINS
+from scenarios.judging import JUDGED_BROKERS, JUDGED_ELECTED, RABBITMQ_PLUGINS, UNREPLICATED
 from scenarios.rabbitmq_release import declared
 
 from .access import ADMINISTRATOR, other_tls
@@ -45,7 +45,8 @@ def draw_shape(chart: str, versions: list[str], deployers: list[str], random: Ra
         values["backup"] = {"enabled": True, "schedule": ""} | ({} if chart == "rabbitmq" else {"continuous": {"enabled": True}})
     if random.random() < 0.2:
         values = merged(values, other_tls(chart, values, random))
-    return Shape(chart, version, values, random.choice(deployers))
+    deployer = random.choice(deployers)
+    return Shape(chart, version, values, deployer, [part for part in UNREPLICATED if chart == "rabbitmq" and random.random() < 0.4])
 
 
 def has_copies(chart: str, values: Values) -> bool:

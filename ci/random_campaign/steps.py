@@ -21,6 +21,7 @@ class Shape:
     version: str
     values: Values
     deployer: str = "helm"  # or "argo"
+    unreplicated: list[str] = field(default_factory=list)  # the parts of RabbitMQ's fill that only one node holds
 
 
 @dataclass(frozen=True)

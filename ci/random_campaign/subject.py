@@ -155,11 +155,14 @@ class Subject:
 
     def command(self, verb: str, *words: str) -> Outcome:
         """Runs a command for the release."""
-        return self.run(*verb.split(), self.release.name, *words, "-n", self.release.namespace)
+        # Argo CD's label tracking replaces the release's name on its objects.
+        name = self.release.full_name if self.shape.deployer == "argo" else self.release.name
+        return self.run(*verb.split(), name, *words, "-n", self.release.namespace)
 
     def findings(self) -> list[dict[str, Any]]:
         """The warnings and critical findings of `doctor`, worst first."""
         text = self.command("doctor", "--output", "json").text
+        self.release.trial.check(text.startswith("{"), f"doctor printed no report: {text[-3000:]}")
         found = json.JSONDecoder().raw_decode(text)[0]["findings"]
         return [finding for finding in found if finding["severity"] != "notice"]
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import json
 import os
+import re
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -93,6 +94,13 @@ SURROUNDINGS: dict[str, Callable[[ChartRelease], AbstractContextManager[None]]] 
 }
 # These need the machine of the API server or of the nodes.
 NEED_POWER = {"sidecar", "busy-cpu"}
+
+
+def denied_pods(release: ChartRelease, since: str) -> set[str]:
+    """The pods that a StatefulSet could not create because of the LimitRange, since a time in the format of Events."""
+    events = [event for event in release.bed.api.list("events", release.namespace) if (event.get("lastTimestamp") or "") >= since]
+    messages = [event["message"] for event in events if event["involvedObject"]["kind"] == "StatefulSet"]
+    return {name for message in messages for name in re.findall(r'pods "([^"]+)" is forbidden: \[?maximum memory', message)}
 
 
 @contextmanager
