@@ -9,7 +9,7 @@ from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, replace
 from typing import Any
 
-from judges.comparison import Observation
+from judges.comparison import WHOLE, Excuse, Observation
 from judges.judge import Judge
 from judges.rocketmq_client import RocketMQ
 from scenarios.bed import merged
@@ -30,6 +30,11 @@ from .surroundings import denied_pods, surrounded
 from .writes import writing
 
 IGNORED = (*LOAD_NAMES, *QUEUES)
+# The fill has one RocketMQ group. Any other gets its topics, consumer groups and users, but no messages.
+ADDED_GROUPS = [
+    Excuse("a scale-out", "extra", kind, place="[1-9]*", item=item)
+    for kind, item in {"*": WHOLE, "topic": "*", "queue end": "*", "group": "*", "offset": "*", "user": "*", "acl": "*"}.items()
+]
 
 
 @dataclass
@@ -93,7 +98,8 @@ class Campaign:
         if isinstance(client, RocketMQ):
             client.age()
         await_health(self.subject, may_repair=True)
-        self.baseline.before = self.baseline.judge.observe()
+        seen = self.baseline.judge.observe()
+        self.baseline.before = {subject: items for subject, items in seen.items() if subject.place.partition("/")[0] == "0"}
 
     def operate(self, step: Step) -> Outcome:
         """Runs a step's command."""
@@ -190,7 +196,7 @@ class Campaign:
             outcome = second.command("backup restore", "--from", f"{release.namespace}/{release.full_name}", *moment)
             release.trial.equal(outcome.code, 0, f"exit code of the restore: {outcome.text[-3000:]}")
             with judge_of(second.release, IGNORED) as judge:
-                found = judge.compare(self.baseline.before, judge.observe())
+                found = judge.compare(self.baseline.before, judge.observe(), self.baseline.excuses)
             # A RabbitMQ backup holds only definitions.
             omitted = ("message", "offset") if release.chart_name == "rabbitmq" else ()
             expect_none([it for it in found if not it.subject.kind.endswith(omitted)], "in the restored release")
@@ -217,4 +223,4 @@ def started(subject: Subject) -> Iterator[Campaign]:
     """Installs and fills a release."""
     subject.install()
     with judge_of(subject.release, IGNORED) as judge:
-        yield Campaign(subject, Baseline(judge, fill(subject, judge)))
+        yield Campaign(subject, Baseline(judge, fill(subject, judge), ADDED_GROUPS if subject.shape.chart == "rocketmq" else []))
