@@ -2,7 +2,7 @@
 //!
 //! It runs before Helm applies anything, and again just before the rolling restart, because clients write and slots move in between.
 
-use midships_client_kubernetes::{DataVolume, growth};
+use midships_client_kubernetes::{DataVolume, StatefulSet, growth};
 use midships_engine::step::{Planning, Problem};
 use midships_model::fields::StorageMode;
 
@@ -48,10 +48,11 @@ fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
 
 fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
     let view = View::new(seen);
-    let standing = match view.stateful_sets(&job.desired.full_name) {
-        Ok(sets) => job.desired.standing(sets),
+    let sets = match view.stateful_sets(&job.desired.full_name) {
+        Ok(sets) => sets,
         Err(unanswered) => return absent(&told(&[unanswered])),
     };
+    let standing = job.desired.standing(sets);
     // A server that is down is not waited for: the new values may be what it needs.
     let problem = standing.iter().find_map(|shard| {
         let reloads = shard.servers.len() > 1 || !job.desired.requirements.is_ephemeral;
@@ -62,6 +63,7 @@ fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
             })
         })
     });
+    let problem = problem.or_else(|| sets.iter().find_map(|set| claim_template(job, set)));
     problem.map_or_else(
         || nothing("the data fits the new values"),
         Planning::Refused,
@@ -132,6 +134,38 @@ fn memory(job: &Job, server: &Server, shards: usize, view: View<'_>) -> Option<P
                 .to_owned(),
         },
     )
+}
+
+/// Kubernetes rejects a change of a PVC template only after the release's other objects have been applied.
+fn claim_template(job: &Job, set: &StatefulSet) -> Option<Problem> {
+    let (requirements, watch) = (&job.desired.requirements, job.desired.watch());
+    let (section, storage) = if watch.is_some_and(|it| it.stateful_set == set.name) {
+        ("sentinels", requirements.sentinel_storage.as_ref()?)
+    } else {
+        ("persistence", requirements.storage.as_ref()?)
+    };
+    let (field, old) = match (&set.data, storage.mode == StorageMode::StorageClass) {
+        (DataVolume::Claim { access_modes, .. }, true)
+            if serde_json::json!(access_modes) != serde_json::json!([storage.access_mode]) =>
+        {
+            ("accessMode", access_modes.concat())
+        }
+        (DataVolume::Claim { .. }, false) => ("mode", "StorageClass".to_owned()),
+        (DataVolume::EmptyDir, true) => ("mode", "EmptyDir".to_owned()),
+        (DataVolume::HostPath { .. }, true) => ("mode", "HostPath".to_owned()),
+        _ => return None,
+    };
+    // A StatefulSet whose pods have never run is recreated instead.
+    (job.run == Run::Before && set.ready_replicas > 0 && !set.deleting).then(|| {
+        Problem::new(
+            format!("{section}.storage.{field}"),
+            format!(
+                "StatefulSet {} was created with {old}, and its PVC template cannot be changed",
+                set.name
+            ),
+            format!("set it back to {old}, or install another release and copy the data"),
+        )
+    })
 }
 
 /// Kubernetes rejects changes of a PVC template, but would restart a server on another, empty directory.

@@ -4,7 +4,7 @@ use midships_client_kubernetes::{self as kubernetes, DataVolume, Pod, StatefulSe
 use midships_client_redis::Request;
 use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{Memory, Operation, Planning, Unanswered, Verdict};
-use midships_model::fields::StorageMode;
+use midships_model::fields::{AccessMode, Storage, StorageMode};
 
 use super::platform::{Mode, Platform, Values};
 use crate::check_access::CHECK_ACCESS;
@@ -161,6 +161,41 @@ fn the_only_copy_keeps_its_host_path() {
             }
         });
         assert_eq!(field.as_deref(), expected);
+    }
+}
+
+#[test]
+fn a_change_of_a_pvc_template_is_refused_before_the_apply() {
+    type Change = fn(&mut Storage);
+    let changes: [(&str, Change); 2] = [
+        ("accessMode", |it| {
+            it.access_mode = AccessMode::ReadWriteOncePod
+        }),
+        ("mode", |it| it.mode = StorageMode::EmptyDir),
+    ];
+    for (mode, section) in [
+        (Mode::Standalone, "persistence"),
+        (Mode::Cluster, "persistence"),
+        (Mode::Sentinel, "persistence"),
+        (Mode::Sentinel, "sentinels"),
+    ] {
+        for ((field, change), ready) in changes.into_iter().flat_map(|it| [(it, 0), (it, 1)]) {
+            let mut desired = Values::of(mode).desired();
+            desired.requirements.sentinel_storage = desired.requirements.storage.clone();
+            let storage = match section {
+                "sentinels" => &mut desired.requirements.sentinel_storage,
+                _ => &mut desired.requirements.storage,
+            };
+            change(storage.as_mut().unwrap());
+            let operation = CHECK_DATA.bind(desired, Run::Before);
+            let refused = refused_field(mode, &operation, |_, response| {
+                for set in sets(response) {
+                    set.ready_replicas = ready;
+                }
+            });
+            let expected = (ready > 0).then(|| format!("{section}.storage.{field}"));
+            assert_eq!(refused, expected);
+        }
     }
 }
 
