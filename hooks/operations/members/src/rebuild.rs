@@ -81,7 +81,8 @@ pub(crate) fn next(
     let deletion = (!member.is_claim_deleted).then(|| Command::DeleteClaim(old.clone()));
     let mut commands: Vec<_> = deletion.into_iter().chain(eviction).collect();
     // The Job may end between the two commands, and a failover must never find a replica on a PVC that is being deleted.
-    if is_candidate(group, member) || (group.kind == Kind::Elected && member.is_ready) {
+    // Sentinels before Redis 6.2 have no switchover, but they do have failovers.
+    if is_replica(member) || (group.kind == Kind::Elected && member.is_ready) {
         commands.reverse();
     }
     Ok(Next::Act(
@@ -90,15 +91,14 @@ pub(crate) fn next(
     ))
 }
 
-/// Whether a failover could choose the member.
-fn is_candidate(group: &Group, member: &Member) -> bool {
-    group.kind.has_switchover() && matches!(member.role, Role::Replica { .. })
+fn is_replica(member: &Member) -> bool {
+    matches!(member.role, Role::Replica { .. })
 }
 
 /// Keeps a failover from choosing a replica that still runs on a PVC which is being deleted.
 pub(crate) fn exclusion(group: &Group, member: &Member) -> Option<Command> {
-    let is_doomed = member.is_claim_deleted && member.uid.is_some();
-    (is_candidate(group, member) && is_doomed && !member.is_excluded)
+    let is_candidate = group.kind.has_switchover() && is_replica(member);
+    (is_candidate && member.is_claim_deleted && member.uid.is_some() && !member.is_excluded)
         .then(|| Command::Server(member.pod.clone(), Order::Fence(Moment::MAX)))
 }
 

@@ -4,7 +4,7 @@
 
 use midships_client_kubernetes::{DataVolume, StatefulSet, growth};
 use midships_engine::step::{Planning, Problem};
-use midships_model::fields::StorageMode;
+use midships_model::fields::{Bytes, StorageMode};
 
 use crate::desired::{Server, Shard};
 use crate::fitting::{self, MEBIBYTE};
@@ -138,15 +138,27 @@ fn memory(job: &Job, server: &Server, shards: usize, view: View<'_>) -> Option<P
 
 /// Kubernetes rejects a change of a PVC template only after the release's other objects have been applied.
 fn claim_template(job: &Job, set: &StatefulSet) -> Option<Problem> {
-    let (requirements, watch) = (&job.desired.requirements, job.desired.watch());
-    let (section, storage) = if watch.is_some_and(|it| it.stateful_set == set.name) {
-        ("sentinels", requirements.sentinel_storage.as_ref()?)
+    let desired = &job.desired;
+    let is_kept = |shard: &Shard| desired.stateful_set(shard.number) == set.name;
+    let (section, storage) = if desired.shards.iter().any(is_kept) {
+        ("persistence", desired.requirements.storage.as_ref()?)
+    } else if desired.watch()?.stateful_set == set.name {
+        ("sentinels", desired.requirements.sentinel_storage.as_ref()?)
     } else {
-        ("persistence", requirements.storage.as_ref()?)
+        return None;
     };
     let (field, old) = match (&set.data, storage.mode == StorageMode::StorageClass) {
-        (DataVolume::Claim { access_modes, .. }, true)
-            if serde_json::json!(access_modes) != serde_json::json!([storage.access_mode]) =>
+        // Another size or StorageClass recreates the StatefulSet, which may then have another access mode.
+        (
+            DataVolume::Claim {
+                size,
+                class,
+                access_modes,
+            },
+            true,
+        ) if Bytes(size.clone()).mebibytes() == storage.size.mebibytes()
+            && class.as_deref().unwrap_or_default() == storage.class_name
+            && serde_json::json!(access_modes) != serde_json::json!([storage.access_mode]) =>
         {
             ("accessMode", access_modes.concat())
         }

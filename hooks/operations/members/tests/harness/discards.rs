@@ -287,7 +287,12 @@ fn a_replica_that_outlives_the_deletion_of_its_pvc_is_never_promoted() {
 
 #[test]
 fn a_replica_that_a_failover_could_choose_is_evicted_before_its_pvc_is_deleted() {
-    for kind in [Kind::Coordinated, Kind::Monitored, Kind::Elected] {
+    for kind in [
+        Kind::Coordinated,
+        Kind::Monitored,
+        Kind::Elected,
+        Kind::Fixed,
+    ] {
         let mut start = Servers::new(kind, 2);
         start.after_deletion = Some(|it| assert!(!it.member("b").is_ready));
         assert_eq!(

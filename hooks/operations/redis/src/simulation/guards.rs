@@ -167,11 +167,14 @@ fn the_only_copy_keeps_its_host_path() {
 #[test]
 fn a_change_of_a_pvc_template_is_refused_before_the_apply() {
     type Change = fn(&mut Storage);
-    let changes: [(&str, Change); 2] = [
-        ("accessMode", |it| {
-            it.access_mode = AccessMode::ReadWriteOncePod
+    let changes: [(Option<&str>, Change); 3] = [
+        (Some("accessMode"), |it| {
+            it.access_mode = AccessMode::ReadWriteOncePod;
         }),
-        ("mode", |it| it.mode = StorageMode::EmptyDir),
+        (Some("mode"), |it| it.mode = StorageMode::EmptyDir),
+        (None, |it| {
+            (it.access_mode, it.class_name) = (AccessMode::ReadWriteOncePod, "fast".to_owned());
+        }),
     ];
     for (mode, section) in [
         (Mode::Standalone, "persistence"),
@@ -186,14 +189,22 @@ fn a_change_of_a_pvc_template_is_refused_before_the_apply() {
                 "sentinels" => &mut desired.requirements.sentinel_storage,
                 _ => &mut desired.requirements.storage,
             };
-            change(storage.as_mut().unwrap());
+            let storage = storage.as_mut().unwrap();
+            let data = DataVolume::Claim {
+                size: storage.size.0.clone(),
+                class: None,
+                access_modes: vec!["ReadWriteOnce".to_owned()],
+            };
+            change(storage);
             let operation = CHECK_DATA.bind(desired, Run::Before);
             let refused = refused_field(mode, &operation, |_, response| {
                 for set in sets(response) {
-                    set.ready_replicas = ready;
+                    (set.ready_replicas, set.data) = (ready, data.clone());
                 }
             });
-            let expected = (ready > 0).then(|| format!("{section}.storage.{field}"));
+            let expected = field
+                .filter(|_| ready > 0)
+                .map(|it| format!("{section}.storage.{it}"));
             assert_eq!(refused, expected);
         }
     }
