@@ -15,6 +15,8 @@ INDIVIDUAL = re.compile(
     r"|cluster_nodes"
     # A broker that has files also gets their size under its name before RocketMQ 4.5.2. The current name is compared.
     r"|mapedFileSizeConsumeQueue"
+    # This is set only for a start that rebuilds the index, and has no effect afterwards.
+    r"|commitLogRecoverMaxNum"
 )
 
 
