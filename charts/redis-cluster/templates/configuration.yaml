@@ -60,8 +60,8 @@ appendonly {{ ternary "yes" "no" (eq (include "redis-cluster@0.6.0.hasAppendOnly
 aof-load-truncated no
 {{- if .online }}
 {{- if not (hasKey .Values.tuning.configuration "repl-diskless-sync-delay") }}
-# The default of 5 seconds delays every new replica. Waiting pays only if several replicas can share a snapshot.
-repl-diskless-sync-delay {{ ternary 1 0 (gt (int .Values.shards.replicasPerShard) 1) }}
+# The default of 5 seconds delays every new replica. No hook updates this setting, so it must not depend on a value.
+repl-diskless-sync-delay 0
 {{- end }}
 {{- if include "redis-cluster@0.6.0.hasSnapshots" . }}
 {{- range .Values.persistence.savePoints }}

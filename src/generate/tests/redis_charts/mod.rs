@@ -66,6 +66,24 @@ fn a_new_server_has_what_a_running_one_is_told() {
     }
 }
 
+/// Scaling restarts no server, so a setting that followed the size would differ between old and new servers.
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn scaling_changes_no_server_setting() {
+    let root = checkout();
+    for (chart, larger) in [
+        ("redis-cluster", "shards: {count: 5, replicasPerShard: 3}"),
+        (
+            "redis-sentinel",
+            "{servers: {replicas: 4}, sentinels: {count: 5}}",
+        ),
+    ] {
+        let [old, new] =
+            ["", larger].map(|given| made(chart, &helms()[0], root.path(), given, &[]));
+        assert_eq!(configuration_of(&old), configuration_of(&new), "{chart}");
+    }
+}
+
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn ports_of_nodes_follow_from_the_names_of_pods_and_are_announced() {
