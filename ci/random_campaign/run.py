@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
@@ -12,7 +12,7 @@ from typing import Any
 
 from judges.comparison import WHOLE, Excuse, Observation
 from judges.judge import Judge
-from judges.rocketmq_client import RocketMQ
+from judges.rocketmq_client import ORDERS, RocketMQ
 from scenarios.bed import merged
 from scenarios.judging import LOAD_NAMES, UNREPLICATED, Baseline, expect_none, judge_of
 from scenarios.release import Release
@@ -85,10 +85,19 @@ class Campaign:
         self.baseline.check("after the step")
         check_users(release)
 
-    def mark(self) -> None:
-        """Adds to the baseline, so that a return to the state before an earlier step is a difference."""
-        self.baseline.judge.connect().mark(str(time.time_ns()))
-        seen = self.baseline.judge.observe()
+    def mark(self, when: str = "before the step", excuses: Collection[Excuse] = ()) -> None:
+        """Checks the baseline and adds to it, so that a return to the state before an earlier step is a difference."""
+        judge, label = self.baseline.judge, str(time.time_ns())
+        judge.connect().mark(label)
+        seen = judge.observe()
+        marker = [
+            Excuse("the marker", "extra", "*", name=f"*{label}*"),
+            Excuse("the marker", "extra", "*", item=f"*{label}*"),
+            # The marker's queue may have had no message left to filter or search.
+            *(Excuse("the marker", "extra", kind, ORDERS, item=WHOLE) for kind in ("tag filter", "key search")),
+            Excuse("the marker", "changed", "queue end", ORDERS, "0/0"),
+        ]
+        expect_none(judge.compare(self.baseline.before, seen, [*self.baseline.excuses, *marker, *excuses]), when)
         is_split = self.subject.shape.chart == "rocketmq"
         self.baseline.before = {it: items for it, items in seen.items() if not is_split or it.place.partition("/")[0] == "0"}
 
@@ -120,8 +129,7 @@ class Campaign:
             client.age()
         await_health(self.subject, may_repair=True)
         expired = [Excuse("expiry", "missing", kind) for kind in ("message", "tag filter", "key search")]
-        replace(self.baseline, excuses=[*self.baseline.excuses, *expired]).check("after the expiry")
-        self.mark()
+        self.mark("after the expiry", expired)
 
     def operate(self, step: Step) -> Outcome:
         """Runs a step's command."""
