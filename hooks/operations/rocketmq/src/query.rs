@@ -41,6 +41,38 @@ impl Query {
         }
     }
 
+    /// Asks for the offset of a queue's next message, even if the broker does not have the topic.
+    ///
+    /// The released enums cannot gain a variant, so this is the query for the offset of a group without a name.
+    pub(crate) fn queue_end(address: &str, topic: &str, queue: u32) -> Self {
+        let (group, topic) = (String::new(), topic.to_owned());
+        Self::rocketmq(
+            address,
+            rocketmq::Request::ConsumerOffset {
+                group,
+                topic,
+                queue,
+            },
+        )
+    }
+
+    /// The topic and the queue, if this asks for the offset of that queue's next message. The response is a `Reply::Offset`.
+    #[must_use]
+    pub fn as_queue_end(&self) -> Option<(&str, u32)> {
+        match self {
+            Self::Rocketmq {
+                request:
+                    rocketmq::Request::ConsumerOffset {
+                        group,
+                        topic,
+                        queue,
+                    },
+                ..
+            } if group.is_empty() => Some((topic, *queue)),
+            _ => None,
+        }
+    }
+
     /// The object that is asked, for people.
     #[must_use]
     pub fn object(&self) -> String {

@@ -4,6 +4,7 @@
 //! at who consumes it and at what nobody has got yet, and refuses what would end badly before anything is changed.
 //! What it finds is frozen in the plan; the steps say in which order it is carried out and why.
 
+mod stale_queues;
 #[cfg(test)]
 mod tests;
 pub mod wish;
@@ -134,6 +135,10 @@ impl TransferTopic {
         self.check_messages(&source, &groups, view)?;
         let entry = self.entry(&found, source.configuration)?;
         self.check_unread(&source, view)?;
+        let queues = stale_queues::new_queues(&self.wish, &source.masters, &found.target, view)?;
+        if let Some(problem) = stale_queues::refusal(&queues, view)? {
+            return Err(Planning::Refused(problem).into());
+        }
         let Source {
             masters: having,
             configuration,
@@ -804,8 +809,14 @@ impl TransferTopic {
         wanted.extend(lists(&servers));
         wanted.extend(servers.iter().map(|server| claim_query(server)));
         wanted.extend(order_queries(&servers));
-        for master in self.having(&source, view) {
+        let source = self.having(&source, view);
+        for master in &source {
             wanted.extend(self.source_queries(master, view));
+        }
+        for queue in
+            stale_queues::new_queues(&self.wish, &source, &target, view).unwrap_or_default()
+        {
+            wanted.extend(queue.queries());
         }
         wanted
     }

@@ -201,6 +201,14 @@ impl<'a> View<'a> {
         of_kind(reply).ok_or_else(|| another_kind(&Query::rocketmq(address, request)))
     }
 
+    /// The response to a query for one offset.
+    pub(crate) fn offset(self, query: &Query) -> Result<Option<u64>, Unanswered> {
+        match self.answer(query)? {
+            Answer::Rocketmq(answer) if let Reply::Offset(offset) = answer.reply => Ok(offset),
+            _ => Err(another_kind(query)),
+        }
+    }
+
     /// The pods of a cluster.
     ///
     /// # Errors

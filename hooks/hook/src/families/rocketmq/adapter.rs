@@ -145,6 +145,30 @@ impl Rocketmq {
             .map_err(|error| error.unanswered(&broker.address))
     }
 
+    /// The first offset of a broker's queue, or the offset of its next message.
+    pub async fn bound(
+        &self,
+        address: &str,
+        topic: &str,
+        queue: u32,
+        is_end: bool,
+    ) -> Result<u64, Unanswered> {
+        let topic = topic.to_owned();
+        let request = client::MessageRequest::Bound {
+            topic,
+            queue,
+            is_end,
+        };
+        match self.client.call_for_messages(address, &request).await {
+            Ok(client::MessageReply::Offset(offset)) => Ok(offset),
+            Ok(_) => Err(Unanswered {
+                object: address.to_owned(),
+                why: "it did not report a queue's offset".to_owned(),
+            }),
+            Err(error) => Err(error.unanswered(address)),
+        }
+    }
+
     /// The leading controller, and its record of a group.
     pub async fn election<'a>(
         &self,
@@ -238,6 +262,14 @@ impl Adapter for Rocketmq {
                 .await
                 .map(Answer::Inventory)
                 .map_err(|error| error.unanswered()),
+            Query::Rocketmq { address, .. } if let Some((topic, queue)) = query.as_queue_end() => {
+                let end = self.bound(address, topic, queue, true).await?;
+                Ok(Answer::Rocketmq(client::Answer {
+                    // The client does not return the version with this response.
+                    version: client::ProductVersion(0),
+                    reply: client::Reply::Offset(Some(end)),
+                }))
+            }
             Query::Rocketmq { address, request } => self
                 .client
                 .call(address, request)

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use futures::future::join_all;
 use midships_client_rocketmq::answer::NO_PERMISSION;
-use midships_client_rocketmq::{CallError, Client, ClusterInfo, Credentials, Reply, Request};
+use midships_client_rocketmq::{CallError, Client, Credentials, Reply, Request};
 use midships_engine::step::Problem;
 use midships_model::rocketmq::Values;
 use midships_model::rocketmq::access_control::{
@@ -180,25 +180,20 @@ pub async fn refusal(
     join_all(asked).await.into_iter().flatten().next()
 }
 
-/// The broker lists of those name servers of a transfer that respond.
-pub async fn cluster_infos(client: &Client, wish: &Wish) -> Vec<ClusterInfo> {
+/// The masters of a transfer that a name server lists.
+pub async fn masters_of(client: &Client, wish: &Wish) -> Vec<Broker> {
     let asked = wish
         .name_servers
         .iter()
         .map(|server| client.call(server, &Request::ClusterInfo));
-    join_all(asked)
+    let lists: Vec<_> = join_all(asked)
         .await
         .into_iter()
         .filter_map(|answer| match answer.map(|answer| answer.reply) {
             Ok(Reply::ClusterInfo(list)) => Some(list),
             _ => None,
         })
-        .collect()
-}
-
-/// The masters of a transfer that a name server lists.
-pub async fn masters_of(client: &Client, wish: &Wish) -> Vec<Broker> {
-    let lists = cluster_infos(client, wish).await;
+        .collect();
     let lists: Vec<_> = lists.iter().collect();
     let of = |side: &Selection| side.masters(&lists);
     [of(&wish.source), of(&wish.target)].concat()

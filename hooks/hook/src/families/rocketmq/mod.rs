@@ -16,7 +16,6 @@ mod renewal;
 pub mod restore;
 mod scripts;
 mod service_address;
-mod stale_queues;
 pub mod store;
 mod tls;
 mod users;

@@ -27,7 +27,7 @@ use super::members::RocketmqMembers;
 use super::restore::{Restores, Restoring, StoreOperations};
 use super::users::Users;
 use super::wanted::Wanted;
-use super::{backup, credentials, preflight, renewal, stale_queues, tls};
+use super::{backup, credentials, preflight, renewal, tls};
 use crate::backup::subject::Subject;
 use crate::engine::adapter::Work;
 use crate::engine::execution::Execution;
@@ -210,14 +210,6 @@ impl Release for Wanted {
             })?;
             if let Some(problem) = refusal {
                 return Err(problem.into());
-            }
-            if let Wanted::TopicTransfer(file) = &desired {
-                block_on(async {
-                    for wish in Wish::each(file, false) {
-                        stale_queues::check(&family, &wish).await?;
-                    }
-                    Ok::<_, Problem>(())
-                })??;
             }
         }
         let place = desired.place();

@@ -277,6 +277,15 @@ impl Topics {
         self
     }
 
+    /// Gives a master a replica that has the queues of a deleted topic.
+    #[cfg(test)]
+    pub(crate) fn with_stale_queues(mut self, name: &str, topic: &str) -> Self {
+        if let Some(master) = self.at(name) {
+            master.copies = Some([topic.to_owned()].into());
+        }
+        self
+    }
+
     /// Has a name server not list a master.
     #[must_use]
     pub fn with_unlisted(mut self, server: &str, name: &str) -> Self {
@@ -858,6 +867,13 @@ impl Simulation for Topics {
         let at = |master: &Master| master.identity.address == *address;
         let reply = if self.servers.contains_key(address) {
             self.serve_as_name_server(address, request)
+        } else if let Some((topic, _)) = query.as_queue_end() {
+            // Only topics that the master lacks are asked for.
+            let has_queues = self.masters.iter().any(|master| {
+                master.replica().as_ref() == Some(address)
+                    && master.copies.iter().any(|copies| copies.contains(topic))
+            });
+            Some(Reply::Offset(Some(has_queues.into())))
         } else if let Some(index) = self.masters.iter().position(at) {
             self.serve_as_broker(index, request)
         } else {

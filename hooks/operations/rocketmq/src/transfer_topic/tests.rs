@@ -314,6 +314,20 @@ fn replicas_lose_the_deleted_topics_too_and_old_ones_do_not_block_a_transfer() {
 }
 
 #[test]
+fn no_topic_is_created_over_the_stale_queues_of_a_replica() {
+    for topic in [TOPIC, "%RETRY%billing"] {
+        let world = standing().with_stale_queues("new-0", topic);
+        is_refused(
+            world,
+            values(),
+            &["target: ", topic, "replica-of-", "rebuild"],
+        );
+    }
+    let unrelated = standing().with_stale_queues("new-0", OTHER_TOPIC);
+    assert_eq!(steps(planned(unrelated, values(), false)).len(), 9);
+}
+
+#[test]
 fn only_the_removal_cannot_be_taken_back() {
     let steps = steps(planned(standing(), values(), false));
     let names: Vec<String> = steps.iter().map(Step::name).collect();

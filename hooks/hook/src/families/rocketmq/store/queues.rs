@@ -4,13 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use futures::{StreamExt, TryStreamExt, stream};
-use midships_client_rocketmq::{MessageReply, MessageRequest, Reply, Request};
+use midships_client_rocketmq::{Reply, Request};
 use midships_engine::step::Unanswered;
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::copies::queue_ends::{Position, Queue};
 
 use super::files::{Copied, Files, fault};
-use crate::engine::adapter::CallFault as _;
 use crate::families::rocketmq::adapter::Rocketmq;
 
 const AT_ONCE: usize = 8;
@@ -31,20 +30,10 @@ pub async fn bounds(
     is_end: bool,
 ) -> Result<BTreeMap<Queue, u64>, Unanswered> {
     let ask = |(topic, queue): Queue| async move {
-        let request = MessageRequest::Bound {
-            topic: topic.clone(),
-            queue,
-            is_end,
-        };
-        match servers
-            .client()
-            .call_for_messages(&broker.address, &request)
-            .await
-        {
-            Ok(MessageReply::Offset(offset)) => Ok(((topic, queue), offset)),
-            Ok(_) => Err(fault(broker, "it did not report a queue's offset")),
-            Err(error) => Err(error.unanswered(&broker.address)),
-        }
+        let offset = servers
+            .bound(&broker.address, &topic, queue, is_end)
+            .await?;
+        Ok(((topic, queue), offset))
     };
     stream::iter(queues)
         .map(ask)

@@ -39,6 +39,7 @@ pub(crate) use drain::{POP, consuming, timed};
 pub use plan::{MovedEntry, MovedGroup, Transfer, TransferPart, Unread};
 
 pub(crate) use self::departure::{MAKES_GROUPS_SETTING, makes_groups};
+pub(crate) use self::topics::replicas;
 
 /// Performs one part of a transfer.
 pub(crate) struct TopicTransferred<'a> {

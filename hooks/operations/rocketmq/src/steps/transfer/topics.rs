@@ -60,8 +60,12 @@ pub(super) fn confirmed(
 }
 
 /// The addresses of a master's replicas, as far as the name servers have listed them in this observation.
-fn replicas<'a>(transfer: &Transfer, master: &Broker, view: View<'a>) -> BTreeSet<&'a String> {
-    let servers = transfer.name_servers.iter();
+pub(crate) fn replicas<'a>(
+    name_servers: &[String],
+    master: &Broker,
+    view: View<'a>,
+) -> BTreeSet<&'a String> {
+    let servers = name_servers.iter();
     let groups = servers.filter_map(|it| view.cluster_info(it).ok()?.brokers.get(&master.name));
     let members = groups.flat_map(|group| &group.addresses);
     members
@@ -75,7 +79,9 @@ pub(super) fn replica_queries(
     masters: &[Broker],
     view: View<'_>,
 ) -> Vec<Query> {
-    let addresses = masters.iter().flat_map(|it| replicas(transfer, it, view));
+    let addresses = masters
+        .iter()
+        .flat_map(|it| replicas(&transfer.name_servers, it, view));
     addresses
         .map(|address| Query::rocketmq(address, Request::BrokerConfiguration))
         .collect()
@@ -98,7 +104,9 @@ pub(super) fn deletions(
                 && it.properties.get("brokerName") == Some(&master.name)
         })
     };
-    let replicas = replicas(transfer, master, view).into_iter().filter(accepts);
+    let replicas = replicas(&transfer.name_servers, master, view)
+        .into_iter()
+        .filter(accepts);
     let topic = topic.to_owned();
     let request = Request::DeleteTopic { topic };
     replicas
