@@ -135,9 +135,14 @@ impl TransferTopic {
         self.check_messages(&source, &groups, view)?;
         let entry = self.entry(&found, source.configuration)?;
         self.check_unread(&source, view)?;
-        let queues = stale_queues::new_queues(&self.wish, &source.masters, &found.target, view)?;
-        if let Some(problem) = stale_queues::refusal(&queues, view)? {
-            return Err(Planning::Refused(problem).into());
+        let queues = stale_queues::target_queues(&self.wish, &source.masters, &found.target, view)?;
+        let stale = stale_queues::stale(&queues, view)?;
+        if !stale.is_empty() {
+            let why = format!(
+                "its brokers still have the queues of an earlier topic, and would serve the deleted messages: {}",
+                some_of(&stale)
+            );
+            return Err(refused("target".to_owned(), why, stale_queues::REMEDY));
         }
         let Source {
             masters: having,
@@ -814,7 +819,7 @@ impl TransferTopic {
             wanted.extend(self.source_queries(master, view));
         }
         for queue in
-            stale_queues::new_queues(&self.wish, &source, &target, view).unwrap_or_default()
+            stale_queues::target_queues(&self.wish, &source, &target, view).unwrap_or_default()
         {
             wanted.extend(queue.queries());
         }

@@ -868,7 +868,7 @@ impl Simulation for Topics {
         let reply = if self.servers.contains_key(address) {
             self.serve_as_name_server(address, request)
         } else if let Some((topic, _)) = query.as_queue_end() {
-            // Only topics that the master lacks are asked for.
+            // No target of these tests has a topic that is in use.
             let has_queues = self.masters.iter().any(|master| {
                 master.replica().as_ref() == Some(address)
                     && master.copies.iter().any(|copies| copies.contains(topic))

@@ -1,11 +1,11 @@
-//! Finds replicas of the target that still have the queues of a deleted topic, which the transfer would create again.
+//! Finds brokers of the target that still have the queues of a deleted topic, which the transfer would use again.
 //!
 //! A replica keeps them if it is older than 5.1.4, or missed the deletion. While its master is down, it would serve the old messages at
-//! the offsets of the new ones, which consumers would then skip.
+//! the offsets of the new ones, which consumers would then skip. A restart can also index a deleted topic again, even on a master.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_engine::step::{Problem, Unanswered};
+use midships_engine::step::Unanswered;
 
 use super::wish::Wish;
 use crate::desired::Broker;
@@ -14,28 +14,36 @@ use crate::steps::transfer::{consuming, replicas};
 use crate::view::View;
 use crate::vocabulary::Query;
 
-/// A queue that the transfer would create, with one replica of its master.
-pub(super) struct NewQueue<'a> {
+/// How to remove stale queues. A broker that starts indexes the end of its log again, so that must belong to another topic.
+pub(super) const REMEDY: &str = "on a master, delete the topic (mqadmin deleteTopic). For a replica, run `kubectl midships rebuild \
+    RELEASE POD`; if midships did not install it, send a message to another topic of its group, stop it, and delete the topic's \
+    directory in `store/consumequeue`. Then retry the transfer";
+
+/// A queue that the transfer would use, on one broker of the target.
+pub(super) struct TargetQueue<'a> {
     master: &'a Broker,
-    replica: &'a str,
+    address: &'a str,
     topic: String,
     id: u32,
+    /// Whether the master has the topic already.
+    exists: bool,
 }
 
-impl NewQueue<'_> {
+impl TargetQueue<'_> {
+    /// Asks for its end on this broker and on the master.
     pub(super) fn queries(&self) -> [Query; 2] {
-        [self.replica, &self.master.address]
+        [self.address, &self.master.address]
             .map(|address| Query::queue_end(address, &self.topic, self.id))
     }
 }
 
-/// The queues of the topic and of its groups' retry topics, on the target's groups that lack them.
-pub(super) fn new_queues<'a>(
+/// The queues of the topic and of its groups' retry topics, on every listed broker of the target.
+pub(super) fn target_queues<'a>(
     wish: &Wish,
     source: &[&Broker],
     target: &'a [Broker],
     view: View<'a>,
-) -> Result<Vec<NewQueue<'a>>, Unanswered> {
+) -> Result<Vec<TargetQueue<'a>>, Unanswered> {
     let mut counts = BTreeMap::new();
     for master in source {
         let topics = view.topic_configurations(&master.address)?;
@@ -49,16 +57,15 @@ pub(super) fn new_queues<'a>(
     let mut queues = Vec::new();
     for master in target {
         let topics = view.topic_configurations(&master.address)?;
-        for replica in replicas(&wish.name_servers, master, view) {
-            for (topic, count) in counts
-                .iter()
-                .filter(|(name, _)| !topics.contains_key(*name))
-            {
-                queues.extend((0..*count).map(|id| NewQueue {
+        let replicas = replicas(&wish.name_servers, master, view).into_iter();
+        for address in replicas.chain([&master.address]) {
+            for (topic, count) in &counts {
+                queues.extend((0..*count).map(|id| TargetQueue {
                     master,
-                    replica,
+                    address,
                     topic: topic.clone(),
                     id,
+                    exists: topics.contains_key(topic),
                 }));
             }
         }
@@ -66,27 +73,29 @@ pub(super) fn new_queues<'a>(
     Ok(queues)
 }
 
-/// The refusal, if a replica is ahead of its master in one of the queues. A restart can index a deleted topic again on both.
-pub(super) fn refusal(
-    queues: &[NewQueue<'_>],
-    view: View<'_>,
-) -> Result<Option<Problem>, Unanswered> {
-    let mut stale = BTreeSet::new();
+/// Names each topic and broker with stale queues. The ends of a queue that is in use say nothing, so `doctor` compares its messages.
+pub(super) fn stale(queues: &[TargetQueue<'_>], view: View<'_>) -> Result<Vec<String>, Unanswered> {
+    let mut found = BTreeSet::new();
     for queue in queues {
-        let [of_replica, of_master] = queue.queries().map(|query| view.offset(&query));
-        if of_replica? > of_master? {
-            stale.insert(format!("{} on {}", queue.topic, queue.replica));
+        let [own, of_master] = queue.queries().map(|query| view.offset(&query));
+        let is_in_use = queue.exists && of_master? > Some(0);
+        if !is_in_use && own? > Some(0) {
+            let TargetQueue {
+                master,
+                address,
+                topic,
+                ..
+            } = queue;
+            let role = if *address == master.address {
+                "master"
+            } else {
+                "replica"
+            };
+            found.insert(format!(
+                "{topic} on the {role} {address} of {}",
+                master.name
+            ));
         }
     }
-    Ok((!stale.is_empty()).then(|| {
-        Problem::new(
-            "target",
-            format!(
-                "replicas still have the queues of an earlier topic, and would serve its messages instead of the new ones: {}",
-                Vec::from_iter(stale).join(", ")
-            ),
-            "run `kubectl midships rebuild RELEASE POD` for each replica, and retry the transfer. If midships did not install it, \
-             stop it and delete the topic's directory in `store/consumequeue`",
-        )
-    }))
+    Ok(Vec::from_iter(found))
 }

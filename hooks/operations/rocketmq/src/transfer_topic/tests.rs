@@ -323,6 +323,10 @@ fn no_topic_is_created_over_the_stale_queues_of_a_replica() {
             &["target: ", topic, "replica-of-", "rebuild"],
         );
     }
+    let created = standing()
+        .with_stale_queues("new-0", TOPIC)
+        .with_topic("new-0", TopicConfiguration::plain(TOPIC, 4));
+    is_refused(created, values(), &["queues of an earlier topic"]);
     let unrelated = standing().with_stale_queues("new-0", OTHER_TOPIC);
     assert_eq!(steps(planned(unrelated, values(), false)).len(), 9);
 }
