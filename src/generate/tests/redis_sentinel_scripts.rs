@@ -39,9 +39,20 @@ case "$question" in
     ;;
   'sentinel get-master-addr-by-name '*) cat "$STATE/$place/sentinel" ;;
   'sentinel slaves '*) cat "$STATE/$place/slaves" 2>/dev/null || printf 'info-refresh\n300\n' ;;
+  'sentinel master '*)
+    if rm "$STATE/$place/reconfiguring" 2>/dev/null; then
+      printf 'flags\nmaster,failover_in_progress\n'
+      : >"$STATE/$place/ending"
+    elif rm "$STATE/$place/ending" 2>/dev/null; then
+      echo "$place has ended the failover" >>"$STATE/done"
+    else
+      cat "$STATE/$place/$question" 2>/dev/null
+    fi
+    ;;
   'sentinel reset '*) echo "$place $question" >>"$STATE/done" ;;
   'sentinel failover '*)
     echo "$place $question" >>"$STATE/done"
+    : >"$STATE/$place/reconfiguring"
     cp "$STATE/promoted" "$STATE/$place/sentinel"
     echo OK
     ;;
@@ -271,6 +282,21 @@ fn the_first_of_new_servers_becomes_the_master_by_the_word_of_most_sentinels() {
     let told = |sentinel| format!("{sentinel} sentinel monitor mymaster s0.s0-pods.domain 6379 2");
     let expected = format!("{LEADS}; {}; {}; {}", told("w0"), told("w1"), told("w2"));
     assert_eq!(pod.does(0, 1), expected);
+}
+
+#[test]
+fn at_equal_epochs_no_sentinel_outvotes_the_others() {
+    for wrong in ["w0", "w1", "w2"] {
+        let pod = Pod::new();
+        pod.master("s1");
+        pod.living("s2");
+        for sentinel in ["w0", "w1", "w2"] {
+            let master = if sentinel == wrong { "other" } else { "s1" };
+            pod.sentinel(sentinel, Some((master, 0)));
+        }
+        let done = pod.does(0, 1);
+        assert_eq!(done, "own replicaof s1.s1-pods.domain 6379", "{wrong}");
+    }
 }
 
 #[test]
@@ -630,7 +656,7 @@ fn a_master_that_stops_holds_writers_up_before_a_sentinel_promotes_another_one()
     for shell in shells() {
         pod.server("own", "role:master\r\nmaster_repl_offset:100\r\n", 0);
         let expected = "own config set repl-ping-replica-period 3600\nown client pause 20000 write\nw0 sentinel failover mymaster\n\
-                        own replicaof s2.s2-pods.domain 6379\n";
+                        own replicaof s2.s2-pods.domain 6379\nw0 has ended the failover\n";
         assert_eq!(leave(&shell), expected, "{shell:?}");
         pod.server("own", replica, 0);
         assert_eq!(leave(&shell), "", "{shell:?}");

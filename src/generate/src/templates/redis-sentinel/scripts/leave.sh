@@ -87,6 +87,14 @@ are_in_step() {
   done
 }
 
+# The leader moves about one replica per second, and until the last one, SENTINEL MASTERS still lists this server. If it were gone, clients
+# that connect to it would time out, and the remaining replicas would fall out of the backlog and need a full sync.
+await_failover_end() {
+  while ask_leader "sentinel master $master_name" | grep -q failover_in_progress && ! is_over 15; do
+    sleep 0.2
+  done
+}
+
 begun="$(date +%s)"
 stop_writes
 until are_in_step || is_over 5; do
@@ -100,8 +108,9 @@ until is_over 15; do
   named="$(ask_leader "sentinel get-master-addr-by-name $master_name" | sed -n 1p)"
   if [ -n "$named" ] && [ "$named" != "$own" ]; then
     # Clients that wait are told at once that this server is a replica.
-    printf 'replicaof %s %s\nclient unpause\n' "$named" "$server_port" | ask >/dev/null
+    printf 'replicaof %s %s\nclient unpause\nconfig set replica-priority 0\n' "$named" "$server_port" | ask >/dev/null
     echo "the master is $named now"
+    await_failover_end
     exit 0
   fi
 done
