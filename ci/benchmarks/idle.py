@@ -111,6 +111,7 @@ def equipment(release: Default) -> dict[str, Any]:
     values: dict[str, Any] = {"metrics": {"enabled": True}, "selfHealing": {"enabled": True}}
     if release.chart_name.startswith("redis"):
         release.bed.images("redis_exporter:1")
+        values["metrics"]["image"] = {"tag": "1"}
     if release.chart_name != "rabbitmq":
         destination = ObjectStore(release.trial, release.namespace).location
         values["backup"] = {"enabled": True, "schedule": "", "continuous": {"enabled": True}, "destination": destination}
