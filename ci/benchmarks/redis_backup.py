@@ -39,6 +39,20 @@ def server_programs() -> Iterator[Path]:
         yield root / "usr/local/bin"
 
 
+@contextmanager
+def work_and_bucket() -> Iterator[tuple[Path, int]]:
+    """A directory and the port of an S3 server. All files are in memory, so that the disk limits neither side."""
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as work, seaweedfs.server(Path(work)) as port:
+        yield Path(work), port
+
+
+def measure_with_bucket(name: str, runs: int, *hooks: Path) -> None:
+    """Installs the servers, and starts a benchmark again in its own network, with the hooks and then the directory of Redis."""
+    binaries.build(["weed"])
+    with server_programs() as programs:
+        measure_apart(name, runs, *hooks, programs)
+
+
 class Bench:
     """The programs and servers of one measurement."""
 
@@ -174,9 +188,8 @@ class Bench:
 
 def measure(hook: Path, programs: Path, runs: int) -> None:
     """Prints the table."""
-    # All files are in memory, so that the disk limits neither side.
-    with tempfile.TemporaryDirectory(dir="/dev/shm") as work, seaweedfs.server(Path(work)) as port:
-        bench = Bench(hook, programs, Path(work), port)
+    with work_and_bucket() as (work, port):
+        bench = Bench(hook, programs, work, port)
         print("| Data | Command | Time | Peak memory | Baseline | Speedup | Runs |\n" + "| --- " * 7 + "|")
         with bench.cluster():
             for dataset in DATASETS:
@@ -189,6 +202,4 @@ def run(runs: int) -> None:
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         measure(given[0], given[1], min(runs, MOST_RUNS))
         return
-    binaries.build(["weed"])
-    with server_programs() as programs:
-        measure_apart("redis-backup", runs, built("--bin", "midships-hook"), programs)
+    measure_with_bucket("redis-backup", runs, built("--bin", "midships-hook"))
