@@ -13,7 +13,7 @@ from pathlib import Path
 
 import yaml
 
-from scenarios.bed import CACHE, ROOT, TESTBED, command_result, merged, output
+from scenarios.bed import CACHE, ROOT, TESTBED, WITHOUT_GC, command_result, merged, output
 from scenarios.definitions import PROMETHEUS_DEFINITIONS
 from scenarios.trial import Failed
 
@@ -47,7 +47,7 @@ def tool(name: str) -> str:
 
 def helm_template(chart: str) -> list[object]:
     """The command that renders a chart with values from standard input."""
-    return [tool("helm4"), "template", RELEASE, ROOT / "charts" / chart, "--namespace", NAMESPACE, "--values", "-"]
+    return [*WITHOUT_GC, tool("helm4"), "template", RELEASE, ROOT / "charts" / chart, "--namespace", NAMESPACE, "--values", "-"]
 
 
 def render(chart: str, values: Document) -> dict[str, Document]:

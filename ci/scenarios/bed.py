@@ -25,6 +25,8 @@ ROOT = Path(__file__).resolve().parents[2]
 CI = ROOT / "ci"
 VERSION: str = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["package"]["version"]
 TESTBED = CI / "testbed"
+# A prefix for `helm template`. It lives for a fraction of a second, so garbage collection only costs CPU time.
+WITHOUT_GC = ("env", "GOGC=off", "GOMAXPROCS=1")
 BED_REGISTRY = "registry.local:5000"
 CACHE = Path(os.environ.get("MIDSHIPS_CACHE") or Path.home() / ".cache/midships")
 ENFORCED = "pod-security.kubernetes.io/enforce"
