@@ -324,6 +324,7 @@ fn no_topic_is_created_over_the_stale_queues_of_a_replica() {
         );
     }
     let created = standing()
+        .with_group("new-0", "billing", 3)
         .with_stale_queues("new-0", TOPIC)
         .with_topic("new-0", TopicConfiguration::plain(TOPIC, 4));
     is_refused(created, values(), &["queues of an earlier topic"]);
