@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from .redis_load import RedisLoad
-from .redis_release import MASTER
+from .redis_release import MASTER, SENTINEL_PORT
 from .redis_sentinel import Set, install, other
 from .redis_steady import LONGEST_GAP
 from .trial import Trial, scenario, until
@@ -19,7 +21,9 @@ def scale(trial: Trial) -> None:
     """7.4: two more replicas, then three fewer with the master among them, and two more Sentinels and fewer; no write fails or is lost."""
     with trial.bed.namespace("accept-redis-sentinel-scale") as namespace:
         release = install(trial, namespace, "Redis 7.4")
-        load = RedisLoad(trial, release.target())
+        # The manual tells such a client to know every Sentinel. The first one leads the switchovers, and lists the old master longest.
+        hosts = [release.host(f"{pod}.{release.full_name}-sentinel-pods") for pod in release.pod_names("sentinel")]
+        load = RedisLoad(trial, replace(release.target(), servers=[f"{host}:{SENTINEL_PORT}" for host in hosts]))
         step(release, "five servers", {"servers": {"replicas": 4}})
         load.go_on()
         lead(release, release.pod_names("server")[-1])
