@@ -24,8 +24,11 @@ def once(bench: Recording) -> list[float]:
     """The seconds of a backup and of a restore, and those per million recorded writes."""
     backup = bench.midships("create", DATASET.keys)
     bench.per_shard('"$0" -p $1 FLUSHALL SYNC')
+    (bench.work / "store").mkdir()
     with bench.recorder():
         recording = 1e6 / bench.write_rate()
+    # Each recording starts in an empty store, whatever the earlier runs have recorded.
+    shutil.rmtree(bench.work / "store")
     with bench.refilled(DATASET.keys):
         return [backup, bench.midships("restore", DATASET.keys), recording]
 
@@ -33,7 +36,6 @@ def once(bench: Recording) -> list[float]:
 def measure(hooks: list[Path], programs: Path, runs: int) -> None:
     """Prints the table. The two builds take turns on the same servers."""
     with work_and_bucket() as (work, port):
-        (work / "store").mkdir()
         ours, other = (Recording(hook, programs, work, port) for hook in hooks)
         with ours.cluster():
             ours.write_commands(DATASET)
