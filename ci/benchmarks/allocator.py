@@ -27,8 +27,9 @@ def once(bench: Recording) -> list[float]:
     (bench.work / "store").mkdir()
     with bench.recorder():
         recording = 1e6 / bench.write_rate()
-    # Each recording starts in an empty store, whatever the earlier runs have recorded.
-    shutil.rmtree(bench.work / "store")
+    # The next recorder must start a window, rather than continue this one.
+    for directory in bench.work.glob("store*"):
+        shutil.rmtree(directory)
     with bench.refilled(DATASET.keys):
         return [backup, bench.midships("restore", DATASET.keys), recording]
 
