@@ -15,7 +15,8 @@ use crate::view::View;
 use crate::vocabulary::Query;
 
 /// How to remove stale queues. A broker that starts indexes the end of its log again, so that must belong to another topic.
-pub(super) const REMEDY: &str = "on a master, delete the topic (mqadmin deleteTopic). For a replica, run `kubectl midships rebuild \
+/// `mqadmin deleteTopic` would act on a whole cluster, which may include the source.
+pub(super) const REMEDY: &str = "for a master, run `mqadmin cleanUnusedTopic -b ADDRESS`. For a replica, run `kubectl midships rebuild \
     RELEASE POD`; if midships did not install it, send a message to another topic of its group, stop it, and delete the topic's \
     directory in `store/consumequeue`. Then retry the transfer";
 
