@@ -129,6 +129,8 @@ class Campaign:
             client.age()
         await_health(self.subject, may_repair=True)
         expired = [Excuse("expiry", "missing", kind) for kind in ("message", "tag filter", "key search")]
+        # The marker excuses a change of its queue's end, which an expiry must not cause.
+        replace(self.baseline, excuses=[*self.baseline.excuses, *expired]).check("after the expiry")
         self.mark("after the expiry", expired)
 
     def operate(self, step: Step) -> Outcome:
