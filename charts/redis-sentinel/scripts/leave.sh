@@ -61,13 +61,16 @@ until is_moment || is_over 15; do
   sleep 0.1
 done
 
-# Nobody writes here any more, whatever becomes of this: the server stops before the pause ends. Since 6.2 clients that write wait; before, a pause would hold up
-# this script too, so that writes are refused instead. Nor does this server greet its replicas any more: one that has heard a greeting which
-# the new master has not would have to copy everything anew, and until then the new master refuses writes for lack of replicas.
+# Before the pause ends, this server becomes a replica or stops. Before Redis 6.2, a pause would block this script too, so writes are rejected
+# instead. Pings to the replicas stop as well: a replica with a ping that the new master lacks needs a full sync, and until that ends, the
+# new master rejects writes for lack of replicas.
 stop_writes() {
+  can_resume=yes
   ask config set repl-ping-replica-period 3600 >/dev/null
   printf 'client pause 20000 write\ninfo replication\n' | ask | tr -d '\r' >"$looked/stopped"
   if [ "$(sed -n 1p "$looked/stopped")" != OK ]; then
+    # PUBLISH still advances the replication offset.
+    can_resume=
     ask config set min-replicas-to-write "$closed" >/dev/null
     ask info replication | tr -d '\r' >"$looked/stopped"
   fi
@@ -87,6 +90,13 @@ are_in_step() {
   done
 }
 
+# Makes this server a replica that accepts no writes and cannot be promoted. Paused clients get their error first. Then all clients are
+# disconnected, as Sentinel does, so that they look up the new master.
+demote() {
+  printf '%s\n' 'config set replica-read-only yes' 'config set replica-priority 0' "replicaof $named $server_port" 'client unpause' \
+    'client kill type normal' 'client kill type pubsub' | ask >/dev/null
+}
+
 # The leader moves about one replica per second, and until the last one, SENTINEL MASTERS still lists this server. If it were gone, clients
 # that connect to it would time out, and the remaining replicas would fall out of the backlog and need a full sync.
 await_failover_end() {
@@ -97,7 +107,11 @@ await_failover_end() {
 
 begun="$(date +%s)"
 stop_writes
-until are_in_step || is_over 5; do
+until are_in_step; do
+  if is_over 5; then
+    can_resume=
+    break
+  fi
   sleep 0.1
 done
 
@@ -107,10 +121,10 @@ fi
 until is_over 15; do
   named="$(ask_leader "sentinel get-master-addr-by-name $master_name" | sed -n 1p)"
   if [ -n "$named" ] && [ "$named" != "$own" ]; then
-    # Clients that wait are told at once that this server is a replica.
-    printf 'replicaof %s %s\nclient unpause\nconfig set replica-priority 0\n' "$named" "$server_port" | ask >/dev/null
+    demote
     echo "the master is $named now"
-    await_failover_end
+    # A server that may need a full sync must stop before it completes one: Redis ignores SIGTERM while it writes its initial AOF.
+    [ -z "$can_resume" ] || await_failover_end
     exit 0
   fi
 done

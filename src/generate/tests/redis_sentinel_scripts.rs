@@ -21,7 +21,7 @@ case "$1" in
 esac
 if [ $# -eq 0 ]; then
   read -r question
-  cat >/dev/null
+  rest="$(cat)"
 else
   question="$*"
 fi
@@ -58,9 +58,10 @@ case "$question" in
     ;;
   'client pause '*)
     echo "$place $question" >>"$STATE/done"
-    echo OK
+    cat "$STATE/$place/pause" 2>/dev/null || echo OK
     cat "$STATE/$place/replication"
     ;;
+  'config set replica-read-only '*) printf '%s\n' "$question" "$rest" | sed "s/^/$place /" >>"$STATE/done" ;;
   'info replication') cat "$STATE/$place/replication" ;;
   replicaof* | config\ set*) echo "$place $question" >>"$STATE/done"; echo OK ;;
   ping) echo PONG ;;
@@ -297,6 +298,17 @@ fn at_equal_epochs_no_sentinel_outvotes_the_others() {
         let done = pod.does(0, 1);
         assert_eq!(done, "own replicaof s1.s1-pods.domain 6379", "{wrong}");
     }
+}
+
+#[test]
+fn sentinels_of_an_older_epoch_do_not_outvote_a_failover() {
+    let pod = Pod::new();
+    pod.master("s1");
+    pod.living("s2");
+    for (sentinel, report) in [("w0", ("s1", 5)), ("w1", ("s2", 5)), ("w2", ("s2", 4))] {
+        pod.sentinel(sentinel, Some(report));
+    }
+    assert_eq!(pod.does(0, 1), "own replicaof s1.s1-pods.domain 6379");
 }
 
 #[test]
@@ -630,36 +642,58 @@ fn a_sentinel_takes_the_previous_password_too_unless_it_was_told_otherwise() {
     assert_eq!(again.matches("user default").count(), 1, "{again}");
 }
 
-#[test]
-fn a_master_that_stops_holds_writers_up_before_a_sentinel_promotes_another_one() {
+const IN_SYNC: &str =
+    "role:slave\r\nmaster_link_status:up\r\nslave_repl_offset:100\r\nslave_priority:100\r\n";
+const FAILOVER: &str = "w0 sentinel failover mymaster\nown config set replica-read-only yes\nown config set replica-priority 0\n\
+                        own replicaof s2.s2-pods.domain 6379\nown client unpause\nown client kill type normal\n\
+                        own client kill type pubsub\n";
+
+/// The master `s0`, whose Sentinels would promote `s2`.
+fn terminating_master() -> Pod {
     let pod = Pod::new();
     for sentinel in ["w0", "w1", "w2"] {
         pod.sentinel(sentinel, Some(("s0", 3)));
     }
-    let replica =
-        "role:slave\r\nmaster_link_status:up\r\nslave_repl_offset:100\r\nslave_priority:100\r\n";
+    pod.server("own", "role:master\r\nmaster_repl_offset:100\r\n", 0);
     for server in ["s1", "s2"] {
-        pod.server(server, replica, 0);
+        pod.server(server, IN_SYNC, 0);
     }
     pod.has(
         "promoted",
         "s2.s2-pods.domain\n6379\nname\nmymaster\nconfig-epoch\n4\n",
     );
-    let acts = pod.root.path().join("done");
-    let leave = |shell: &[&str]| {
-        _ = fs::remove_file(&acts);
-        pod.sentinel("w0", Some(("s0", 3)));
-        let output = pod.run(shell, "s0", 0, ". scripts/leave.sh");
-        assert!(output.status.success(), "{shell:?}: {output:?}");
-        fs::read_to_string(&acts).unwrap_or_default()
-    };
+    pod
+}
+
+/// The commands that the preStop hook sends to change something.
+fn pre_stop(pod: &Pod, shell: &[&str]) -> String {
+    let output = pod.run(shell, "s0", 0, ". scripts/leave.sh");
+    assert!(output.status.success(), "{shell:?}: {output:?}");
+    fs::read_to_string(pod.root.path().join("done")).unwrap_or_default()
+}
+
+#[test]
+fn a_master_that_stops_holds_writers_up_before_a_sentinel_promotes_another_one() {
     for shell in shells() {
-        pod.server("own", "role:master\r\nmaster_repl_offset:100\r\n", 0);
-        let expected = "own config set repl-ping-replica-period 3600\nown client pause 20000 write\nw0 sentinel failover mymaster\n\
-                        own replicaof s2.s2-pods.domain 6379\nw0 has ended the failover\n";
-        assert_eq!(leave(&shell), expected, "{shell:?}");
-        pod.server("own", replica, 0);
-        assert_eq!(leave(&shell), "", "{shell:?}");
+        let pause = "own config set repl-ping-replica-period 3600\nown client pause 20000 write\n";
+        let expected = format!("{pause}{FAILOVER}w0 has ended the failover\n");
+        let done = pre_stop(&terminating_master(), &shell);
+        assert_eq!(done, expected, "{shell:?}");
+        let replica = terminating_master();
+        replica.server("own", IN_SYNC, 0);
+        assert_eq!(pre_stop(&replica, &shell), "", "{shell:?}");
+    }
+}
+
+#[test]
+fn a_master_that_may_need_a_full_sync_stops_right_after_the_promotion() {
+    let without_pause = terminating_master();
+    without_pause.has("own/pause", "ERR syntax error\n");
+    let ahead = terminating_master();
+    ahead.server("own", "role:master\r\nmaster_repl_offset:101\r\n", 0);
+    for pod in [without_pause, ahead] {
+        let done = pre_stop(&pod, &shells()[0]);
+        assert!(done.ends_with(FAILOVER), "{done}");
     }
 }
 

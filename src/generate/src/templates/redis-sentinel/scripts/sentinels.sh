@@ -207,7 +207,7 @@ look_at_sentinels() {
       if [ -n "$reported_master" ] && [ "${reported_epoch:-0}" -gt "$epoch" ]; then
         named="$reported_master"
         epoch="${reported_epoch:-0}"
-      elif [ "${reported_master:-$named}" != "$named" ] && [ "${reported_epoch:-0}" -eq "$epoch" ]; then
+      elif [ "${reported_master:-$named}" != "$named" ] && [ "$epoch" -eq 0 ]; then
         # All epochs are 0 until the first failover, so the votes decide.
         [ "$(naming "$reported_master")" -le "$(naming "$named")" ] || named="$reported_master"
       fi
