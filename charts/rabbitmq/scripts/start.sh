@@ -2,6 +2,21 @@
 # Runs the server for as long as the agent container allows it.
 run=/run/midships
 
+# Bash, which the image's entrypoint needs too, can wait without starting a process.
+if [ -z "${BASH_VERSION:-}" ] && command -v bash >/dev/null; then
+  exec bash "$0"
+fi
+
+# Reads from a pipe that has no writer. A `sleep` every second would cost a quarter as much CPU as the idle server.
+# shellcheck disable=SC3045
+wait_a_second() {
+  if [ -n "${BASH_VERSION:-}" ] && { [ -p "$run/timer" ] || mkfifo "$run/timer" 2>/dev/null; }; then
+    read -r -t 1 _ <>"$run/timer"
+  else
+    sleep 1
+  fi
+}
+
 # Unlike AMQP, the HTTP listeners bind only IPv4 by default.
 listen_on_ipv6() {
   sed -n 's/^\(management\.[a-z]*\)\.port .*/\1.ip = ::/p' /etc/rabbitmq/rabbitmq.conf
@@ -80,7 +95,7 @@ while rm -f "$run/running"; [ -z "$terminating" ]; do
   server=$!
   while [ -e "$run/start" ] && [ -z "$terminating" ]; do
     kill -0 "$server" 2>/dev/null || { wait "$server"; exit; }
-    sleep 1
+    wait_a_second
   done
   kill "$server"
   # A node that is waiting for its peers ignores SIGTERM. Exiting the container ends it.

@@ -2,6 +2,7 @@
 #![cfg(test)]
 
 mod memory;
+mod rabbitmq;
 mod redis;
 mod rocketmq;
 
@@ -51,8 +52,13 @@ impl Pod {
         ] {
             script = script.replace(place, &format!(".{place}"));
         }
+        self.shell(&format!("{setup}\n{script}\n{commands}"))
+    }
+
+    /// Runs commands in the pod's directory.
+    fn shell(&self, commands: &str) -> Output {
         Command::new("sh")
-            .args(["-euc", &format!("{setup}\n{script}\n{commands}")])
+            .args(["-euc", commands])
             .current_dir(self.0.path())
             .output()
             .unwrap()
@@ -105,31 +111,6 @@ fn a_pod_that_was_copied_from_another_namespace_is_refused() {
             (!output.status.success(), is_explained),
             (is_refused, is_refused),
             "{search} {name}: {output:?}"
-        );
-    }
-}
-
-#[test]
-fn a_rabbitmq_node_waits_for_the_registry_of_its_metadata_store() {
-    let store = "var/lib/rabbitmq/mnesia/rabbit@a/coordination/rabbit@a";
-    let (member, registry) = (
-        format!("{store}/RABBIT1/config"),
-        format!("{store}/names.dets"),
-    );
-    for (files, is_damaged) in [
-        (vec![], false),
-        (vec![(&*member, "x"), (&*registry, "x")], false),
-        (vec![(&*member, "x"), (&*registry, "")], true),
-        (vec![(&*member, "x")], true),
-    ] {
-        let fault = Pod::new(&files).run(
-            "charts/rabbitmq/scripts/start.sh",
-            Some("metadata_fault"),
-            "metadata_fault",
-        );
-        assert_eq!(
-            printed(&fault).contains("names.dets is missing"),
-            is_damaged
         );
     }
 }
