@@ -10,7 +10,7 @@ use kube::ResourceExt;
 use midships_client_kubernetes::caller::{DynApi, Result};
 use midships_client_kubernetes::fields::{component_of, has_condition};
 use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
-use midships_client_kubernetes::{Client, Place, Refusal, Store};
+use midships_client_kubernetes::{Client, Place, Refusal, Resources, Store};
 use midships_engine::step::Problem;
 use midships_engine::world::StoreFault;
 use midships_model::desired::Desired;
@@ -107,10 +107,7 @@ pub(crate) async fn request(client: &Client, release: &Desired<Value>, pods: &[P
                 (client.resources::<StatefulSet>().cast(), set)
             }
             None => {
-                let metadata = json!({"uid": pod.uid(), "annotations": {RESTART_ANNOTATION: now}});
-                let pods = client.resources::<Pod>();
-                pods.patch_existing(&name, json!({"metadata": metadata}))
-                    .await?;
+                mark(|| client.resources(), pod, &now).await?;
                 continue;
             }
         };
@@ -126,6 +123,20 @@ pub(crate) async fn request(client: &Client, release: &Desired<Value>, pods: &[P
         }
     }
     Ok(())
+}
+
+/// Marks one pod, unless it has been deleted or replaced since it was listed, and so has restarted already.
+async fn mark<'a>(pods: impl Fn() -> Resources<'a, Pod>, pod: &Pod, now: &str) -> Result<()> {
+    let name = pod.name_any();
+    let patch = json!({"metadata": {"uid": pod.uid(), "annotations": {RESTART_ANNOTATION: now}}});
+    let Err(error) = pods().patch_existing(&name, patch).await else {
+        return Ok(());
+    };
+    // The API server rejects another UID as invalid input, with the same status as other mistakes.
+    match pods().get(&name).await {
+        Ok(current) if current.uid() != pod.uid() => Ok(()),
+        _ => Err(error.into()),
+    }
 }
 
 /// The patch with which `kubectl rollout restart` makes a workload's pods outdated. An upgrade keeps it.
@@ -175,4 +186,50 @@ fn rocketmq(values: &Value) -> Option<&'static str> {
         "a restart would delete all messages because `brokers.storage.mode` is EmptyDir; to accept \
          the data loss, restart the pods individually",
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use http::{Method, Request};
+    use midships_client_kubernetes::Error;
+    use midships_client_kubernetes::resources::Transport;
+
+    use super::*;
+
+    fn pod(uid: &str) -> Value {
+        json!({"metadata": {"name": "server-0", "uid": uid}})
+    }
+
+    /// An API server that has a pod with this UID, and rejects every patch.
+    struct Rejecting(&'static str);
+
+    impl Transport for Rejecting {
+        fn send<'a>(
+            &'a self,
+            object: &'a str,
+            request: Request<Vec<u8>>,
+        ) -> BoxFuture<'a, Result<Vec<u8>, Error>> {
+            Box::pin(async move {
+                if request.method() == Method::GET {
+                    return Ok(pod(self.0).to_string().into_bytes());
+                }
+                Err(Error::Refused {
+                    object: object.to_owned(),
+                    code: 422,
+                    message: "invalid".to_owned(),
+                    causes: Vec::new(),
+                })
+            })
+        }
+    }
+
+    #[tokio::test]
+    async fn a_rejected_mark_fails_unless_the_pod_has_been_replaced() {
+        let listed: Pod = serde_json::from_value(pod("old")).unwrap();
+        for (uid, expected) in [("new", Ok(())), ("old", Err(422))] {
+            let api = Rejecting(uid);
+            let marked = mark(|| Resources::of(&api, Some("shop")), &listed, "now").await;
+            assert_eq!(marked.map_err(|refusal| refusal.status), expected);
+        }
+    }
 }
