@@ -244,7 +244,9 @@ def described(trial: Trial) -> None:
                 # It leaves notes where it is started.
                 done = command_result(trial.bed.net(*command, *options), cwd=directory)
                 said = done.stdout + done.stderr
-                trial.check(done.returncode == 0 and "Exception" not in said, f"schemathesis found something: {said[-6000:]}")
+                # One generated body can be longer than the whole report.
+                report = "\n".join(line[:400] for line in said.splitlines())
+                trial.check(done.returncode == 0 and "Exception" not in said, f"schemathesis found something: {report[-12000:]}")
                 trial.figure(f"test cases of {title}", next(line.strip() for line in said.splitlines() if re.search(r"\d generated", line)))
 
 

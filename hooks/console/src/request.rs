@@ -10,6 +10,8 @@ use axum::http::request::Parts;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
+use serde_json::{Number, Value};
 
 pub use crate::caller::Caller;
 use crate::problem::Problem;
@@ -163,13 +165,40 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for Given<T> {
     type Rejection = Problem;
 
     async fn from_request(request: Request, state: &S) -> Result<Self, Problem> {
-        let Json(body) =
-            Json::from_request(request, state)
-                .await
-                .map_err(|rejection: JsonRejection| {
-                    Problem::new(rejection.status(), rejection.body_text())
-                })?;
-        Ok(Self(body))
+        Json::<Box<RawValue>>::from_request(request, state)
+            .await
+            .and_then(|Json(text)| parse_body(text.get()))
+            .map(|Json(body)| Self(body))
+            .map_err(|rejection| Problem::new(rejection.status(), rejection.body_text()))
+    }
+}
+
+/// In JSON Schema, `6.0` is an integer, but Serde rejects it. Only a rejected body is rewritten, so that values keep a version such as `8.0`.
+fn parse_body<T: DeserializeOwned>(text: &str) -> Result<Json<T>, JsonRejection> {
+    Json::from_bytes(text.as_bytes()).or_else(|rejection| {
+        let Json(mut body) = Json::<Value>::from_bytes(text.as_bytes())?;
+        if convert_whole_floats(&mut body) == 0 {
+            return Err(rejection);
+        }
+        Json::from_bytes(body.to_string().as_bytes())
+    })
+}
+
+/// Replaces each float without a fraction by an integer, and returns their number.
+fn convert_whole_floats(value: &mut Value) -> usize {
+    match value {
+        Value::Array(items) => items.iter_mut().map(convert_whole_floats).sum(),
+        Value::Object(members) => members.values_mut().map(convert_whole_floats).sum(),
+        Value::Number(number) if number.is_f64() => {
+            let whole = number.as_f64().filter(|float| float.fract() == 0.0);
+            whole
+                .and_then(|float| Number::from_i128(format!("{float:.0}").parse().ok()?))
+                .map_or(0, |integer| {
+                    *number = integer;
+                    1
+                })
+        }
+        _ => 0,
     }
 }
 
@@ -213,6 +242,17 @@ impl OperationInput for Known {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_whole_float_is_an_integer_only_where_one_is_needed() {
+        let integers = |text| parse_body::<Vec<u64>>(text).map(|Json(body)| body).ok();
+        assert_eq!(integers("[6.0, 1e3, -0.0, 7]"), Some(vec![6, 1000, 0, 7]));
+        for wrong in ["[6.5]", "[-1.0]", "[1e30]", "[1e300]", "[1.0, \"2\"]"] {
+            assert_eq!(integers(wrong), None, "{wrong}");
+        }
+        let Json(values) = parse_body::<Value>(r#"{"version":8.0}"#).unwrap();
+        assert_eq!(values.to_string(), r#"{"version":8.0}"#);
+    }
 
     #[test]
     fn only_names_of_objects_are_names() {
