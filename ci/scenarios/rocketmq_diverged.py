@@ -65,7 +65,7 @@ def diverged(trial: Trial) -> None:
         trial.check("replica-diverged" not in findings(release), "the rebuilt replica still differs")
 
         restart_master(release, "echo torn >/data/store/commitlog/00000000000033554432")
-        until("the master crashes", lambda: "pod-not-starting" in findings(release), 180, 5)
+        until("doctor reports the torn file", lambda: "data-damaged" in findings(release), 180, 5)
         act(release, "rebuild", MASTER, "--accept-data-loss")
         for topic in ("kept-1", "kept-2", "next-3", "next-4"):
             trial.check(holds(release, MASTER, topic), f"the rebuilt master lacks {topic}")
