@@ -230,7 +230,7 @@ def described(trial: Trial) -> None:
         lines += ["[[operations]]", 'include-operation-id = "previewChange"', without_model]
         # Whatever is asked for here would be done.
         reader = f'headers = {{ Authorization = "Bearer {token(trial, shop, "reader")}" }}'
-        for name in ("orderOperation", "restartRelease", "evictPod", "startBackupJob", "startKeyReport", "startResend"):
+        for name in ("orderOperation", "restartRelease", "evictPod", "startBackupJob", "startKeyReport", "startResend", "startAction"):
             lines += ["[[operations]]", f'include-operation-id = "{name}"', reader, *([without_model] if name in ("orderOperation", "startBackupJob") else [])]
         with TemporaryDirectory(prefix="midships-accept-") as directory:
             settings = Path(directory, "schemathesis.toml")

@@ -12,6 +12,7 @@ use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use rustls::ServerConfig;
+use serde_json::Value;
 use tokio::sync::Semaphore;
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::set_header::SetResponseHeaderLayer;
@@ -110,9 +111,27 @@ pub fn description() -> serde_json::Result<Vec<u8>> {
         api.security_scheme(Caller::SCHEME, scheme)
             .default_response::<Problem>()
     });
-    let mut text = serde_json::to_vec_pretty(&api)?;
+    let mut document = serde_json::to_value(&api)?;
+    bound_integers(&mut document);
+    let mut text = serde_json::to_vec_pretty(&document)?;
     text.push(b'\n');
     Ok(text)
+}
+
+/// Gives each unsigned integer the maximum of its type. `OpenAPI` defines no unsigned formats, so clients cannot infer it.
+fn bound_integers(document: &mut Value) {
+    match document {
+        Value::Array(items) => items.iter_mut().for_each(bound_integers),
+        Value::Object(members) => {
+            let maximum = match members.get("format").and_then(Value::as_str) {
+                Some("uint32") => u32::MAX.into(),
+                Some("uint" | "uint64") => u64::MAX,
+                _ => return members.values_mut().for_each(bound_integers),
+            };
+            members.entry("maximum").or_insert(maximum.into());
+        }
+        _ => {}
+    }
 }
 
 /// The whole application.
