@@ -14,7 +14,8 @@ printf '%s\n' '#!/bin/sh' 'echo sleep >>log' 'exec /bin/sleep "$@"' >bin/sleep
 printf '%s\n' '#!/bin/sh' 'trap "echo stopped >>log; exit" TERM' 'echo started >>log' \
   'until [ -e crash ]; do /bin/sleep 0.05; done; exit 7' >bin/docker-entrypoint.sh
 chmod +x bin/*
-PATH="$PWD/bin:$PATH" timeout -s KILL 60 sh -c 'echo $$ >pid; exec sh start.sh' >/dev/null 2>&1 &
+echo 'exit 9' >bash-env
+BASH_ENV=bash-env PATH="$PWD/bin:$PATH" timeout -s KILL 60 sh -c 'echo $$ >pid; exec sh start.sh' >/dev/null 2>&1 &
 container=$!
 logged() { timeout 60 sh -c "until [ \"\$(grep -c $1 log)\" -ge $2 ]; do sleep 0.05; done"; }
 logged started 1
@@ -48,6 +49,15 @@ fn supervise(commands: &str) -> (String, String) {
 fn a_running_server_is_watched_without_new_processes_and_passes_on_its_exit_code() {
     let (code, log) = supervise("sleep 2.5; touch crash");
     assert_eq!((&*code, &*log), ("7", "started\n"));
+}
+
+#[test]
+fn stray_signals_do_not_end_the_container() {
+    let (code, log) = supervise(
+        "for signal in HUP USR1 USR2 ALRM PIPE; do kill -s $signal $(cat pid); done; sleep 1.5; kill $(cat pid)",
+    );
+    let events = log.replace("sleep\n", "");
+    assert_eq!((&*code, &*events), ("0", "started\nstopped\n"));
 }
 
 #[test]

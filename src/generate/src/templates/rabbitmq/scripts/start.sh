@@ -2,16 +2,19 @@
 # Runs the server for as long as the agent container allows it.
 run=/run/midships
 
-# Bash, which the image's entrypoint needs too, can wait without starting a process.
+# Bash, which the image's entrypoint needs too, can wait without starting a process. With -p, it ignores BASH_ENV and SHELLOPTS.
 if [ -z "${BASH_VERSION:-}" ] && command -v bash >/dev/null; then
-  exec bash "$0"
+  exec bash -p "$0"
 fi
+# Unlike other shells as PID 1, bash exits on these signals, which would kill the server.
+trap : HUP USR1 USR2 ALRM PIPE
 
 # Reads from a pipe that has no writer. A `sleep` every second would cost a quarter as much CPU as the idle server.
+# A status above 128 is the timeout. After any other failure, no time has passed.
 # shellcheck disable=SC3045
 wait_a_second() {
   if [ -n "${BASH_VERSION:-}" ] && { [ -p "$run/timer" ] || mkfifo "$run/timer" 2>/dev/null; }; then
-    read -r -t 1 _ <>"$run/timer"
+    read -r -t 1 _ <>"$run/timer" || [ $? -gt 128 ] || sleep 1
   else
     sleep 1
   fi
