@@ -162,12 +162,12 @@ has_answered() {
   read_report "$1"
 }
 
-# How many Sentinels name a server.
+# How many Sentinels name the server $1. With $2, only those in that epoch count.
 naming() {
   count=0
   for sentinel in $(sentinels); do
     read_report "$sentinel" || true
-    if [ "$reported_master" = "$1" ]; then
+    if [ "$reported_master" = "$1" ] && { [ $# -eq 1 ] || [ "${reported_epoch:-0}" -eq "$2" ]; }; then
       count=$((count + 1))
     fi
   done
@@ -207,9 +207,9 @@ look_at_sentinels() {
       if [ -n "$reported_master" ] && [ "${reported_epoch:-0}" -gt "$epoch" ]; then
         named="$reported_master"
         epoch="${reported_epoch:-0}"
-      elif [ "${reported_master:-$named}" != "$named" ] && [ "$epoch" -eq 0 ]; then
-        # All epochs are 0 until the first failover, so the votes decide.
-        [ "$(naming "$reported_master")" -le "$(naming "$named")" ] || named="$reported_master"
+      elif [ "${reported_master:-$named}" != "$named" ] && [ "${reported_epoch:-0}" -eq "$epoch" ]; then
+        # Within one epoch, such as 0 before the first failover, the votes decide.
+        [ "$(naming "$reported_master" "$epoch")" -le "$(naming "$named" "$epoch")" ] || named="$reported_master"
       fi
     fi
   done

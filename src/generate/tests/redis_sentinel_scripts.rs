@@ -287,13 +287,13 @@ fn the_first_of_new_servers_becomes_the_master_by_the_word_of_most_sentinels() {
 
 #[test]
 fn at_equal_epochs_no_sentinel_outvotes_the_others() {
-    for wrong in ["w0", "w1", "w2"] {
+    for (wrong, epoch) in [("w0", 0), ("w1", 0), ("w2", 0), ("w0", 5)] {
         let pod = Pod::new();
         pod.master("s1");
         pod.living("s2");
         for sentinel in ["w0", "w1", "w2"] {
             let master = if sentinel == wrong { "other" } else { "s1" };
-            pod.sentinel(sentinel, Some((master, 0)));
+            pod.sentinel(sentinel, Some((master, epoch)));
         }
         let done = pod.does(0, 1);
         assert_eq!(done, "own replicaof s1.s1-pods.domain 6379", "{wrong}");
