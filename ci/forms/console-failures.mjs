@@ -28,7 +28,8 @@ await browse(directory, async ({ page, judge, tab, surely }) => {
   console.log("let the API server speak");
   await silence.first().waitFor({ state: "detached", timeout });
 
-  const unreached = page.getByText("Cannot connect to the console server");
+  // The release and its diagnosis each report the failure of their own request.
+  const unreached = page.getByText("Cannot connect to the console server").first();
   console.log("silence the console");
   await unreached.waitFor({ timeout });
   await server.waitFor();
