@@ -28,8 +28,7 @@ await browse(directory, async ({ page, judge, tab, surely }) => {
   console.log("let the API server speak");
   await silence.first().waitFor({ state: "detached", timeout });
 
-  // The release and its diagnosis each report the failure of their own request.
-  const unreached = page.getByText("Cannot connect to the console server").first();
+  const unreached = page.getByText("Cannot connect to the console server");
   console.log("silence the console");
   await unreached.waitFor({ timeout });
   await server.waitFor();

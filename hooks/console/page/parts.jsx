@@ -54,15 +54,18 @@ export function Missing({ unknown }) {
   );
 }
 
-/** The error message at the top of the page, which its panels do not repeat. */
-export const PageError = createContext("");
+/**
+ * The error message at the top of the page, which its panels do not repeat. A failed connection has an empty message.
+ * @type {import("react").Context<string | undefined>}
+ */
+export const PageError = createContext(undefined);
 
 /** What went wrong, and how old that is which is still shown. */
 export function Wrong({ problem, seen = "" }) {
   const word = useWords();
   const language = useContext(Language);
   const shown = useContext(PageError);
-  return problem && (!shown || problem.message !== shown) ? (
+  return problem && (shown === undefined || problem.message !== shown) ? (
     <Alert severity="error" sx={{ my: 2 }}>
       {problem.message || word("unreached")}
       {seen && <div>{word("lastKnown")} {when(seen, language)}</div>}

@@ -125,7 +125,7 @@ export function Release({ cluster, namespace, fullName }) {
       <Wrong problem={problem} seen={seen} />
       <Missing unknown={release?.unknown} />
       {release && (
-        <PageError.Provider value={problem?.message ?? ""}>
+        <PageError.Provider value={problem?.message}>
           <Tabs value={view} onChange={(_, next) => setView(next)} variant="scrollable" allowScrollButtonsMobile sx={{ mb: 2 }}>
             {Object.keys(views).map((name) => <Tab key={name} value={name} label={word(name)} />)}
           </Tabs>
