@@ -32,6 +32,12 @@ await browse(directory, async ({ page, judge, tab, surely }) => {
   console.log("silence the console");
   await unreached.waitFor({ timeout });
   await server.waitFor();
+  // Only a failed action repeats the page's error. Leaving the tab dismisses it.
+  await page.route("**/restart", (request) => request.abort(), { times: 1 });
+  await surely("Rolling restart");
+  await unreached.nth(1).waitFor();
+  await tab("Operations");
+  await tab("Overview");
   console.log("let the console speak");
   await unreached.waitFor({ state: "detached", timeout });
 

@@ -3,14 +3,16 @@ import { noteResponse, route } from "./clusters.js";
 
 /** What the server says is wrong, with its status. */
 export class Problem extends Error {
-  constructor({ status, detail }) {
+  constructor({ status, detail, isAction = false }) {
     super(detail);
     this.status = status;
+    this.isAction = isAction;
   }
 }
 
 async function send(path, options = {}) {
   const { cluster, url, headers } = route(path);
+  const isAction = (options.method ?? "GET") !== "GET";
   let answer;
   try {
     answer = await fetch(url, { ...options, headers: { ...options.headers, ...headers }, credentials: "same-origin" });
@@ -18,11 +20,11 @@ async function send(path, options = {}) {
     if (error.name === "AbortError") {
       throw error;
     }
-    throw new Problem({ status: 0, detail: "" });
+    throw new Problem({ status: 0, detail: "", isAction });
   }
   if (!answer.ok) {
     const told = await answer.json().catch(() => ({}));
-    throw new Problem({ status: answer.status, detail: told.detail ?? answer.statusText });
+    throw new Problem({ status: answer.status, detail: told.detail ?? answer.statusText, isAction });
   }
   noteResponse(cluster);
   return answer;

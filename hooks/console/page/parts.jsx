@@ -65,7 +65,8 @@ export function Wrong({ problem, seen = "" }) {
   const word = useWords();
   const language = useContext(Language);
   const shown = useContext(PageError);
-  return problem && (shown === undefined || problem.message !== shown) ? (
+  // A failed action is always shown beside its button, or the user would take it for done.
+  return problem && (shown === undefined || problem.isAction || problem.message !== shown) ? (
     <Alert severity="error" sx={{ my: 2 }}>
       {problem.message || word("unreached")}
       {seen && <div>{word("lastKnown")} {when(seen, language)}</div>}
