@@ -6,15 +6,19 @@ mod sample;
 mod shells;
 
 use std::fmt::Write as _;
-use std::fs;
+use std::io::{ErrorKind, Read as _};
+use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::{Command, Output, Stdio};
+use std::time::Duration;
+use std::{fs, panic, thread};
 
 use shells::shells;
 
 /// Answers for the own server by its socket, and for others by their names, each from the file of the first question; what changes
-/// something is written down, and teaches or promotes.
+/// something is written down, and teaches or promotes. If a real server listens on the socket, it answers instead.
 const CLIENT: &str = r#"#!/bin/sh
+[ ! -S "$2" ] || PATH="${PATH#*:}" exec redis-cli "$@"
 case "$1" in
   -s) place=own; shift 2 ;;
   -h) place="${2%%.*}"; shift 4 ;;
@@ -58,10 +62,14 @@ case "$question" in
     ;;
   'client pause '*)
     echo "$place $question" >>"$STATE/done"
-    cat "$STATE/$place/pause" 2>/dev/null || echo OK
+    cat "$STATE/$place/unsupported" 2>/dev/null || echo OK
     cat "$STATE/$place/replication"
     ;;
-  'config set replica-read-only '*) printf '%s\n' "$question" "$rest" | sed "s/^/$place /" >>"$STATE/done" ;;
+  'config set port '*)
+    printf '%s\n' "$question" "$rest" | sed "s/^/$place /" >>"$STATE/done"
+    cat "$STATE/$place/unsupported" 2>/dev/null || echo OK
+    echo OK
+    ;;
   'info replication') cat "$STATE/$place/replication" ;;
   replicaof* | config\ set*) echo "$place $question" >>"$STATE/done"; echo OK ;;
   ping) echo PONG ;;
@@ -644,9 +652,9 @@ fn a_sentinel_takes_the_previous_password_too_unless_it_was_told_otherwise() {
 
 const IN_SYNC: &str =
     "role:slave\r\nmaster_link_status:up\r\nslave_repl_offset:100\r\nslave_priority:100\r\n";
-const FAILOVER: &str = "w0 sentinel failover mymaster\nown config set replica-read-only yes\nown config set replica-priority 0\n\
-                        own replicaof s2.s2-pods.domain 6379\nown client unpause\nown client kill type normal\n\
-                        own client kill type pubsub\n";
+const FAILOVER: &str = "w0 sentinel failover mymaster\nown config set port 0\nown config set tls-port 0\n\
+                        own config set replica-read-only yes\nown replicaof 127.0.0.1 1\nown client unpause\n\
+                        own client kill type normal\nown client kill type pubsub\n";
 
 /// The master `s0`, whose Sentinels would promote `s2`.
 fn terminating_master() -> Pod {
@@ -686,15 +694,46 @@ fn a_master_that_stops_holds_writers_up_before_a_sentinel_promotes_another_one()
 }
 
 #[test]
-fn a_master_that_may_need_a_full_sync_stops_right_after_the_promotion() {
-    let without_pause = terminating_master();
-    without_pause.has("own/pause", "ERR syntax error\n");
-    let ahead = terminating_master();
-    ahead.server("own", "role:master\r\nmaster_repl_offset:101\r\n", 0);
-    for pod in [without_pause, ahead] {
-        let done = pre_stop(&pod, &shells()[0]);
-        assert!(done.ends_with(FAILOVER), "{done}");
+fn a_master_that_cannot_close_its_ports_stops_right_after_the_promotion() {
+    for shell in shells() {
+        let pod = terminating_master();
+        pod.has("own/unsupported", "ERR syntax error\n");
+        let done = pre_stop(&pod, &shell);
+        assert!(done.ends_with(FAILOVER), "{shell:?}: {done}");
     }
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn no_client_reaches_a_master_that_waits_for_the_end_of_its_failover() {
+    let pod = terminating_master();
+    let socket = pod.root.path().join("run/redis/redis.sock");
+    let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr();
+    let address = free.unwrap();
+    let mut server = Command::new("redis-server")
+        .args(["--bind", "127.0.0.1", "--port", &address.port().to_string()])
+        .args(["--save", "", "--unixsocket", socket.to_str().unwrap()])
+        .current_dir(pod.root.path())
+        .stdout(Stdio::null())
+        .spawn()
+        .unwrap();
+    while !socket.exists() {
+        assert_eq!(server.try_wait().unwrap(), None);
+        thread::sleep(Duration::from_millis(20));
+    }
+    let observed = panic::catch_unwind(|| {
+        let mut connected = TcpStream::connect(address).unwrap();
+        let timeout = Some(Duration::from_secs(10));
+        connected.set_read_timeout(timeout).unwrap();
+        let done = pre_stop(&pod, &shells()[0]);
+        assert!(done.ends_with("w0 has ended the failover\n"), "{done}");
+        assert_eq!(connected.read(&mut [0]).unwrap(), 0);
+        let error = TcpStream::connect(address).unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::ConnectionRefused);
+    });
+    server.kill().unwrap();
+    server.wait().unwrap();
+    assert!(observed.is_ok());
 }
 
 /// A password with characters that have a meaning for shells and HAProxy.

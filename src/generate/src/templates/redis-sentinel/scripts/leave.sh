@@ -65,12 +65,9 @@ done
 # instead. Pings to the replicas stop as well: a replica with a ping that the new master lacks needs a full sync, and until that ends, the
 # new master rejects writes for lack of replicas.
 stop_writes() {
-  can_resume=yes
   ask config set repl-ping-replica-period 3600 >/dev/null
   printf 'client pause 20000 write\ninfo replication\n' | ask | tr -d '\r' >"$looked/stopped"
   if [ "$(sed -n 1p "$looked/stopped")" != OK ]; then
-    # PUBLISH still advances the replication offset.
-    can_resume=
     ask config set min-replicas-to-write "$closed" >/dev/null
     ask info replication | tr -d '\r' >"$looked/stopped"
   fi
@@ -90,15 +87,17 @@ are_in_step() {
   done
 }
 
-# Makes this server a replica that accepts no writes and cannot be promoted. Paused clients get their error first. Then all clients are
-# disconnected, as Sentinel does, so that they look up the new master.
+# Closes the ports, because even a read-only replica acknowledges PUBLISH, and fails if it cannot, as before Redis 6.2. Paused clients get a
+# READONLY error. Then all clients are disconnected, as Sentinel does, so that they look up the new master. This server does not replicate
+# from that master: after a full sync, Redis ignores SIGTERM until it has written its AOF.
 demote() {
-  printf '%s\n' 'config set replica-read-only yes' 'config set replica-priority 0' "replicaof $named $server_port" 'client unpause' \
-    'client kill type normal' 'client kill type pubsub' | ask >/dev/null
+  replies="$(printf '%s\n' 'config set port 0' 'config set tls-port 0' 'config set replica-read-only yes' "replicaof $nobody" \
+    'client unpause' 'client kill type normal' 'client kill type pubsub' | ask)"
+  [ "${replies%%"$newline"*}" = OK ]
 }
 
-# The leader moves about one replica per second, and until the last one, SENTINEL MASTERS still lists this server. If it were gone, clients
-# that connect to it would time out, and the remaining replicas would fall out of the backlog and need a full sync.
+# The leader moves about one replica per second, and until the last one, SENTINEL MASTERS still lists this server. While the pod exists, its
+# closed ports refuse clients at once. Without the pod, they would time out.
 await_failover_end() {
   while ask_leader "sentinel master $master_name" | grep -q failover_in_progress && ! is_over 15; do
     sleep 0.2
@@ -107,11 +106,7 @@ await_failover_end() {
 
 begun="$(date +%s)"
 stop_writes
-until are_in_step; do
-  if is_over 5; then
-    can_resume=
-    break
-  fi
+until are_in_step || is_over 5; do
   sleep 0.1
 done
 
@@ -121,10 +116,10 @@ fi
 until is_over 15; do
   named="$(ask_leader "sentinel get-master-addr-by-name $master_name" | sed -n 1p)"
   if [ -n "$named" ] && [ "$named" != "$own" ]; then
-    demote
     echo "the master is $named now"
-    # A server that may need a full sync must stop before it completes one: Redis ignores SIGTERM while it writes its initial AOF.
-    [ -z "$can_resume" ] || await_failover_end
+    if demote; then
+      await_failover_end
+    fi
     exit 0
   fi
 done
