@@ -6,7 +6,7 @@ mod sample;
 mod shells;
 
 use std::fmt::Write as _;
-use std::io::{ErrorKind, Read as _};
+use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -653,8 +653,9 @@ fn a_sentinel_takes_the_previous_password_too_unless_it_was_told_otherwise() {
 const IN_SYNC: &str =
     "role:slave\r\nmaster_link_status:up\r\nslave_repl_offset:100\r\nslave_priority:100\r\n";
 const FAILOVER: &str = "w0 sentinel failover mymaster\nown config set port 0\nown config set tls-port 0\n\
-                        own config set replica-read-only yes\nown replicaof 127.0.0.1 1\nown client unpause\n\
-                        own client kill type normal\nown client kill type pubsub\n";
+                        own config set replica-read-only yes\nown config set replica-priority 0\n\
+                        own replicaof 127.0.0.1 1\nown client kill type normal\n\
+                        own client kill type pubsub\nown client kill type slave\n";
 
 /// The master `s0`, whose Sentinels would promote `s2`.
 fn terminating_master() -> Pod {
@@ -722,12 +723,17 @@ fn no_client_reaches_a_master_that_waits_for_the_end_of_its_failover() {
         thread::sleep(Duration::from_millis(20));
     }
     let observed = panic::catch_unwind(|| {
-        let mut connected = TcpStream::connect(address).unwrap();
+        let mut publisher = TcpStream::connect(address).unwrap();
         let timeout = Some(Duration::from_secs(10));
-        connected.set_read_timeout(timeout).unwrap();
+        publisher.set_read_timeout(timeout).unwrap();
+        publisher
+            .write_all(b"client pause 60000 write\r\npublish channel held\r\n")
+            .unwrap();
         let done = pre_stop(&pod, &shells()[0]);
         assert!(done.ends_with("w0 has ended the failover\n"), "{done}");
-        assert_eq!(connected.read(&mut [0]).unwrap(), 0);
+        let mut replies = String::new();
+        publisher.read_to_string(&mut replies).unwrap();
+        assert_eq!(replies, "+OK\r\n", "only the pause is acknowledged");
         let error = TcpStream::connect(address).unwrap_err();
         assert_eq!(error.kind(), ErrorKind::ConnectionRefused);
     });

@@ -87,12 +87,12 @@ are_in_step() {
   done
 }
 
-# Closes the ports, because even a read-only replica acknowledges PUBLISH, and fails if it cannot, as before Redis 6.2. Paused clients get a
-# READONLY error. Then all clients are disconnected, as Sentinel does, so that they look up the new master. This server does not replicate
-# from that master: after a full sync, Redis ignores SIGTERM until it has written its AOF.
+# Closes the ports and every connection, so that clients look up the new master. The pause is not lifted, because even a read-only replica
+# acknowledges PUBLISH. This server does not replicate from the new master: after a full sync, Redis ignores SIGTERM until it has written
+# its AOF. Fails if the ports stay open, as before Redis 6.2.
 demote() {
-  replies="$(printf '%s\n' 'config set port 0' 'config set tls-port 0' 'config set replica-read-only yes' "replicaof $nobody" \
-    'client unpause' 'client kill type normal' 'client kill type pubsub' | ask)"
+  replies="$(printf '%s\n' 'config set port 0' 'config set tls-port 0' 'config set replica-read-only yes' 'config set replica-priority 0' \
+    "replicaof $nobody" 'client kill type normal' 'client kill type pubsub' 'client kill type slave' | ask)"
   [ "${replies%%"$newline"*}" = OK ]
 }
 
