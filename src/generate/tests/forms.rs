@@ -7,13 +7,13 @@ mod examples;
 mod install_forms;
 mod trees;
 
-use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::PathBuf;
 
 use midships_generate::{Finding, Model, merged, models, outputs, validate, write_files};
 use midships_model::description::Description;
+use midships_model::rules::{REQUIRED, containers};
 use serde_json::{Value, json};
 
 const TREES: usize = 10_000;
@@ -43,21 +43,40 @@ struct Judge<'a> {
 }
 
 impl Judge<'_> {
+    /// Fills in the fields that other values make required. Otherwise nearly all values of a large chart lack one.
+    fn complete(&self, given: &mut Value, numbers: &mut trees::Numbers) {
+        let findings = (self.validate)(&given.to_string());
+        for field in self.described.fields() {
+            let is_missing = |it: &Finding| it.rule == REQUIRED && it.path == field.path;
+            if findings.iter().any(is_missing) {
+                trees::put(given, field.path, trees::good(&field, numbers));
+            }
+        }
+    }
+
     /// Each line has `given` (as a person gives them), `values` (with the defaults), `shown` (the fields that matter),
     /// `required` (those of them that must not be empty) and `accepted` (whether the model takes them, rules between fields
-    /// aside).
+    /// and the bounds of quantities aside).
     fn write(&self) {
         let place = directory().join(format!("{}.jsonl", self.name));
         let mut file = BufWriter::new(File::create(place).unwrap());
         let schema: Value = serde_json::from_slice(self.schema).unwrap();
         let schema = jsonschema::validator_for(&schema).unwrap();
-        let rules = models().flat_map(Model::rules);
-        let rules: BTreeSet<&str> = rules.map(|rule| rule.id).collect();
+        let rules: Vec<_> = models().flat_map(Model::rules).collect();
+        // JSON Schema cannot compare fields or quantities. One rule shares its ID with the check for empty fields, which it can make.
+        let is_beyond_schema = |finding: &Finding| {
+            let mut same_id = rules.iter().filter(|rule| rule.id == finding.rule);
+            [containers::RULE, "offering-bound"].contains(&finding.rule.as_str())
+                || same_id.any(|rule| rule.id != REQUIRED || rule.allowed == finding.allowed)
+        };
         let mut numbers = trees::Numbers(1);
         let refused = (self.validate)("{}");
         let mut all_accepted = 0;
-        for _ in 0..self.count {
-            let given = trees::given(self.described, &refused, &mut numbers);
+        for index in 0..self.count {
+            let mut given = trees::given(self.described, &refused, &mut numbers);
+            if index % 2 == 0 {
+                self.complete(&mut given, &mut numbers);
+            }
             let values = (self.merged)(&given.to_string());
             let mut shown = self.form.fields();
             shown.retain(|field| field.visible.holds(&values));
@@ -65,12 +84,7 @@ impl Judge<'_> {
             let required: Vec<&str> = required.map(|field| field.path).collect();
             let shown: Vec<&str> = shown.iter().map(|field| field.path).collect();
             let findings = (self.validate)(&given.to_string());
-            let is_between_fields = |rule: &str| {
-                rules.contains(rule) || rule == midships_model::rules::containers::RULE
-            };
-            let accepted = findings
-                .iter()
-                .all(|finding| is_between_fields(&finding.rule));
+            let accepted = findings.iter().all(is_beyond_schema);
             assert_eq!(schema.is_valid(&values), accepted, "{given}\n{findings:#?}");
             all_accepted += usize::from(accepted);
             let line = json!({
