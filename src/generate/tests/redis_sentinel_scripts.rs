@@ -695,6 +695,15 @@ fn a_master_that_stops_holds_writers_up_before_a_sentinel_promotes_another_one()
 }
 
 #[test]
+fn a_master_fails_over_even_if_its_replicas_never_catch_up() {
+    let pod = terminating_master();
+    pod.server("own", "role:master\r\nmaster_repl_offset:101\r\n", 0);
+    let done = pre_stop(&pod, &shells()[0]);
+    let expected = format!("{FAILOVER}w0 has ended the failover\n");
+    assert!(done.ends_with(&expected), "{done}");
+}
+
+#[test]
 fn a_master_that_cannot_close_its_ports_stops_right_after_the_promotion() {
     for shell in shells() {
         let pod = terminating_master();
