@@ -9,7 +9,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use midships_backup::continuous::{Archive, Chain};
+use midships_backup::continuous::{Archive, Chain, shown};
 use midships_backup::manifest::Manifest;
 use midships_backup::store::Store;
 use midships_engine::journal::{Journal, hexadecimal};
@@ -24,6 +24,7 @@ use midships_model::{
 use midships_operations_guards::rendering::Rendering;
 use midships_operations_guards::steps::GuardStep;
 use midships_operations_members::MemberStep;
+use midships_operations_rabbitmq::agent;
 use midships_operations_rabbitmq::steps::RabbitmqStep;
 use midships_operations_redis::cluster_standby::SiteStep;
 use midships_operations_redis::steps::RedisStep;
@@ -40,10 +41,12 @@ use serde_json::Value;
 
 fn fixtures(directory: &str) -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
-    let entries = ["", "2b5d7e4", "27d6c48", "0820afa", "9d2b816", "3999e7f"]
-        .iter()
-        .flat_map(|release| fs::read_dir(root.join(release).join(directory)))
-        .flatten();
+    let entries = [
+        "", "2b5d7e4", "27d6c48", "0820afa", "9d2b816", "3999e7f", "756c42c",
+    ]
+    .iter()
+    .flat_map(|release| fs::read_dir(root.join(release).join(directory)))
+    .flatten();
     let paths: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
     assert!(!paths.is_empty(), "no fixtures in {directory}");
     paths
@@ -138,7 +141,7 @@ fn released_standby_states_open() {
 /// The replication ID in a standby's RDB file names the source, the chain and the shard.
 #[test]
 fn released_standby_volumes_identify_their_chain() {
-    for commit in ["9d2b816", "3999e7f"] {
+    for commit in ["9d2b816", "3999e7f", "756c42c"] {
         let release = Path::new("tests/released").join(commit);
         let file = fs::read(release.join("standby/volume/dump.rdb")).unwrap();
         let file = String::from_utf8_lossy(&file);
@@ -173,6 +176,14 @@ fn released_rocketmq_journals_open() {
 #[test]
 fn released_rabbitmq_journals_open() {
     assert_journals_open::<RabbitmqStep>("journals/rabbitmq");
+}
+
+#[test]
+fn released_rabbitmq_agent_records_open() {
+    for path in fixtures("agent-records") {
+        let opened = serde_json::json!(read::<agent::Record>(&path));
+        assert_preserved(&read(&path), &opened, &path.display().to_string());
+    }
 }
 
 #[test]
@@ -263,7 +274,8 @@ fn recorded_stores() -> Vec<PathBuf> {
 
 fn recorded_stores_of(family: &str) -> Vec<PathBuf> {
     let mut stores = recorded_stores();
-    stores.retain(|store| store.ends_with(family));
+    stores
+        .retain(|store| store.ends_with(family) || store.ends_with(format!("{family}-write-once")));
     assert!(!stores.is_empty(), "no recording of {family}");
     stores
 }
@@ -279,6 +291,47 @@ fn assert_same_output(command: &[&str], store: &Path) {
     );
 }
 
+/// The first line of the last file in a write-once series of fewer than 1,000 files.
+fn newest_line(series: &Path) -> Value {
+    let directory = series.join("log-0");
+    let last = fs::read_dir(&directory).unwrap().count() - 1;
+    let bytes = fs::read(directory.join(last.to_string())).unwrap();
+    serde_json::from_slice(bytes.split(|byte| *byte == b'\n').next().unwrap()).unwrap()
+}
+
+/// In a write-once chain, each segment starts with its head, and `head.json` holds only the format.
+fn stored_head(chain: &Path) -> Value {
+    match read::<Value>(&chain.join("head.json")) {
+        marker if marker["format"] == 2 => newest_line(chain),
+        head => head,
+    }
+}
+
+/// The other tests of recordings read their segments.
+#[test]
+fn released_write_once_recordings_open() {
+    for family in ["redis", "rocketmq"] {
+        let mut stores = recorded_stores_of(family);
+        stores.retain(|store| !store.ends_with(family));
+        assert!(!stores.is_empty(), "no write-once recording of {family}");
+        for store in stores {
+            let archive = Archive::beside(&Store::directory(&store).unwrap()).unwrap();
+            let chains = archive.timeline().unwrap().chains;
+            assert!(!chains.is_empty(), "{}", store.display());
+            for Chain { id, head, .. } in chains {
+                assert_eq!(serde_json::json!(head)["format"], 2, "{id}");
+            }
+            if family == "redis" {
+                assert_preserved(
+                    &newest_line(&store.with_extension("continuous").join("presence")),
+                    &serde_json::json!(archive.presence().unwrap()),
+                    &store.display().to_string(),
+                );
+            }
+        }
+    }
+}
+
 /// The expected outputs are those of the released binary.
 #[test]
 fn released_recordings_open() {
@@ -292,15 +345,13 @@ fn released_recordings_open() {
         let entries = fs::read_dir(&directory).unwrap().flatten();
         assert_eq!(
             timeline.chains.len(),
-            entries.filter(|entry| entry.path().is_dir()).count()
+            entries
+                .filter(|entry| entry.path().is_dir() && entry.file_name() != "presence")
+                .count()
         );
         for Chain { id, head, .. } in timeline.chains {
             let chain = directory.join(&id);
-            assert_preserved(
-                &read(&chain.join("head.json")),
-                &serde_json::json!(head),
-                &id,
-            );
+            assert_preserved(&stored_head(&chain), &serde_json::json!(head), &id);
             assert_verified(
                 &chain.join("bases"),
                 &store.with_file_name("test-identity.txt"),
@@ -375,7 +426,12 @@ fn a_listing_names_its_location_only_if_that_is_empty() {
 fn released_recordings_are_replayed() {
     for store in recorded_stores_of("redis") {
         let window = &read::<Value>(&store.with_extension("list.json"))["windows"][0];
-        let (end, keys) = (window["to"].as_str().unwrap(), &window["keys"]);
+        let chain = store
+            .with_extension("continuous")
+            .join(window["id"].as_str().unwrap());
+        // If the recorder was behind at its end, `latest` is later than the listed end of the window.
+        let end = shown(stored_head(&chain)["until"].as_i64().unwrap());
+        let keys = &window["keys"];
         let log = <[String; 2]>::from(backup(&["drill"], &store)).concat();
         assert!(
             log.contains(&format!("the data of {end} restores {keys} key")),
