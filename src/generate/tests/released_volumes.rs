@@ -7,11 +7,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-const RELEASES: [&str; 1] = ["3999e7f"];
+const RELEASES: [&str; 2] = ["3999e7f", "756c42c"];
+/// The releases that convert a broker for controllers, and record its stops.
+const SINCE_0_6: &[&str] = RELEASES.split_at(1).1;
 const WHOLE_LOG: &str = "00000000000000000000\n00000000000008388608\n";
 /// The calls of `broker.sh` that act on markers, in its order.
-const START: &str =
-    "load_replacement; await_registration; discard_marked_store; mark_new_replica; merge_seed";
+const START: &str = "load_replacement; await_registration; discard_marked_store; mark_new_replica; merge_seed; \
+    prune_queues; index_everything";
 /// The exit code of a script that would wait.
 const WAITS: i32 = 75;
 
@@ -26,12 +28,49 @@ fn printed(output: Output) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
+/// A script of the chart, with its absolute paths in the current directory.
+fn chart_script(name: &str) -> String {
+    let text = fs::read_to_string(in_repository("charts/rocketmq/scripts").join(name)).unwrap();
+    [
+        "/data/",
+        "/scripts/",
+        "/config/brokers/",
+        "/var/rocketmq/",
+        "/dev/termination-log",
+    ]
+    .iter()
+    .fold(text, |text, place| {
+        text.replace(place, &format!("./{}", place.rsplit('/').next().unwrap()))
+    })
+}
+
+fn hook_script() -> String {
+    fs::read_to_string(in_repository(
+        "hooks/hook/src/families/rocketmq/store/store.sh",
+    ))
+    .unwrap()
+}
+
+/// What a broker that is named by its role finds at its start.
+#[derive(Clone, Copy)]
+enum Controllers {
+    Disabled,
+    /// They have no record of its group.
+    New,
+    /// They have elected a master for its group.
+    Elected,
+}
+
 /// An unpacked fixture.
 struct Volume(tempfile::TempDir);
 
 /// The volume of each release in one state.
 fn volumes(state: &str) -> impl Iterator<Item = Volume> {
-    RELEASES.into_iter().map(move |release| {
+    volumes_of(&RELEASES, state)
+}
+
+fn volumes_of(releases: &[&str], state: &str) -> impl Iterator<Item = Volume> {
+    releases.iter().map(move |release| {
         let archive = format!("hooks/hook/tests/released/{release}/broker-volumes/{state}.tar.gz");
         let volume = Volume(tempfile::tempdir().unwrap());
         printed(volume.shell(
@@ -56,20 +95,58 @@ impl Volume {
 
     /// Runs commands with the functions of the chart's start scripts.
     fn chart(&self, commands: &str) -> Output {
-        let scripts = ["store.sh", "empty-master.sh", "orders.sh"]
-            .map(|name| {
-                fs::read_to_string(in_repository("charts/rocketmq/scripts").join(name)).unwrap()
-            })
-            .concat()
-            .replace("/data/", "./")
-            .replace("/scripts/", "./");
+        let scripts = [
+            "store.sh",
+            "damage.sh",
+            "empty-master.sh",
+            "epoch.sh",
+            "orders.sh",
+            "continuity.sh",
+            "mode.sh",
+        ]
+        .map(chart_script)
+        .concat();
         self.shell(&format!("{scripts}\n{commands}"), &[])
     }
 
     /// Runs a command of the hook's script.
     fn hook(&self, arguments: &[&str]) -> String {
-        let script = in_repository("hooks/hook/src/families/rocketmq/store/store.sh");
-        printed(self.shell(&fs::read_to_string(script).unwrap(), arguments))
+        printed(self.shell(&hook_script(), arguments))
+    }
+
+    /// The same in the pod named master.
+    fn hook_by_role(&self, command: &str) -> String {
+        let script = format!("MIDSHIPS_BROKER_ID=0\n{}", hook_script());
+        printed(self.shell(&script, &[command]))
+    }
+
+    /// Starts the pod named master. Returns its broker ID, or `elected` if the controllers grant it, or `None` if it waits.
+    fn start_by_role(&self, controllers: Controllers) -> Option<String> {
+        let (setting, response) = match controllers {
+            Controllers::Disabled => ("", ""),
+            Controllers::New => ("controllerAddr=controller", "replicasInfoTable"),
+            Controllers::Elected => (
+                "controllerAddr=controller",
+                "replicasInfoTable inSyncReplicas",
+            ),
+        };
+        let output = self.chart(&format!(
+            "MIDSHIPS_BROKER_ID=0 MIDSHIPS_BROKER=group MIDSHIPS_HOST=shop-broker-0-master.team
+            echo '{setting}' >broker.conf; echo \"$MIDSHIPS_HOST\" >masters
+            {}
+            ask() {{ echo '{response}'; }}
+            {{ choose_mode; {START}; }} >&2
+            if mode_settings | grep -q '^enableControllerMode=true'; then printf elected; fi
+            printf %s \"$MIDSHIPS_BROKER_ID\"",
+            chart_script("asking.sh")
+        ));
+        (output.status.code() != Some(WAITS)).then(|| printed(output))
+    }
+
+    fn has_fixed_role(&self) -> bool {
+        self.hook_by_role("volume")
+            .lines()
+            .any(|line| line == "fixed-role")
     }
 
     /// The markers that the hook finds.
@@ -162,11 +239,9 @@ fn a_sealed_seed_is_merged() {
 fn a_held_broker_waits_until_it_is_registered() {
     for volume in volumes("hold").chain(volumes("held")) {
         assert_eq!(volume.chart(START).status.code(), Some(WAITS));
-        let marks = volume.marks();
-        assert!(
-            matches!(&marks[..], [mark] if mark.starts_with("held 0 0 8")),
-            "{marks:?}"
-        );
+        let note = printed(volume.shell("cat held", &[]));
+        assert!(note.starts_with("0 0 "), "{note}");
+        assert_eq!(volume.marks(), [format!("held {}", note.trim())]);
         volume.hook(&["register"]);
         printed(volume.chart(START));
         assert!(volume.has("store/epochFileCheckpoint"));
@@ -245,6 +320,158 @@ fn only_the_first_start_of_4_9_on_a_restored_store_avoids_crash_recovery() {
                 "{START}; printf %s '{lock}' >store/lock; avoid_crash_recovery {version}"
             )));
             assert_eq!(volume.has("store/abort"), recovers, "{version} {lock}");
+        }
+    }
+}
+
+#[test]
+fn an_unconverted_volume_keeps_its_role_unless_the_group_has_an_elected_master() {
+    for volume in volumes("running") {
+        for (controllers, id) in [
+            (Controllers::Disabled, "0"),
+            (Controllers::New, "0"),
+            (Controllers::Elected, "99"),
+        ] {
+            assert_eq!(volume.start_by_role(controllers).as_deref(), Some(id));
+            assert!(volume.has_fixed_role());
+        }
+    }
+}
+
+#[test]
+fn a_conversion_continues_from_a_hold() {
+    for volume in volumes("hold").chain(volumes("held")) {
+        assert_eq!(volume.start_by_role(Controllers::New), None);
+        assert!(volume.has_fixed_role());
+        volume.hook_by_role("register");
+        assert_eq!(
+            volume.start_by_role(Controllers::New).as_deref(),
+            Some("elected")
+        );
+        assert_eq!(volume.log_files(), WHOLE_LOG);
+    }
+}
+
+#[test]
+fn a_hold_before_the_conversion_can_be_canceled() {
+    for state in ["hold", "held"] {
+        for volume in volumes(state) {
+            volume.hook_by_role("cancel-hold");
+            assert_eq!(volume.start_by_role(Controllers::New).as_deref(), Some("0"));
+        }
+        for volume in volumes(state) {
+            assert_eq!(
+                volume.start_by_role(Controllers::Disabled).as_deref(),
+                Some("0")
+            );
+            assert!(volume.marks().is_empty());
+        }
+    }
+}
+
+/// `elected` is a master before its first start with controllers, and `converted` one that runs with them.
+#[test]
+fn a_converted_volume_starts_only_with_controllers() {
+    for (state, has_messages) in [
+        ("elected", true),
+        ("converted", true),
+        ("elected-empty", false),
+    ] {
+        for volume in volumes_of(SINCE_0_6, state) {
+            assert!(!volume.has_fixed_role(), "{state}");
+            assert_eq!(volume.start_by_role(Controllers::Disabled), None, "{state}");
+            assert_eq!(volume.log_files(), WHOLE_LOG, "{state}");
+            let id = volume.start_by_role(Controllers::Elected);
+            assert_eq!(id.as_deref(), Some("elected"), "{state}");
+            if has_messages {
+                assert_eq!(volume.log_files(), WHOLE_LOG, "{state}");
+            } else {
+                assert!(!volume.has("store") && volume.has("new-replica"));
+            }
+        }
+    }
+}
+
+#[test]
+fn a_seed_from_an_elected_master_is_merged_only_in_its_epoch() {
+    let fresh =
+        "touch -t 202001010000 store/lock store/epochFileCheckpoint; touch seed/.state/.copied";
+    for (change, marks) in [
+        (fresh, &[][..]),
+        (
+            "touch -t 202001010000 seed/.state/.copied",
+            &["stale-queues"],
+        ),
+        ("echo 99-0 >>store/epochFileCheckpoint", &["new-replica"]),
+    ] {
+        for volume in volumes_of(SINCE_0_6, "elected-seed") {
+            printed(volume.chart(&format!("{change}; {START}")));
+            assert_eq!(volume.marks(), marks, "{change}");
+            assert_eq!(
+                volume.log_files() == WHOLE_LOG,
+                marks != ["new-replica"],
+                "{change}"
+            );
+        }
+    }
+}
+
+#[test]
+fn only_a_fresh_order_prunes_a_queue() {
+    for (change, is_pruned) in [
+        ("touch -t 202001010000 store/lock; touch prune", true),
+        ("touch -t 202001010000 prune", false),
+    ] {
+        for volume in volumes_of(SINCE_0_6, "prune") {
+            printed(volume.chart(&format!("{change}; {START}")));
+            assert_eq!(volume.has("store/consumequeue/orders/1"), !is_pruned);
+            assert!(volume.has("store/consumequeue/orders/0") && !volume.has("prune"));
+        }
+    }
+}
+
+#[test]
+fn an_order_to_index_everything_starts_crash_recovery() {
+    for volume in volumes_of(SINCE_0_6, "index-everything") {
+        printed(volume.chart(START));
+        assert!(volume.has("reindex") && volume.has("store/abort"));
+        assert!(!volume.has("index-everything") && !volume.has("store/checkpoint"));
+        assert_eq!(volume.log_files(), WHOLE_LOG);
+    }
+}
+
+#[test]
+fn a_completed_start_excuses_no_lost_queue() {
+    for volume in volumes_of(SINCE_0_6, "running") {
+        assert!(volume.has("queues-checked"));
+        assert_eq!(
+            printed(volume.chart("commit_log_fault; damaged_queue_files")),
+            ""
+        );
+        let lose = "queue=store/consumequeue/orders/1; rm $queue/*; touch -t 203701010000 $queue; damaged_queue_files";
+        assert_eq!(
+            printed(volume.chart(lose)),
+            "./store/consumequeue/orders/1\n"
+        );
+    }
+}
+
+#[test]
+fn the_evidence_of_an_intact_log_outlives_a_clean_restart() {
+    for volume in volumes_of(SINCE_0_6, "restarted") {
+        let evidence = printed(volume.chart("intact_since"));
+        assert!(evidence.ends_with(" first\n"), "{evidence}");
+        let stop = printed(volume.shell("cat last-stop", &[]));
+        let end: u64 = stop.split(' ').next().unwrap().parse().unwrap();
+        for (log_end, is_intact) in [(end - 1, false), (end, true)] {
+            // The broker has shut down after the recorded stop, and locks the store at its next start.
+            printed(volume.chart(&format!(
+                "MIDSHIPS_BROKER_ID=0 own=; echo replica >replicas; rm -f store/abort intact-since
+                touch -t 202001010000 start; touch -t 202101010000 store/lock
+                sleep() {{ :; }}; log_end() {{ echo {log_end}; }}; watch_start start; wait"
+            )));
+            let found = fs::read_to_string(volume.0.path().join("intact-since")).ok();
+            assert_eq!(found.as_ref(), is_intact.then_some(&evidence));
         }
     }
 }
