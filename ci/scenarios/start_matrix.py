@@ -1,0 +1,27 @@
+"""The whole start matrix, which needs no cluster."""
+
+from __future__ import annotations
+
+from .bed import CI
+from .thorough import ends_well
+from .trial import Trial, scenario
+
+MATRIX = CI / "start-matrix"
+
+
+@scenario("start-matrix-redis", alone=True, product="redis")
+def redis(trial: Trial) -> None:
+    """Sentinel, a Cluster shard and each cache start with their newest data, from every state of their volumes."""
+    ends_well(trial, MATRIX, "sentinel", "sentinel-cache", "standalone-cache", "cluster", "cluster-snapshots", "cluster-cache")
+
+
+@scenario("start-matrix-rocketmq", alone=True, product="rocketmq")
+def rocketmq(trial: Trial) -> None:
+    """A broker group starts with its newest data, with and without controllers, from every state of its volumes."""
+    ends_well(trial, MATRIX, "rocketmq", "rocketmq-controllers")
+
+
+@scenario("start-matrix-rabbitmq", alone=True, product="rabbitmq")
+def rabbitmq(trial: Trial) -> None:
+    """Three nodes start with their newest data, from every state of their volumes."""
+    ends_well(trial, MATRIX, "rabbitmq")

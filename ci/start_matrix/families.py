@@ -1,0 +1,9 @@
+"""The families of the matrix, by name."""
+
+from .family import Family
+from .rabbitmq import RabbitMQ
+from .redis import Cluster, ClusterCache, ClusterSnapshots, Sentinel, SentinelCache, StandaloneCache
+from .rocketmq import Controllers, FixedRoles
+
+ALL: list[type[Family]] = [Sentinel, SentinelCache, StandaloneCache, Cluster, ClusterSnapshots, ClusterCache, FixedRoles, Controllers, RabbitMQ]
+FAMILIES = {family.name: family for family in ALL}

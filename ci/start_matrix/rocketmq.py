@@ -1,0 +1,198 @@
+"""A RocketMQ broker group of two, with fixed roles and with controllers."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import struct
+import time
+from contextlib import suppress
+from pathlib import Path
+
+from scenarios.rocketmq_remoting import exchange
+
+from .cases import DAMAGED, EMPTY, FIRST, NEVER, NEWEST, OLDER, Case, complete, starts, with_absence
+from .family import OLD, Broken, Family
+from .pods import Pod
+
+BROKER, NAME_SERVER, CONTROLLER = 10911, 9876, 9878
+SEND, PUT_TOPICS, TOPICS, CONFIGURATION, QUEUE_END, ROUTE, PUT_GROUP, GROUPS, ELECT, IN_SYNC = 10, 18, 21, 26, 30, 105, 200, 201, 1002, 1006
+# Version N has N messages in the first topic. MIDSHIPS_TOPICS sets the number of topics.
+ALL_TOPICS = [f"app-{number}" for number in range(int(os.environ.get("MIDSHIPS_TOPICS", "400")))]
+ALL_GROUPS = [f"app-{number}" for number in range(20)]
+RETENTION = 72 * 3600
+SMALL = "-XX:TieredStopAtLevel=1"
+
+
+def call(pod: Pod, code: int, body: object = None, port: int = BROKER, **fields: object) -> tuple[dict[str, str], str]:
+    """The fields and the body of a successful response. Raises `OSError` for any other."""
+    try:
+        content = b"" if body is None else json.dumps(body).encode()
+        header, text = exchange(f"{pod.address}:{port}", code, {name: str(value) for name, value in fields.items()}, content, [])
+    except struct.error as error:
+        raise OSError(error) from error
+    if header["code"] != 0:
+        raise OSError(header)
+    return header.get("extFields", {}), text.decode(errors="replace")
+
+
+def missing(pod: Pod) -> list[str]:
+    """The topics and consumer groups that a broker does not list."""
+    topics, groups = (set(re.findall(r'Name":"([^"]*)"', call(pod, code)[1])) for code in (TOPICS, GROUPS))
+    return [name for name in ALL_TOPICS if name not in topics] + [f"group {name}" for name in ALL_GROUPS if name not in groups]
+
+
+class FixedRoles(Family):
+    """A master and its replica."""
+
+    name, chart, image = "rocketmq", "rocketmq", "rocketmq:5.4.0"
+    values = [
+        "nameServers.count=1,nameServers.heapMegabytes=96,brokers.groups=1,brokers.commitLogFileMegabytes=16,brokers.storage.size=1Gi",
+        "brokers.heapMegabytes=256,brokers.directMemoryMegabytes=192",
+        f"nameServers.jvmOptions={{{SMALL}}},brokers.jvmOptions={{{SMALL}}},controllers.jvmOptions={{{SMALL}}}",
+    ]
+    keeps_addresses, lateness, jobs = True, 25, 4
+
+    @classmethod
+    def cases(cls) -> list[Case]:
+        """Only a snapshot can give the master an older volume."""
+        arrivals = [members for members in starts(2) if members[0][0] != OLDER]
+        given_up = [members for members in with_absence(iter(arrivals)) if members[0] == (EMPTY, FIRST) and members[1][1] == NEVER]
+        return complete(cls.name, arrivals + given_up, [True])
+
+    @property
+    def members(self) -> list[Pod]:
+        """The master and the replica."""
+        return self.site.named("-broker-")
+
+    def master(self) -> Pod:
+        """The broker that the name server gives to clients of the first topic."""
+        route = call(self.site.named("name-server")[0], ROUTE, port=NAME_SERVER, topic=ALL_TOPICS[0])[1]
+        for pod in self.members:
+            if re.search(rf'[{{,]"?0"?:"{pod.service}\.', route):
+                return pod
+        raise OSError(route)
+
+    def leader(self) -> Pod | None:
+        """The ready broker that has the role of the master."""
+        for pod in self.members:
+            with suppress(OSError):
+                if pod.is_ready and "\nbrokerId=0\n" in f"\n{call(pod, CONFIGURATION)[1]}":
+                    return pod
+        return None
+
+    def read(self) -> int | None:
+        """Without a route, clients get an error. If no member has the topic, a master without it is current."""
+        with suppress(OSError):
+            return self.stored(self.master())
+        has_topic = any((pod.data / "store/consumequeue" / ALL_TOPICS[0]).exists() for pod in self.members)
+        return 0 if not has_topic and self.leader() else None
+
+    def stored(self, pod: Pod) -> int | None:
+        """The end of the queue."""
+        with suppress(OSError):
+            return max(int(call(pod, QUEUE_END, topic=ALL_TOPICS[0], queueId=0)[0]["offset"]), 0)
+        return None
+
+    def write(self, version: int) -> None:
+        """The first version also creates the topics and groups."""
+        self.expect("all brokers are ready", lambda: all(pod.is_ready for pod in self.members) and self.leader())
+        master = self.leader() or self.members[0]
+        if version == OLD:
+            entries = [{"topicName": name, "readQueueNums": 1, "writeQueueNums": 1, "perm": 6} for name in ALL_TOPICS]
+            for start in range(0, len(entries), 500):
+                call(master, PUT_TOPICS, {"topicConfigList": entries[start : start + 500]})
+            for name in ALL_GROUPS:
+                call(master, PUT_GROUP, {"groupName": name})
+        self.expect("the replica is in sync", self.is_in_sync)
+        fields = {"producerGroup": "matrix", "defaultTopic": "TBW102", "defaultTopicQueueNums": 1, "sysFlag": 0, "bornTimestamp": 1}
+        call(master, SEND, "body", topic=ALL_TOPICS[0], queueId=0, flag=0, properties="", **fields)
+        self.expect("all brokers have everything", lambda: all(self.stored(it) == version and not missing(it) for it in self.members), 900)
+        # The brokers store their checkpoint and their tables every five seconds.
+        time.sleep(6)
+
+    def is_in_sync(self) -> bool:
+        """Whether the replica may take over."""
+        return True
+
+    def damage(self, volume: Path) -> None:
+        """Cuts the commit log off."""
+        os.truncate(min(volume.glob("store/commitlog/0*")), 100)
+
+    def needs_operator(self, case: Case) -> bool:
+        """A Job restores a master from its replica, and an empty master waits for a damaged replica."""
+        return case.volumes[0] == DAMAGED or (case.volumes[0] == EMPTY and case.volumes[1] != EMPTY)
+
+    def can_give_up(self, case: Case) -> bool:
+        """An empty master can start without a replica that does not respond."""
+        return case.volumes[0] == EMPTY and (case.members[1][1] == NEVER or case.volumes[1] == DAMAGED)
+
+    def check(self) -> None:
+        """The master has every topic and group, and its next clean-up deletes no message."""
+        if not self.read():
+            return
+        master = self.master()
+        if lost := missing(master):
+            raise Broken(f"{master.name} lacks {len(lost)} topics and groups, such as {lost[0]}")
+        for file in master.data.glob("store/commitlog/0*"):
+            if time.time() - file.stat().st_mtime > RETENTION:
+                raise Broken(f"the unread messages in {file.name} of {master.name} have expired during the downtime")
+
+
+class Controllers(FixedRoles):
+    """Two brokers and a controller. A kill meets the replica while it rewrites its topics."""
+
+    name = "rocketmq-controllers"
+    values = [*FixedRoles.values, "controllers.enabled=true,controllers.count=1,controllers.heapMegabytes=96"]
+    lateness = 35
+
+    @classmethod
+    def cases(cls) -> list[Case]:
+        """An older replica is the master from before a failover, which the controllers have dropped from the in-sync set."""
+        arrivals = [members for members in starts(2) if members[0][0] != OLDER]
+        return complete(cls.name, arrivals, [True, False])
+
+    def record(self) -> str:
+        """The controller's record of the group."""
+        group = next(it["value"] for it in self.members[0].spec["containers"][0]["env"] if it["name"] == "MIDSHIPS_BROKER")
+        return call(self.site.named("controller")[0], IN_SYNC, [group], port=CONTROLLER)[1]
+
+    def is_in_sync(self) -> bool:
+        """The controller lists both brokers as in sync."""
+        with suppress(OSError):
+            return self.record().partition('"inSyncReplicas"')[2].partition("]")[0].count('"alive":true') == 2
+        return False
+
+    def move_master(self) -> None:
+        """Restarts the other broker, while this one has all its topics."""
+        heir, other = self.members
+        self.expect("the replica is in sync", self.is_in_sync)
+        if self.leader() is other:
+            self.site.end([other], is_clean=True)
+            self.expect("the first member is elected", lambda: self.leader() is heir)
+            other.start()
+
+    def end(self, *, is_clean: bool) -> None:
+        """Waits for the moment at which the replica's file has half of the topics."""
+        [table] = [pod.data / "store/config/topics.json" for pod in self.members if pod is not self.leader()]
+        whole, end = max(file.stat().st_size for file in self.site.home.glob("volumes/*/store/config/topics.json")), time.monotonic() + 30
+        while time.monotonic() < end:
+            with suppress(OSError):
+                if 0 < table.stat().st_size < whole * 0.8:
+                    break
+        super().end(is_clean=is_clean)
+
+    def forget(self) -> list[Pod]:
+        """The controller has lost its volume."""
+        shutil.rmtree(self.site.named("controller")[0].data)
+        return []
+
+    def needs_operator(self, case: Case) -> bool:
+        """Only `recover-controllers` registers brokers with data again, and only a Job has a controller forget a lost volume."""
+        return case.volumes != [EMPTY, EMPTY] and (not case.remembers or NEWEST not in case.volumes)
+
+    def can_give_up(self, case: Case) -> bool:
+        """Jobs do that."""
+        return False
