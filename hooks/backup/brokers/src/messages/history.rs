@@ -83,6 +83,8 @@ impl Deletion {
 pub(super) struct Trace {
     pub probes: Vec<Probe>,
     pub removals: Vec<Removal>,
+    /// The samples in which a new master lacked it, with its last entry. For a topic without messages, that looks like a deletion.
+    pub forgotten: Vec<(u64, Value)>,
     /// Those that the recorder has seen.
     pub deletions: Vec<Deletion>,
     /// An offset from which no message belongs to the last of these.
@@ -165,6 +167,7 @@ impl History {
         for trace in self.traces.values_mut() {
             trace.probes.retain(|it| it.sequence <= sequence);
             trace.removals.retain(|it| it.change.sequence <= sequence);
+            trace.forgotten.retain(|(at, _)| *at <= sequence);
             trace.deletions.retain(|it| it.sequence <= sequence);
         }
     }
@@ -210,8 +213,7 @@ impl History {
         let Some(earlier) = &self.table else {
             return Ok(());
         };
-        let mut removed: Vec<_> = earlier.beyond(table).cloned().collect();
-        removed.retain(|name| !sample.deleted.contains_key(name));
+        let removed: Vec<_> = earlier.beyond(table).cloned().collect();
         if removed.is_empty() {
             return Ok(());
         }
@@ -220,12 +222,20 @@ impl History {
                 && table.changes_since(earlier).is_none());
         let mut topics = self.last_topics.topics()?;
         for name in removed {
+            let settings = topics.remove(&name).unwrap_or_default();
+            if has_new_master {
+                let trace = self.traces.entry(name.clone()).or_default();
+                trace.forgotten.push((self.count, settings.clone()));
+            }
+            if sample.deleted.contains_key(&name) {
+                continue;
+            }
             let removal = Removal {
                 change: Change {
                     after: sample.before,
                     ..self.change(table.version, sample)
                 },
-                settings: topics.remove(&name).unwrap_or_default(),
+                settings,
                 has_new_master,
             };
             self.traces.entry(name).or_default().removals.push(removal);

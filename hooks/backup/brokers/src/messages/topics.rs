@@ -13,6 +13,8 @@ use super::scan::Scan;
 
 /// The bit of a topic's permission that allows sends.
 const WRITE: u64 = 2;
+/// How many topics one warning names.
+const NAMED: usize = 20;
 
 /// The topics of a group at the cut.
 pub(super) struct Topics {
@@ -75,6 +77,7 @@ impl Topics {
                     .insert(name.clone(), later.remove(name).unwrap_or_else(plain));
             }
         }
+        own.keep_forgotten(scan);
         // The target's brokers create these for their own names.
         own.table.retain(|name, _| {
             !sample
@@ -95,6 +98,31 @@ impl Topics {
             }
         }
         Ok(own)
+    }
+
+    /// Adds the topics without recorded messages that left the table only when another master took over.
+    fn keep_forgotten(&mut self, scan: &Scan) {
+        let mut names = Vec::new();
+        for (name, trace) in &scan.history.traces {
+            let Some((since, settings)) = trace.forgotten.last() else {
+                continue;
+            };
+            let is_deleted = trace.deletions.iter().any(|it| it.sequence > *since)
+                || trace.removals.iter().any(|it| it.change.sequence > *since);
+            let is_decided = scan.topics.contains_key(name) || self.table.contains_key(name);
+            if !is_deleted && !is_decided && !is_temporary(name) {
+                self.table.insert(name.clone(), settings.clone());
+                names.push(name.as_str());
+            }
+        }
+        if !names.is_empty() {
+            self.warnings.push(format!(
+                "a new master did not know {} topics without messages, but nothing shows that they were deleted, so they are restored: {}{}",
+                names.len(),
+                names[..names.len().min(NAMED)].join(", "),
+                if names.len() > NAMED { ", ..." } else { "" }
+            ));
+        }
     }
 
     /// Decides on a topic whose messages all precede a table that lacks it.

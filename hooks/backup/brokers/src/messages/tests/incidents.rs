@@ -383,6 +383,42 @@ fn a_topic_that_a_new_master_does_not_know_is_restored() {
 }
 
 #[test]
+fn an_empty_topic_is_restored_unless_a_master_has_deleted_it() {
+    let forget = |source: &mut Source| {
+        source.broker.topics.remove("idle");
+        source.version.2 += 1;
+        source.change();
+        source.tick(Interval::Failover);
+    };
+    let delete = |source: &mut Source| {
+        source.delete("idle");
+        source.tick(Interval::Ordinary);
+    };
+    for is_old in [false, true] {
+        for (is_forgotten, is_deleted) in [(true, false), (false, true), (true, true)] {
+            let mut source = Source::start(is_old);
+            source.send("orders", 1);
+            source.create("idle");
+            source.tick(Interval::Ordinary);
+            if is_forgotten {
+                forget(&mut source);
+            }
+            if is_deleted {
+                source.create("idle");
+                source.tick(Interval::Ordinary);
+                delete(&mut source);
+            }
+            let (plan, _) = restore(source.base(), &source.frames, 3).unwrap().remove(0);
+            assert_eq!(
+                plan.topics.contains_key("idle"),
+                !is_deleted,
+                "{is_old} {is_forgotten}"
+            );
+        }
+    }
+}
+
+#[test]
 fn consumers_skip_nothing_in_a_queue_whose_offsets_jumped() {
     // A restored master continues after the highest committed offset, and a lost queue starts again.
     for (next, committed, expected) in [(9, [2, 9, 10], [2, 3, 4]), (0, [1, 2, 3], [1, 2, 3])] {
