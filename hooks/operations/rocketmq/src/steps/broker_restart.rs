@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use midships_client_kubernetes::Pod;
 use midships_client_rocketmq::Request;
+use midships_client_rocketmq::system::is_temporary;
 use midships_engine::step::{Memory, Moment, Problem, Progress, Unanswered, Verdict};
 use midships_operations_workloads::verdict::{act, wait, wait_with};
 use serde::{Deserialize, Serialize};
@@ -151,7 +152,7 @@ fn queries(scene: &Scene, broker: &Broker, reason: Reason, view: View<'_>) -> Ve
         .brokers
         .iter()
         .filter(|other| other.name == broker.name);
-    wanted.extend(group.flat_map(|other| ask_log_end(other, view)));
+    wanted.extend(group.clone().flat_map(|other| ask_log_end(other, view)));
     wanted.extend(ask_elections(&scene.controllers, &broker.name));
     let Some(master) = affected(scene, broker) else {
         return wanted;
@@ -163,6 +164,14 @@ fn queries(scene: &Scene, broker: &Broker, reason: Reason, view: View<'_>) -> Ve
             .is_ok_and(|settings| !scene.is_list(settings.name_servers())),
         Reason::Leaves => broker.is_master(),
     };
+    if outdated && scene.is_elected() {
+        let tables = [Request::TopicConfigurations, Request::SubscriptionGroups];
+        wanted.extend(group.flat_map(|member| {
+            tables
+                .clone()
+                .map(|it| Query::rocketmq(&member.address, it))
+        }));
+    }
     if outdated {
         let others = scene.other_masters(master);
         wanted.extend(others.clone().map(settings_query));
@@ -363,6 +372,23 @@ impl Look<'_> {
         }
     }
 
+    /// A topic or a consumer group that only the master has. At each fetch, a replica of 5.3.2 to 5.4.0 drops them all for a while.
+    fn unfetched(&self, successor: &Broker) -> Result<Option<String>, Unanswered> {
+        let (view, own, other) = (self.view, &self.broker.address, &successor.address);
+        let (topics, groups) = (
+            view.topic_configurations(other)?,
+            view.subscription_groups(other)?,
+        );
+        let topics = (view.topic_configurations(own)?.keys())
+            .filter(|name| !topics.contains_key(*name))
+            .map(|name| ("topic", name));
+        let groups = (view.subscription_groups(own)?.keys())
+            .filter(|name| !groups.contains_key(*name))
+            .map(|name| ("consumer group", name));
+        let missing = topics.chain(groups).find(|(_, name)| !is_temporary(name));
+        Ok(missing.map(|(kind, name)| format!("{kind} {name}")))
+    }
+
     /// Whether a broker refuses messages for as long as it takes to have another one elected.
     fn refuses(&self, settings: BrokerSettings<'_>) -> bool {
         !settings.is_open()
@@ -379,6 +405,10 @@ impl Look<'_> {
                 broker.pod
             )));
         };
+        if let Some(entry) = self.unfetched(successor)? {
+            let why = format!("broker {} has not fetched {entry} yet", successor.pod);
+            return Ok(wait_with(why, self.seen.memory.clone()));
+        }
         let settings = view.settings(&broker.address)?;
         if !self.refuses(settings) {
             let until = now + 1_000 * REFUSAL_SECONDS;
