@@ -18,7 +18,8 @@ is_silent() {
 
 # Meets the server of a pod, if that is one of the silent ones and somewhere else than this server thinks.
 meet() {
-  itself="$(ask_at "$1.$MIDSHIPS_SERVERS" cluster nodes | itself)"
+  theirs="$(ask_at "$1.$MIDSHIPS_SERVERS" cluster nodes)"
+  itself="$(printf '%s\n' "$theirs" | itself)"
   identity="${itself%% *}"
   place="${itself#* }"
   reached="${place#* }"
@@ -27,6 +28,10 @@ meet() {
     return
   fi
   met="$met $1=$identity"
+  if printf '%s\n' "$theirs" | slot_owners | grep -q -x -F "$own_identity"; then
+    confirming="$confirming $identity"
+    confirm
+  fi
   if ! is_silent "$identity" || [ "$(printf '%s\n' "$list" | place_of "$identity")" = "$place" ]; then
     return
   fi
@@ -48,11 +53,45 @@ is_reached() {
   ! is_silent "${identity%% *}"
 }
 
+# Prints the IDs of the masters with slots in a node list.
+slot_owners() {
+  sed -n 's/^\([0-9a-f]\{40\}\) [^ ]* [^ ]*master[^ ]* [^ ]* [^ ]* [^ ]* [^ ]* [^ ]* [0-9].*$/\1/p'
+}
+
+admit_clients() {
+  [ -e "$unconfirmed" ] || return 0
+  greet
+  # A hook Job may have set a fence of its own since.
+  if ask config get min-replicas-to-write | grep -q -x "$unconfirmed_replicas"; then
+    ask config set min-replicas-to-write 0 >/dev/null
+  fi
+  rm -f "$unconfirmed"
+}
+
+# Admits clients once a majority of the masters list this one or have gossiped with it, or once Redis rejects their commands itself.
+confirm() {
+  [ -e "$unconfirmed" ] || return 0
+  votes=0
+  for owner in $(printf '%s\n' "$list" | slot_owners); do
+    case "$confirming" in
+      *"$owner"*) votes=$((votes + 1)) ;;
+      *) if is_silent "$owner"; then votes=$((votes - 1)); else votes=$((votes + 1)); fi ;;
+    esac
+  done
+  # A master reports a failed cluster for its first two seconds in any case.
+  if [ "$votes" -gt 0 ] || { [ "$looks" -ge 4 ] && ask cluster info | grep -q '^cluster_state:fail'; }; then
+    admit_clients
+  fi
+}
+
+trap admit_clients EXIT
 until has_begun; do
   sleep 0.3
 done
 began="$(ask time | sed -n '1p')999"
 met=
+confirming=
+own_identity="$(ask cluster myid)"
 
 looks=0
 while [ "$looks" -lt "$most_looks" ]; do
@@ -61,6 +100,7 @@ while [ "$looks" -lt "$most_looks" ]; do
   if [ -z "$silent" ]; then
     exit 0
   fi
+  confirm
   for pod in $(cat "$pods"); do
     if [ "$pod" != "$MIDSHIPS_POD_NAME" ] && ! is_reached "$pod"; then
       meet "$pod"

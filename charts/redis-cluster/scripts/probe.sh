@@ -47,6 +47,7 @@ case "$answer" in
       ready*) ;;
       *append-only) (. /scripts/aof.sh && cd /data && rewrite_deleted_files) || true ;;
       *snapshots) (. /scripts/aof.sh && cd /data && rewrite_deleted_snapshot) || true ;;
+      'alive nothing') [ ! -e /data/dump.rdb ] || (. /scripts/aof.sh && cd /data && remove_sync_file) || true ;;
     esac
     if [ "$1" = alive ] && [ -e "$exporter_password" ]; then
       # Whatever becomes of metrics, the server lives.
@@ -64,7 +65,10 @@ case "$answer" in
       refresh_time_series || true
       refresh_master_address || true
     fi
-    if [ "$1" = ready ]; then
+    if [ "$1" = ready ] && [ -e "$unconfirmed" ]; then
+      echo 'the other masters have not confirmed yet that no failover has replaced this one' >&2
+      exit 1
+    elif [ "$1" = ready ]; then
       list="$(ask cluster nodes)" || stop_probe "$list"
       case "$list" in
         *myself,master*) state=role:master ;;

@@ -12,6 +12,7 @@ set -eu
 . /scripts/gate.sh
 . /scripts/cluster.sh
 . /scripts/site.sh
+. /scripts/return.sh
 
 # A shell that is the first process of its container passes over a signal that it has no answer to.
 trap 'exit 143' TERM
@@ -40,6 +41,15 @@ for entry in ${MIDSHIPS_DATA_NODES:-}; do
 is gone for good, add it to persistence.storage.lostNodes"
   fi
 done
+
+# During a change of persistence.mode, a container can restart with the new configuration and the old variable.
+if grep -q '^appendonly yes' /config/server/redis.conf; then
+  MIDSHIPS_KEEPS=append-only
+elif grep -q '^save [0-9]' /config/server/redis.conf; then
+  MIDSHIPS_KEEPS=snapshots
+elif grep -q '^save ""' /config/server/redis.conf; then
+  MIDSHIPS_KEEPS=nothing
+fi
 
 check_volume /data
 record_usage /data "$run/volume-usage"
@@ -84,7 +94,7 @@ if is_standby; then
 fi
 begin_anew
 forget_foreign_addresses
-rm -f "$refreshed"
+rm -f "$refreshed" "$unconfirmed"
 prepare_data
 if grep -q '^tls-port ' "$configuration"; then
   # Beside the server, which takes the place of this shell.
@@ -96,6 +106,8 @@ if is_standby; then
 fi
 announce >>"$configuration"
 if knew_others; then
+  yield_to_replica
+  unconfirmed_lines >>"$configuration"
   # Beside the server, which takes the place of this shell.
   sh /scripts/meet.sh &
 fi

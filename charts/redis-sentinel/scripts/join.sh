@@ -6,8 +6,10 @@
 set -eu
 . /scripts/server.sh
 . /scripts/sentinels.sh
+. /scripts/absence.sh
+. /scripts/election.sh
 
-# How long, in looks a second apart, servers that do not answer are waited for, and a server that takes a master's place.
+# For how many polls, a second apart, the last master may return, or the Sentinels may fail over, before this script elects another.
 patience="$MIDSHIPS_PATIENCE_SECONDS"
 known_until="$1"
 await_announced
@@ -24,58 +26,13 @@ follow() {
   fi
 }
 
-# Has the Sentinels that know no master take this server, and says whether most of them have.
-claim() {
-  taught=
-  for sentinel in $(sentinels); do
-    if has_answered "$sentinel" && [ -z "$(named_of "$sentinel")" ]; then
-      taught="$taught $sentinel"
-    fi
-  done
-  lesson "$own" >"$looked/question"
-  # shellcheck disable=SC2086
-  ask_each "$sentinel_port" $taught
-  look_at_sentinels
-  if [ "$(naming "$own")" -ge "$most" ]; then
-    return 0
-  fi
-  # Another one has asked at the same time. Only what was taught in this moment is taken back.
-  printf 'sentinel remove %s\n' "$master_name" >"$looked/question"
-  mine=
-  for sentinel in $taught; do
-    if [ "$(named_of "$sentinel")" = "$own" ]; then
-      mine="$mine $sentinel"
-    fi
-  done
-  # shellcheck disable=SC2086
-  ask_each "$sentinel_port" $mine
-  return 1
-}
-
-# Becomes a master, which takes no writes before most Sentinels name it.
-lead() {
-  if [ -z "$named" ] && ! claim; then
-    return
-  fi
-  echo "becoming the master: this server has the newest data of the reachable servers"
-  ask config set replica-priority 1 >/dev/null
-  ask replicaof no one >/dev/null
-}
-
-# Nobody serves as the master, and nobody can be promoted: all servers have started anew.
-choose() {
-  # The one that was the master need not wait for others unless one of them may have more; whoever takes its place waits for it.
-  if [ -n "$silent" ] && [ "$looks" -lt "$patience" ]; then
-    if [ "$named_pod" != "$me" ] || [ "$looks" -lt 3 ]; then
-      return
-    fi
-  fi
-  if [ "$(newest "$known_until")" = "$me" ]; then
-    lead
-  fi
-}
-
 act() {
+  if [ "$role" = master ] || [ "$answering" -lt "$most" ] || [ -n "$masters$standbys" ]; then
+    masterless=0
+    stop_waiting
+  else
+    masterless=$((masterless + 1))
+  fi
   if [ "$role" = master ] || [ "$answering" -lt "$most" ]; then
     return
   fi
@@ -89,18 +46,24 @@ act() {
   elif [ -n "$standbys" ]; then
     # Only a hook Job promotes a standby, and it chooses the server with the newest data.
     return
-  elif [ -n "$living" ]; then
-    # Sentinels will promote one of these. A server that they name waits for that, unless they cannot.
-    if [ "$named_pod" != "$me" ]; then
-      if [ -n "$named_pod" ]; then
-        follow "$named"
-      fi
-    elif [ "$looks" -ge "$patience" ] && [ "$known_until" -gt 0 ]; then
-      lead
-    fi
-  else
-    choose
+  elif [ -z "$living" ]; then
+    elect "$masterless"
+  elif is_linked; then
+    # The master runs, but does not respond to this pod.
+    masterless=0
+    [ -z "$named_pod" ] || [ "$named_pod" = "$me" ] || follow "$named"
+  elif [ "$masterless" -ge "$patience" ]; then
+    # The Sentinels have not promoted a running replica.
+    elect "$masterless"
   fi
+}
+
+# Whether a running replica is connected to a master.
+is_linked() {
+  for server_pod in $living; do
+    [ "$(told "$server_pod" master_link_status)" != up ] || return 0
+  done
+  return 1
 }
 
 is_settled() {
@@ -111,36 +74,45 @@ is_settled() {
   fi
 }
 
+serve_reads() {
+  value="$(sed -n -E 's/^(replica|slave)-serve-stale-data "?([a-z]*)"?$/\2/p' "$settings/redis.conf" | tail -n 1)"
+  ask config set replica-serve-stale-data "${value:-yes}" >/dev/null
+}
+
 # Lets the server take part: as the configuration says.
 open() {
+  serve_reads
+  ask config set cluster-announce-port 0 >/dev/null
   for key in replica-priority min-replicas-to-write; do
     value="$(sed -n "s/^$key \([0-9]*\)$/\1/p" "$settings/redis.conf")"
     ask config set "$key" "$value" >/dev/null
   done
 }
 
+stop_waiting
 until has_begun; do
   sleep 0.3
 done
 
 # Nobody would do this later: it goes on until there is a master, however long most Sentinels are away.
-looks=0
+masterless=0
 while true; do
   # The password may be another one by now.
   greet
   look
   if ask config get replica-announce-ip | grep -q -x -F 127.0.0.1; then
+    serve_reads
     echo 'this server is now a standby'
     exit 0
   fi
   state="$(ask info replication | tr -d '\r')"
   role="$(printf '%s\n' "$state" | sed -n 's/^role:\([a-z]*\)$/\1/p')"
   if is_settled; then
+    stop_waiting
     open
     echo "joined with role ${role:-unknown}"
     exit 0
   fi
   act
-  looks=$((looks + 1))
   sleep 1
 done

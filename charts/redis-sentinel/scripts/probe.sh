@@ -48,6 +48,7 @@ case "$answer" in
       ready*) ;;
       *append-only) (. /scripts/aof.sh && cd /data && rewrite_deleted_files) || true ;;
       *snapshots) (. /scripts/aof.sh && cd /data && rewrite_deleted_snapshot) || true ;;
+      'alive nothing') [ ! -e /data/dump.rdb ] || (. /scripts/aof.sh && cd /data && remove_sync_file) || true ;;
     esac
     if [ "$1" = alive ] && [ -e "$exporter_password" ]; then
       # Whatever becomes of metrics, the server lives.
@@ -64,7 +65,7 @@ case "$answer" in
       rm -f "$standby_marker"
     fi
     if [ "$1" = ready ]; then
-      state="$(ask info replication)" || stop_probe "$state"
+      state="$(ask info)" || stop_probe "$state"
       record "$state"
       reason="$(why_unready "$state")"
       if [ -n "$reason" ]; then

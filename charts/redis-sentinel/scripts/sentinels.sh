@@ -218,7 +218,7 @@ look_at_sentinels() {
 
 # Looks at all other servers.
 look_at_servers() {
-  printf 'info replication\nconfig get pidfile\nconfig get replica-announce-ip\n' >"$looked/question"
+  printf 'info replication\nconfig get pidfile\nconfig get replica-announce-ip\nconfig get cluster-announce-port\n' >"$looked/question"
   others=
   for server_pod in $(servers); do
     : >"$looked/$server_pod"
@@ -267,32 +267,9 @@ is_among() {
   esac
 }
 
-# The server with the newest data of those that answer, this one with what it has known until: the one that Sentinels name unless another
-# has known more for longer than chance; then the newest; among equals the first.
-newest() {
-  newest=
-  latest=-1
-  of_named=
-  for server_pod in $(servers); do
-    if [ "$server_pod" = "$me" ]; then
-      known="$1"
-    elif is_among "$server_pod" "$silent"; then
-      continue
-    else
-      known="$(known_of "$server_pod")"
-    fi
-    if [ "${known:-0}" -gt "$latest" ]; then
-      latest="${known:-0}"
-      newest="$server_pod"
-    fi
-    if [ "$server_pod" = "$named_pod" ]; then
-      of_named="${known:-0}"
-    fi
-  done
-  if [ -n "$of_named" ] && [ $((of_named + slack)) -ge "$latest" ]; then
-    newest="$named_pod"
-  fi
-  echo "$newest"
+# The ID of the Sentinel in the pod $1. The others count every ID that they have ever seen, so it must survive a restart.
+identity() {
+  printf '%s' "$1.$MIDSHIPS_DOMAIN" | sha1sum | cut -c 1-40
 }
 
 # The password that this pod shows, as a word of a line, or nothing.

@@ -42,6 +42,10 @@ read_min_replicas() {
 # its replication. One that is cut off from its replicas takes none, so that its record stays behind.
 record() {
   case "$1" in
+    *aof_rewrite_in_progress:1*role:slave*master_link_status:up* | *aof_rewrite_scheduled:1*role:slave*master_link_status:up*)
+      # After a full sync, the volume has the old data until the AOF is rewritten. From 7.0, a file tells that from a routine rewrite.
+      [ -d /data/appendonlydir ] && [ ! -e /data/appendonlydir/temp-appendonly.aof.incr ] || return 0
+      ;;
     *role:slave*master_link_status:up*) ;;
     *role:master*)
       read_min_replicas
@@ -95,4 +99,6 @@ stand_back() {
 stand_apart() {
   printf 'replica-announce-ip %s\nreplicaof %s\nreplica-priority 0\nmin-replicas-to-write %s\npidfile %s/history-%s\n' \
     "$own" "$nobody" "$closed" "$run" "$1"
+  # The Sentinels may still name this server, and most clients do not check its role.
+  echo 'replica-serve-stale-data no'
 }

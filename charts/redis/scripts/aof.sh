@@ -173,6 +173,13 @@ rewrite_deleted_snapshot() {
   fi
 }
 
+# Removes the RDB file that a full sync has left on a server without persistence. A later start with persistence would load it.
+remove_sync_file() {
+  if [ "$(ask config get save)" = save ] && ask info persistence | grep -q '^aof_enabled:0' && [ ! -e "$had_rdb" ]; then
+    find "$snapshot" -mmin +1 -exec rm -f {} +
+  fi
+}
+
 # Renames a file or a directory so that the server ignores it.
 set_aside() {
   kept_as="$1.before-$(date +%s)"

@@ -197,8 +197,19 @@ may_have_disabled_commands() {
   return 1
 }
 
+# A server loads an RDB file even if it never saves one, so a cache would return to its last full sync. The files of an earlier
+# persistence mode are kept under another name.
+empty_cache() {
+  if [ -e "$last_databases" ] || [ -e "$had_rdb" ] || has_append_only_file; then
+    for file in "$snapshot" appendonlydir "$single"; do set_aside "$file"; done
+  fi
+  rm -f "$snapshot" "$had_aof" "$had_rdb" "$last_databases"
+}
+
 prepare_data() {
   if [ "$MIDSHIPS_KEEPS" = nothing ]; then
+    # A promoted standby restarts with the data that it has just saved.
+    [ -n "${is_promoted:-}" ] || empty_cache
     return 0
   fi
   await_complete_data

@@ -25,6 +25,7 @@ case "$answer" in
       ready*) ;;
       *append-only) (. /scripts/aof.sh && cd /data && rewrite_deleted_files) || true ;;
       *snapshots) (. /scripts/aof.sh && cd /data && rewrite_deleted_snapshot) || true ;;
+      'alive nothing') [ ! -e /data/dump.rdb ] || (. /scripts/aof.sh && cd /data && remove_sync_file) || true ;;
     esac
     if [ "$1" = alive ] && [ -e "$exporter_password" ]; then
       # Whatever becomes of metrics, the server lives.

@@ -40,6 +40,15 @@ is gone for good, add it to persistence.storage.lostNodes"
   fi
 done
 
+# During a change of persistence.mode, a container can restart with the new configuration and the old variable.
+if grep -q '^appendonly yes' /config/server/redis.conf; then
+  MIDSHIPS_KEEPS=append-only
+elif grep -q '^save [0-9]' /config/server/redis.conf; then
+  MIDSHIPS_KEEPS=snapshots
+elif grep -q '^save ""' /config/server/redis.conf; then
+  MIDSHIPS_KEEPS=nothing
+fi
+
 check_volume /data
 record_usage /data "$run/volume-usage"
 kept="$(kept_passwords)"

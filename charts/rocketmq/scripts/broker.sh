@@ -9,11 +9,16 @@
 . /scripts/orders.sh
 . /scripts/continuity.sh
 . /scripts/mode.sh
+. /scripts/absence.sh
+. /scripts/tables.sh
 # As process 1, the shell would ignore the signal while it waits.
 trap 'exit 143' TERM
 require_data_node brokers
 check_volume /data
 record_usage /data /var/rocketmq/volume-usage
+# Before any step changes a file's time.
+pause_retention
+stop_waiting
 choose_mode
 load_replacement
 await_restored_peers
@@ -38,6 +43,7 @@ broker_version="$(echo "$home"/lib/rocketmq-broker-*.jar | sed -n 's/.*rocketmq-
 require_compatible_store "$broker_version"
 avoid_crash_recovery "$broker_version"
 keep_key_index
+restore_tables "$broker_version"
 # The init container writes the address of a load balancer.
 [ -n "$advertised_host" ] || advertised_host="$(cat /var/rocketmq/advertised-host)"
 
@@ -135,7 +141,13 @@ fi
 end_own_epoch
 watch_start "$configuration"
 mkdir -p /data/store/commitlog
+# The steps above may have waited for days.
 pause_retention
 touch /data/queues-checked || true
 record_version "$broker_version" "$configuration" &
+if rewrites_tables "$broker_version"; then
+  watch_tables &
+else
+  rm -rf "$whole"
+fi
 become org.apache.rocketmq.broker.BrokerStartup -c "$configuration"

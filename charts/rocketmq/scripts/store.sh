@@ -77,11 +77,16 @@ file_size_settings() {
   [ -z "$batch" ] || echo "mapperFileSizeBatchConsumeQueue=$batch"
 }
 
+# Prints the file that the broker wrote last. Every few seconds, it rewrites one in config; which ones depends on its settings.
+last_heartbeat() {
+  # shellcheck disable=SC2010
+  ls -dt /data/store/config/* /data/store/checkpoint 2>/dev/null | grep -v midships-whole | head -n 1
+}
+
 # Commit log files expire by their modification time. After a long stop, they would be deleted before consumers could read them, so
-# the time without a broker is added. Every few seconds, a running broker rewrites a file in config; which ones depends on its settings.
+# the time without a broker is added. A script that changes one of the broker's files must keep its time.
 pause_retention() {
-  # shellcheck disable=SC2012
-  heartbeat="$(ls -dt /data/store/config/* /data/store/checkpoint 2>/dev/null | head -n 1)"
+  heartbeat="$(last_heartbeat)"
   now="$(date +%s)"
   downtime=$((now - $(date -r "$heartbeat" +%s 2>/dev/null || echo "$now")))
   [ "$downtime" -ge 3600 ] || return 0

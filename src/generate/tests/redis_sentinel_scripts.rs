@@ -37,6 +37,9 @@ case "$question" in
       printf '%s\n6379\nname\nmymaster\nconfig-epoch\n0\n' "$4" >"$STATE/$place/sentinel"
     fi
     ;;
+  'publish __sentinel__:hello '*)
+    echo "$question" | cut -d , -f 6,8 | { IFS=, read -r master epoch; printf '%s\n6379\nconfig-epoch\n%s\n' "$master" "$epoch"; } >"$STATE/$place/sentinel"
+    ;;
   'sentinel remove '*)
     echo "$place $question" >>"$STATE/done"
     printf '\nERR No such master with that name\n' >"$STATE/$place/sentinel"
@@ -92,17 +95,21 @@ impl Pod {
             ("redis", "server.sh"),
             ("redis-sentinel", "sentinels.sh"),
             ("redis-sentinel", "server-of-set.sh"),
+            ("redis-sentinel", "election.sh"),
             ("redis-sentinel", "join.sh"),
             ("redis-sentinel", "leave.sh"),
             ("redis-sentinel", "sentinel.sh"),
             ("redis-sentinel", "this-sentinel.sh"),
             ("redis-sentinel", "watch.sh"),
             ("redis", "haproxy.sh"),
+            ("shared", "absence.sh"),
+            ("shared", "start-without.sh"),
             ("shared", "namespace.sh"),
             ("shared", "volume.sh"),
         ] {
             let script = fs::read_to_string(templates.join(chart).join("scripts").join(name));
             let places = [
+                "/tmp/midships-",
                 "/scripts/",
                 "/config/",
                 "/run/redis",
@@ -113,9 +120,12 @@ impl Pod {
                 text.replace(place, &format!("{at}{place}"))
             });
             let script = script.replace("  sleep 1\n", "  sleep 0.01\n");
-            let endless = "looks=0\nwhile true; do";
-            let script =
-                script.replace(endless, "looks=0\nwhile [ \"$looks\" -lt \"$LOOKS\" ]; do");
+            let script = script
+                .replace("is_over 5;", "is_over 1;")
+                .replace("is_over 30;", "is_over 3;")
+                .replace("/proc/1/fd/1", "/dev/null");
+            let rounds = "masterless=0\nwhile [ $((LOOKS -= 1)) -ge 0 ]; do";
+            let script = script.replace("masterless=0\nwhile true; do", rounds);
             write(root.path(), &format!("scripts/{name}"), &script);
         }
         let pod = Self { root };
@@ -137,6 +147,7 @@ impl Pod {
         }
         pod.has("run/redis/password", "a\"b\\c d");
         pod.has("data/.keep", "");
+        pod.has("tmp/.keep", "");
         for program in ["redis-server", "redis-check-aof"] {
             write_program(pod.root.path(), program, "#!/bin/sh\n");
         }
@@ -372,10 +383,10 @@ fn a_master_that_came_back_waits_while_another_server_may_be_promoted() {
         pod.sentinel(sentinel, Some(("s0", 3)));
     }
     assert_eq!(pod.does(100, 3), "");
-    // It has nothing, and would make the others empty: never.
-    assert_eq!(pod.does(0, 9), "");
-    // Sentinels could promote nobody.
-    assert_eq!(pod.does(100, 6), LEADS);
+    // The Sentinels have not promoted the running replica, which has more than any volume.
+    for known in [0, 100] {
+        assert_eq!(pod.does(known, 6), "s1 replicaof no one");
+    }
 }
 
 #[test]
@@ -396,20 +407,74 @@ fn when_all_have_started_anew_the_one_with_the_newest_data_leads() {
         pod.starting("s2", 900);
         assert_eq!(pod.does(own, 1), expected, "{s1} {own}");
     }
-    // Named is one that does not come: it is waited for, then the newest of the others takes its place.
-    for sentinel in ["w0", "w1", "w2"] {
-        pod.sentinel(sentinel, Some(("s2", 3)));
+}
+
+#[test]
+fn a_silent_server_is_passed_over_only_on_evidence() {
+    // The last master, the silent server, when each Sentinel last saw the master, and the data of `s0` and `s1`.
+    for (master, seen, own, other, polls, expected) in [
+        ("s0", [1005, 1000, 0], 1000, 1000, 3, LEADS),
+        ("s0", [1005, 0, 0], 1000, 1000, 9, ""),
+        ("s0", [1000, 1100, 1000], 1000, 1000, 9, ""),
+        ("s0", [1000; 3], 0, 0, 9, ""),
+        ("s2", [1000; 3], 1000, 900, 3, ""),
+        ("s2", [1000; 3], 1000, 900, 6, LEADS),
+        ("s2", [1000; 3], 1000, 0, 9, ""),
+        ("s2", [1100; 3], 1000, 900, 9, ""),
+        ("s1", [1000; 3], 1000, 900, 9, ""),
+    ] {
+        let pod = Pod::new();
+        pod.starting("s1", other);
+        for (sentinel, time) in ["w0", "w1", "w2"].into_iter().zip(seen) {
+            pod.sentinel(sentinel, Some((master, 3)));
+            if time > 0 {
+                let clients = format!("id=5 name=master-seen-{time} age=1\n");
+                pod.has(&format!("{sentinel}/client list"), &clients);
+            }
+        }
+        assert_eq!(
+            pod.does(own, polls),
+            expected,
+            "{master} {seen:?} {own} {other}"
+        );
     }
-    pod.starting("s1", 900);
-    _ = fs::remove_file(pod.root.path().join("s2/replication"));
-    assert_eq!(pod.does(1000, 3), "");
-    assert_eq!(pod.does(1000, 6), LEADS);
+}
+
+#[test]
+fn a_first_start_waits_for_each_server_that_no_job_has_found_blank() {
+    for (bits, leads) in [(0, false), (2, false), (4, false), (6, true)] {
+        let pod = Pod::new();
+        pod.has("config/server/servers", "s0\ns-1\ns-2\n");
+        pod.has(
+            "own/config get cluster-announce-port",
+            &format!("cluster-announce-port\n{bits}\n"),
+        );
+        assert_eq!(pod.does(0, 6).contains(LEADS), leads, "{bits}");
+    }
+}
+
+#[test]
+fn consent_names_exactly_the_awaited_pods() {
+    for (words, is_accepted) in [
+        ("s1 s2 --accept-data-loss", true),
+        ("s1 --accept-data-loss", false),
+        ("s1 s2", false),
+    ] {
+        let program = format!(
+            ". scripts/absence.sh; ! sh scripts/start-without.sh {words}; ! is_given_up 's1 s2' why
+            sh scripts/start-without.sh {words}; is_given_up 's1 s2' why
+            if is_given_up s2 why || {{ stop_waiting && is_given_up 's1 s2' why; }}; then exit 1; fi"
+        );
+        let output = Pod::new().run(&["sh"], "s0", 0, &program);
+        assert_eq!(output.status.success(), is_accepted, "{words}: {output:?}");
+    }
 }
 
 #[test]
 fn a_server_takes_part_when_it_is_in_step_or_named_by_most() {
     let pod = Pod::new();
-    let opens = "own config set min-replicas-to-write 1; own config set replica-priority 100";
+    let opens = "own config set cluster-announce-port 0; own config set min-replicas-to-write 1; own config set replica-priority 100; \
+                 own config set replica-serve-stale-data yes";
     pod.master("s1");
     pod.starting("s2", 0);
     for sentinel in ["w0", "w1"] {
@@ -499,7 +564,9 @@ fn a_sentinel_starts_although_a_child_exits_before_its_log_filter_is_ready() {
 
 /// What a Sentinel tells of the master `s1`.
 fn thought(flags: &str) -> String {
-    format!("s1.s1-pods.domain\n6379\nflags\n{flags}\nconfig-epoch\n3\n")
+    format!(
+        "s1.s1-pods.domain\n6379\nrunid\n1\nflags\n{flags}\nrole-reported\nmaster\nconfig-epoch\n3\n"
+    )
 }
 
 #[test]
@@ -701,6 +768,18 @@ fn a_master_fails_over_even_if_its_replicas_never_catch_up() {
     let done = pre_stop(&pod, &shells()[0]);
     let expected = format!("{FAILOVER}w0 has ended the failover\n");
     assert!(done.ends_with(&expected), "{done}");
+}
+
+#[test]
+fn a_master_keeps_writes_paused_until_the_leader_knows_a_replica_with_all_of_them() {
+    for (offset, waits) in [(101, false), (100, true)] {
+        let pod = terminating_master();
+        pod.server("own", "role:master\r\nmaster_repl_offset:101\r\n", 0);
+        let replicas = format!("info-refresh\n300\nslave-repl-offset\n{offset}\n");
+        pod.has("w0/slaves", &replicas);
+        let pauses = pre_stop(&pod, &shells()[0]).matches("client pause").count();
+        assert_eq!(pauses > 1, waits, "{offset}");
+    }
 }
 
 #[test]

@@ -278,6 +278,21 @@ pub trait Release {
         false
     }
 
+    /// Whether a start of all servers waits for each one that may have data.
+    fn awaits_all_servers(&self) -> bool {
+        false
+    }
+
+    /// Tells the `running` pods that the `blank` ones have no data, and returns whether one of them has accepted that.
+    fn report_blank_servers(
+        &self,
+        _access: &Access,
+        _blank: &[String],
+        _running: &[String],
+    ) -> bool {
+        false
+    }
+
     /// Before a scale-in, compares the data of the servers that it removes with that of the remaining ones.
     fn check_scale_in(&self, _access: &Access) -> Result<(), Failure> {
         Ok(())

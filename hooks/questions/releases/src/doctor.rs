@@ -2,6 +2,7 @@
 //!
 //! `observation` and the `query` functions read; the `examine` functions only judge what was read.
 
+mod absence;
 #[cfg(test)]
 mod alert_tests;
 pub(crate) mod catalog;

@@ -32,6 +32,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/cluster.sh",
         "scripts/leave.sh",
         "scripts/meet.sh",
+        "scripts/return.sh",
         "scripts/site.sh",
         "templates/feeder.yaml",
         "templates/NOTES.txt",
@@ -60,7 +61,8 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isSentinel": false,
         "scripts": [
             "aof.sh", "cli.sh", "logs.sh", "memory.sh", "modules.sh", "namespace.sh", "salvage.sh", "site.sh", "users.sh", "volume.sh",
-            "certificates.sh", "cluster.sh", "data.sh", "exporter.sh", "gate.sh", "leave.sh", "meet.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
+            "certificates.sh", "cluster.sh", "data.sh", "exporter.sh", "gate.sh", "leave.sh", "meet.sh", "probe.sh", "repair.sh", "return.sh",
+            "server.sh", "start.sh",
         ],
         "feederPort": cluster_standby::FEEDER_PORT,
         "standbySavePoints": cluster_standby::SAVE_POINTS,

@@ -31,6 +31,7 @@ pub(super) const ENTRY: Entry = Entry {
         "redis-sentinel":
         "about.md",
         "Chart.yaml",
+        "scripts/election.sh",
         "scripts/join.sh",
         "scripts/leave.sh",
         "scripts/sentinel-probe.sh",
@@ -43,6 +44,9 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/outside.yaml",
         "templates/sentinels.yaml",
         "templates/servers.yaml";
+        "shared":
+        "scripts/absence.sh",
+        "scripts/start-without.sh";
         "redis":
         "scripts/haproxy.sh",
         "scripts/standby.sh",
@@ -79,7 +83,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "scripts": [
             "aof.sh", "cli.sh", "logs.sh", "memory.sh", "modules.sh", "namespace.sh", "salvage.sh", "standby.sh", "users.sh", "volume.sh",
             "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "join.sh", "leave.sh", "probe.sh", "repair.sh", "sentinel-probe.sh",
-            "sentinel.sh", "sentinels.sh",
+            "sentinel.sh", "sentinels.sh", "absence.sh", "election.sh", "start-without.sh",
             "server-of-set.sh", "server.sh", "start.sh", "this-sentinel.sh", "watch.sh",
         ],
         "sentinelPort": redis_sentinel::SENTINEL_PORT,

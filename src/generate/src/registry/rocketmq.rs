@@ -28,7 +28,7 @@ pub(super) const ENTRY: Entry = Entry {
     ],
     icon: include_str!("../templates/rocketmq/icon.svg"),
     sources: sources!(
-        "shared": "scripts/memory.sh", "scripts/namespace.sh", "scripts/volume.sh";
+        "shared": "scripts/absence.sh", "scripts/memory.sh", "scripts/namespace.sh", "scripts/start-without.sh", "scripts/volume.sh";
         "servers":
         "templates/applied.yaml",
         "templates/certificate-expiry.yaml",
@@ -64,6 +64,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/remoting.bash",
         "scripts/remoting.sh",
         "scripts/store.sh",
+        "scripts/tables.sh",
         "templates/NOTES.txt",
         "templates/_names.tpl",
         "templates/advertising.yaml",

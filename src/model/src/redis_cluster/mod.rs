@@ -111,8 +111,8 @@ fn reworded(schema: &mut Schema) {
         ),
         (
             "persistence.mode",
-            "How data is stored on disk (`save`, `appendonly`); switching between RDB and AOF converts it at restart. With `None`, a master that restarts before failover comes back empty and wipes its replicas, losing the shard's keys.",
-            "数据的落盘方式（save、appendonly），在 RDB 与 AOF 之间切换时数据在重启时转换。选 None 时，在故障转移前重启的主节点为空并会清空其副本，该分片的键全部丢失。",
+            "How data is stored on disk (`save`, `appendonly`); switching between RDB and AOF converts it at restart. With `None`, a shard loses its keys if its master restarts while no replica is running.",
+            "数据的落盘方式（save、appendonly），在 RDB 与 AOF 之间切换时数据在重启时转换。选 None 时，若主节点重启时没有副本在运行，该分片的键全部丢失。",
         ),
         (
             "persistence.storage.mode",

@@ -26,6 +26,9 @@ use crate::input::secrets::{SecretReference, text_at};
 use crate::kubernetes::connection::block_on;
 use crate::output::failure::Failure;
 
+/// The setting in which `election.sh` reads the ordinals of servers without data, as bits. It has no effect outside a Redis Cluster.
+const BLANK_ORDINALS: &str = "cluster-announce-port";
+
 /// The user's password Secret, if the values name one.
 pub fn secret(values: &Value) -> Option<SecretReference> {
     if text_at(values, "/authentication/source") != Some("Secret") {
@@ -113,6 +116,31 @@ impl Release for Desired {
     fn check_certificate(&self, directory: &Path) -> Result<(), Problem> {
         Presented::read(directory)?;
         check_bus_usage(self, directory)
+    }
+
+    fn awaits_all_servers(&self) -> bool {
+        self.watch().is_some() && !self.is_standby()
+    }
+
+    fn report_blank_servers(&self, access: &Access, blank: &[String], running: &[String]) -> bool {
+        let servers = (0..).zip(self.servers());
+        let bits: u32 = servers
+            .filter(|(_, server)| blank.contains(&server.pod))
+            .map(|(ordinal, _)| 1 << ordinal)
+            .sum();
+        let Ok(client) = credentials::client(access) else {
+            return false;
+        };
+        let mut receivers = self.servers().filter(|it| running.contains(&it.pod));
+        receivers.any(|server| {
+            let report = async {
+                let mut connection = client.connect(&server.address).await?;
+                connection
+                    .ask(&["CONFIG", "SET", BLANK_ORDINALS, &bits.to_string()])
+                    .await
+            };
+            block_on(report).is_ok_and(|response| response.is_ok())
+        })
     }
 
     fn warnings(&self, values: &Value, _: &Access) -> Result<Vec<String>, Failure> {

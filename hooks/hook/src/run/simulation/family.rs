@@ -168,6 +168,14 @@ impl Release for SimulatedFamily {
         Ok(self.process.release.call("check_scale_in")?)
     }
 
+    fn awaits_all_servers(&self) -> bool {
+        true
+    }
+
+    fn report_blank_servers(&self, _: &Access, _: &[String], _: &[String]) -> bool {
+        true
+    }
+
     fn check_new(&self, _: &Access) -> Result<(), Problem> {
         self.process.release.call("check_new")
     }

@@ -101,6 +101,7 @@ const HAZARDS: &[Hazard] = &[
     (&[PreUpgrade, PreStop], deleted_claim, Refusal("its PVC is being deleted")),
     (&[PostUpgrade], deleted_claim, Failure("its PVC is being deleted")),
     (&[PreStop, Switchover, Rebalance, Restart], |it, _| it.leave_plan_open(), Refusal("it is unfinished")),
+    (&[PostUpgrade], unscheduled_server, Trace("need not wait for the new volumes of late-0")),
     (&[PreStop], nothing, Holds(Release::is_fenced)),
     (&[PreUpgrade, PostUpgrade, Schedule], abandoned_fence, Holds(|it| !it.is_fenced())),
     (&[PostUpgrade, PostStop], given_consent, Holds(|it| it.mark(consent::MARK).is_some_and(|mark| mark == "used"))),
@@ -258,6 +259,17 @@ fn blank_claim(it: &Rc<Release>, new: &mut Revision) {
     let claim = json!({"metadata": {"name": "data-g0-0", "uid": "blank"}, "spec": {}});
     it.objects().live.claims = vec![parse(claim)];
     new.rendering["hasInstallStore"] = json!(true);
+}
+
+fn unscheduled_server(it: &Rc<Release>, _: &mut Revision) {
+    let mut labels = it.objects().live.pods[0].metadata.labels.clone().unwrap();
+    labels.insert("midships/component".to_owned(), "server".to_owned());
+    let pod = json!({
+        "metadata": {"name": "late-0", "labels": labels},
+        "spec": {"containers": [], "volumes": [{"name": "data", "emptyDir": {}}]},
+        "status": {"phase": "Pending"},
+    });
+    it.objects().live.pods.push(parse(pod));
 }
 
 fn more_memory(it: &Rc<Release>, new: &mut Revision) {

@@ -1,5 +1,6 @@
 //! Performs stages. Each module has those of one subject.
 
+mod blank_servers;
 mod checks;
 mod components;
 mod connection_secret;
@@ -128,6 +129,7 @@ fn perform(
         Stage::RefuseStopped => Err(stop::refusal_of_actions())?,
         Stage::Reopen => members::reopen(run, run.execution()),
         Stage::ReplaceVolumes => volume_change::replace(run, installation)?,
+        Stage::ReportBlankServers => blank_servers::report(run, &rollout.desired.full_name),
         Stage::RequireNoPlan => checks::no_open_plan(run)?,
         Stage::RevokePasswordJob => hook_objects::revoke_password_job(env, rollout)?,
         Stage::StopWrites if release.has_elected_masters() => members()?.run(&Request::Stop)?,

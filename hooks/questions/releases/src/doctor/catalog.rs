@@ -77,6 +77,7 @@ kinds! {
     FilesDeleted,        "files-deleted",        Warning,  Other,   "A server's data files were deleted",   "服务器的数据文件已被删除";
     DataDamaged,         "data-damaged",         Warning,  Cause,   "A server's data is damaged",           "服务器的数据已损坏";
     PodNotStarting,      "pod-not-starting",     Warning,  Cause,   "A pod cannot start",                   "Pod 无法启动";
+    PeerAwaited,         "peer-awaited",         Warning,  Cause,   "A server waits for a missing peer",    "服务器正在等待缺失的成员";
     VolumeLost,          "volume-lost",          Warning,  Cause,   "A server has lost its volume",         "服务器丢失了存储卷";
     GroupUnregistered,   "group-unregistered",   Warning,  Cause,   "A broker group is not registered",     "Broker 组未在 Controller 注册";
     Maintenance,         "maintenance-mode",     Warning,  Cause,   "A node is in maintenance mode",        "节点处于维护模式";
@@ -90,6 +91,7 @@ kinds! {
     ReplicationBroken,   "replication-broken",   Warning,  Cause,   "A replica is not replicating",         "副本未在复制";
     ReplicaDiverged,     "replica-diverged",     Warning,  Other,   "A replica differs from its master",    "副本与主节点不一致";
     ReplicaPartial,      "replica-partial",      Warning,  Other,   "A replica lacks older messages",       "从节点缺少较早的消息";
+    TopicLost,           "topic-lost",           Warning,  Other,   "Unread messages have no topic",        "未读消息缺少 Topic";
     QueueLost,           "queue-lost",           Warning,  Other,   "A master has lost a consume queue",    "主节点丢失了消费队列";
     ReplicaInconsistent, "replica-inconsistent", Warning,  Other,   "A replica would respond differently",  "从节点的响应与主节点不同";
     OffsetBeyondEnd,     "offset-beyond-end",    Warning,  Other,   "A group will skip new messages",       "消费组将跳过新消息";

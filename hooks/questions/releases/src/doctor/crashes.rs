@@ -32,6 +32,9 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> 
             let (kind, remedy) = repair(seen, pod, *cause, line);
             found.add(kind, format!("pod {name}: {said}"), remedy);
             explained.push(name);
+        } else if let Some(absence) = seen.unready.get(&name).and_then(|it| it.absence.as_ref()) {
+            absence.report(seen, pod, found);
+            explained.push(name);
         } else if has_condition(pod, "Ready") {
             recent_crashes(seen, pod, found);
         }

@@ -10,10 +10,10 @@ use midships_questions_redis::topology::{Part, Server};
 use midships_questions_redis::{Query, Servers, Topology};
 
 use super::catalog::{Kind, Severity};
-use super::cluster_standby;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use super::redis_inspection::{self, Inspection, Write};
+use super::{absence, cluster_standby};
 use crate::access::Access;
 use crate::api::Result;
 use crate::families::redis::{connect, sentinels, with_sentinels};
@@ -364,6 +364,7 @@ fn masters(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
         .servers
         .iter()
         .filter_map(|(pod, server)| Some((pod.as_str(), &server.as_ref().ok()?.information)));
+    let responding: Vec<_> = answers.clone().map(|(pod, _)| pod).collect();
     let masters: Vec<_> = answers
         .filter(|(_, information)| information.text("role") == Some("master"))
         .map(|(pod, _)| pod)
@@ -372,6 +373,7 @@ fn masters(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
     let restore = "Restore the missing servers with their volumes.";
     match reports.topology.slots_served {
         Some(served) if served < SLOTS => {
+            absence::examine_shards(seen, &masters, &responding, found);
             let remedy =
                 if seen.is_complete() && reports.servers.values().all(std::result::Result::is_ok) {
                     seen.reconcile("All servers run, so let the post-upgrade Job assign the slots.")

@@ -12,14 +12,15 @@ use super::start_failure::SALVAGE;
 use crate::access::Access;
 use crate::api::Result;
 use crate::families::rocketmq::connect;
-use crate::replicas::{self, Peer};
+use crate::replicas::{self, Losses, Peer};
 
 pub(super) const SUBJECT: &str = "queues and replicas";
 
 /// What was read of one group.
 pub(super) struct Copies {
     master: String,
-    lost: Result<Vec<String>>,
+    address: String,
+    lost: Result<Losses>,
     replicas: Vec<(String, Comparison)>,
 }
 
@@ -53,14 +54,46 @@ pub(super) async fn query(
         }
     }
     let lost = match client {
-        Some(client) => replicas::lost_queues(client, original).await,
-        None => Ok(Vec::new()),
+        Some(client) => replicas::losses(client, original).await,
+        None => Ok(Losses::default()),
     };
     Ok(Copies {
         master: master.pod.clone(),
+        address: master.address.clone(),
         lost,
         replicas: compared,
     })
+}
+
+fn lost_topics(
+    seen: &Observation,
+    (master, address): (&str, &str),
+    lost: &Losses,
+    found: &mut Diagnosis,
+) {
+    for topic in &lost.topics {
+        let (name, queues) = (&topic.name, topic.queues.to_string());
+        let words = [
+            "updateTopic",
+            "-b",
+            address,
+            "-t",
+            name,
+            "-r",
+            &queues,
+            "-w",
+            &queues,
+        ];
+        found.add_fix(
+            Kind::TopicLost,
+            format!("master {master} has {} unread messages of topic {name}, which it does not list", topic.unread),
+            Remedy::fix(
+                "Create the topic again before the messages expire, then restore its settings, such as its message type. Repeat `doctor` for \
+                 further topics. If the topic was deleted on purpose before a failover, create it and delete it again.",
+                seen.client(master, "broker", &words),
+            ),
+        );
+    }
 }
 
 /// `explained` are the replicas whose commit logs differ, which has a finding and a repair of its own.
@@ -68,6 +101,7 @@ pub(super) fn examine(
     seen: &Observation,
     Copies {
         master,
+        address,
         lost,
         replicas,
     }: Copies,
@@ -121,12 +155,9 @@ pub(super) fn examine(
             remedy,
         );
     }
-    for topic in found
-        .known(SUBJECT, lost)
-        .filter(|_| !has_intact_copy)
-        .into_iter()
-        .flatten()
-    {
+    let lost = found.known(SUBJECT, lost).unwrap_or_default();
+    lost_topics(seen, (&master, &address), &lost, found);
+    for topic in lost.queues.iter().filter(|_| !has_intact_copy) {
         found.add(
             Kind::QueueLost,
             format!("a queue of topic {topic} was removed from the volume of pod {master}"),

@@ -9,6 +9,7 @@ use midships_client_kubernetes::Client;
 use midships_client_kubernetes::fields::data_mount;
 use midships_client_kubernetes::logs::ContainerLog;
 
+use super::absence::Absence;
 use super::start_failure::{self, Cause};
 use crate::details::{component_of, running_containers};
 
@@ -31,6 +32,8 @@ pub(super) struct Unready {
     pub is_held: bool,
     /// Why it cannot use its volume, and the line of its log that says so.
     pub failure: Option<(Cause, String)>,
+    /// The peers that its start waits for.
+    pub absence: Option<Absence>,
 }
 
 /// The lines of a container's last two logs, without their timestamps.
@@ -47,14 +50,17 @@ async fn log_lines(client: &Client, pod: &Pod, container: &str) -> Vec<String> {
         .collect()
 }
 
-/// Why the main container, or the agent of a RabbitMQ node, cannot use the data volume.
-async fn failure(client: &Client, pod: &Pod) -> Option<(Cause, String)> {
-    let (main, _) = data_mount(pod)?;
+/// Why the main container, or the agent of a RabbitMQ node, cannot use the data volume, and which peers it waits for.
+async fn obstacles(client: &Client, pod: &Pod) -> (Option<(Cause, String)>, Option<Absence>) {
+    let Some((main, _)) = data_mount(pod) else {
+        return (None, None);
+    };
     let logs = join_all([main, "agent"].map(|container| log_lines(client, pod, container))).await;
-    let causes = logs
-        .iter()
-        .filter_map(|lines| start_failure::of_log(lines.iter().map(String::as_str)));
-    causes.min()
+    let lines = || logs.iter().map(|lines| lines.iter().map(String::as_str));
+    (
+        lines().filter_map(start_failure::of_log).min(),
+        lines().find_map(Absence::of_log),
+    )
 }
 
 /// Why a running container is not ready now. An Event may be minutes old, and lacks the response of an HTTP probe.
@@ -95,10 +101,10 @@ pub(super) async fn read(client: &Client, pod: &Pod) -> Unready {
             .iter()
             .map(|container| client.log_mentions(&name, container, &LOST_VOLUME)),
     );
-    let (events, logs, failure, reason) = futures::join!(
+    let (events, logs, (failure, absence), reason) = futures::join!(
         client.events(pod.metadata.uid.as_deref().unwrap_or_default()),
         logs,
-        failure(client, pod),
+        obstacles(client, pod),
         present_reason(client, pod)
     );
     let failed = events
@@ -113,6 +119,7 @@ pub(super) async fn read(client: &Client, pod: &Pod) -> Unready {
     };
     Unready {
         failure,
+        absence,
         is_held: broker_logs("waiting to be registered with the controllers").await
             && !broker_logs("registering with the controllers").await,
         has_lost_volume: logs.contains(&true)

@@ -72,6 +72,11 @@ impl Listing {
         self.topics.get(topic).is_some_and(|ids| ids.contains(&id))
     }
 
+    /// The IDs of each topic's queues.
+    pub fn topics(&self) -> &BTreeMap<String, Vec<u32>> {
+        &self.topics
+    }
+
     /// The queues that `other` lacks.
     pub fn beyond(&self, other: &Self) -> Vec<(&str, u32)> {
         let queues = self

@@ -4,6 +4,7 @@
 //! some tables periodically, and others never. `doctor` and the hook share this comparison.
 
 mod listing;
+mod losses;
 mod peer;
 mod queues;
 mod tables;
@@ -17,6 +18,7 @@ use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
 use tokio::time::sleep;
 
 use self::listing::Listing;
+pub(crate) use self::losses::{Losses, losses};
 pub use self::peer::Peer;
 use self::queues::{Deviation, Ends, Queues};
 pub use self::tables::Tables;
@@ -300,20 +302,4 @@ pub async fn compare(
     let now = jiff::Timestamp::now().as_millisecond().unsigned_abs();
     found.is_fetching = found.describe(Mismatch::Lagging).is_some() && now < log.boot + FIRST_FETCH;
     Ok(found)
-}
-
-/// The topics of which a broker has lost a consume queue. It serves a deleted file until it restarts.
-pub(crate) async fn lost_queues(client: &Client, broker: Peer<'_>) -> Result<Vec<String>> {
-    let tables = Tables::read(broker).await?;
-    let mut topics: Vec<_> = tables.queues.keys().cloned().collect();
-    let queues = queues::read(broker, &topics, &tables).await?;
-    let listing = Listing::read(client, broker.pod, &tables, &BTreeSet::new()).await?;
-    topics.retain(|topic| {
-        let mut absent = (0..)
-            .zip(queues.get(topic).into_iter().flatten())
-            .filter(|(id, _)| !listing.has(topic, *id));
-        !listing.is_database
-            && absent.any(|(_, ends)| ends.end > 0 || listing.is_thinned(topic, &tables))
-    });
-    Ok(topics)
 }

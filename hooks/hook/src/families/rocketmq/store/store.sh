@@ -163,7 +163,10 @@ has_fixed_role() {
 convert() {
   has_fixed_role || return 0
   if [ -f "$data/store/checkpoint" ] && [ -n "$(ls "$data/store/commitlog")" ]; then
+    # The start script measures the downtime from the time of this file.
+    written_at="$(date -r "$data/store/checkpoint" +%s)"
     printf '\177' | dd of="$data/store/checkpoint" bs=1 seek=32 conv=notrunc 2>/dev/null
+    touch -d "@$written_at" "$data/store/checkpoint" || true
   fi
   : >"$data/elected"
 }
@@ -238,6 +241,14 @@ case "$command" in
     ;;
   send-metadata)
     cd "$data/store"
+    # A replica of 5.3.2 to 5.4.0 shrinks its tables during a fetch. One that an older chart has started keeps no complete copy.
+    for table in config/topics.json config/subscriptionGroup.json; do
+      if [ -n "$(find "$table.bak" -mmin -1 2>/dev/null)" ] && [ ! -e "config/midships-whole/${table#*/}" ] &&
+        [ "${MIDSHIPS_BROKER_ID:-0}" != 0 ] && grep -q -s -E '^5\.(3\.[2-9]|4\.)' midships-version && grep -q 'Name":' "$table.bak"; then
+        echo "the replica is still rewriting $table" >&2
+        exit 1
+      fi
+    done
     for entry in *; do
       case "$entry" in
         commitlog | index | lock) ;;

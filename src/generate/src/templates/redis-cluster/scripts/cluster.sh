@@ -10,6 +10,9 @@ nodes_copy=/data/midships-nodes.conf
 forgotten=/data/midships-forgotten
 # The masters and slots that the time series module was last told of, as a digest.
 refreshed="$run/time-series-topology"
+# Exists from a master's start until it is known that no failover has replaced it. Meanwhile, it needs this many replicas for a write.
+unconfirmed="$run/unconfirmed"
+unconfirmed_replicas=999999
 
 # The pods of the release's servers, a line each. The file follows the release while the server runs.
 pods=/config/server/servers

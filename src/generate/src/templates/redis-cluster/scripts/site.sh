@@ -32,6 +32,8 @@ take_site_role() {
       ;;
     promote)
       echo 'starting as a master of the promoted cluster'
+      # shellcheck disable=SC2034
+      is_promoted=yes
       rm -f "$nodes_copy" "$nodes" "$standby_marker"
       ;;
     join)

@@ -21,17 +21,12 @@ if [ -e "$password" ]; then
 fi
 await_announced
 
-# A Sentinel is who it is by its pod: others count all whom they have ever known, and one that came back as another would be two to them.
-identity() {
-  printf '%s' "$1.$MIDSHIPS_DOMAIN" | sha1sum | cut -c 1-40
-}
-
 # What it remembers: the lines of the last time, with pods as they are known now.
 remembered="$run/remembered"
 : >"$remembered"
 # A volume that was copied from another namespace remembers the original's servers.
 if [ "$(cat /data/midships-domain 2>/dev/null || echo "$MIDSHIPS_DOMAIN")" != "$MIDSHIPS_DOMAIN" ]; then
-  rm -f "$configuration" "$places"
+  rm -f "$configuration" "$places" /data/midships-master-seen
 fi
 echo "$MIDSHIPS_DOMAIN" >/data/midships-domain.part && mv /data/midships-domain.part /data/midships-domain
 if [ -s "$configuration" ]; then

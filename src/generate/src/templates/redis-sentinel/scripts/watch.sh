@@ -193,6 +193,30 @@ has_witnesses() {
   done
 }
 
+# The time of this file is when the Sentinel last saw a server that acted as the master.
+master_seen=/data/midships-master-seen
+
+# Records that time if the Sentinel's last report shows such a master, and fails otherwise.
+record_master() {
+  signs='' key=''
+  while IFS= read -r line; do
+    line="${line%[[:cntrl:]]}"
+    case "$key" in
+      runid) signs="$signs${line:+ known}" ;;
+      flags | role-reported) signs="$signs $line" ;;
+    esac
+    key="$line"
+  done <"$looked/$me"
+  [ "$signs" = ' known master master' ] || return 1
+  true 2>/dev/null >"$master_seen" || rm -f "$master_seen" 2>/dev/null || true
+}
+
+# Publishes that time for election.sh, as the name of a connection. A Sentinel has no setting that could hold it.
+publish_last_seen() {
+  [ -e "$master_seen" ] || return 0
+  { echo "client setname master-seen-$(stat -c %Y "$master_seen")" && sleep 15; } | ask >/dev/null &
+}
+
 # Whether a full round would still find nothing to do. An idle release spends all its time here, so this starts few processes.
 # shellcheck disable=SC2046
 is_still_well() {
@@ -214,7 +238,7 @@ is_still_well() {
     esac
     key="$line"
   done <"$looked/$me"
-  [ "$found" = "$expected $(($# - 1))" ]
+  [ "$found" = "$expected $(($# - 1))" ] && record_master
 }
 
 await_announced
@@ -242,6 +266,7 @@ while [ "$misses" -lt "$most_misses" ]; do
     sleep 1
   else
     misses=0
+    record_master || publish_last_seen
     compare
     reconnect
     forget

@@ -13,6 +13,7 @@ set -eu
 <% if isCluster %>
 . /scripts/cluster.sh
 . /scripts/site.sh
+. /scripts/return.sh
 <% else %>
 . /scripts/standby.sh
 <% endif %>
@@ -55,6 +56,15 @@ for entry in ${MIDSHIPS_DATA_NODES:-}; do
 is gone for good, add it to persistence.storage.lostNodes"
   fi
 done
+
+# During a change of persistence.mode, a container can restart with the new configuration and the old variable.
+if grep -q '^appendonly yes' /config/server/redis.conf; then
+  MIDSHIPS_KEEPS=append-only
+elif grep -q '^save [0-9]' /config/server/redis.conf; then
+  MIDSHIPS_KEEPS=snapshots
+elif grep -q '^save ""' /config/server/redis.conf; then
+  MIDSHIPS_KEEPS=nothing
+fi
 
 check_volume /data
 record_usage /data "$run/volume-usage"
@@ -116,7 +126,7 @@ if is_standby; then
 fi
 begin_anew
 forget_foreign_addresses
-rm -f "$refreshed"
+rm -f "$refreshed" "$unconfirmed"
 <% endif %>
 <% if isSentinel %>
 # Before the data are touched, since their age counts where nothing was recorded.
@@ -136,6 +146,8 @@ if is_standby; then
 fi
 announce >>"$configuration"
 if knew_others; then
+  yield_to_replica
+  unconfirmed_lines >>"$configuration"
   # Beside the server, which takes the place of this shell.
   sh /scripts/meet.sh &
 fi

@@ -10,11 +10,16 @@
 . /scripts/orders.sh
 . /scripts/continuity.sh
 . /scripts/mode.sh
+. /scripts/absence.sh
+. /scripts/tables.sh
 # As process 1, the shell would ignore the signal while it waits.
 trap 'exit 143' TERM
 require_data_node brokers
 check_volume /data
 record_usage /data /var/rocketmq/volume-usage
+# Before any step changes a file's time.
+pause_retention
+stop_waiting
 choose_mode
 load_replacement
 await_restored_peers
@@ -39,6 +44,7 @@ broker_version="$(echo "$home"/lib/rocketmq-broker-*.jar | sed -n 's/.*rocketmq-
 require_compatible_store "$broker_version"
 avoid_crash_recovery "$broker_version"
 keep_key_index
+restore_tables "$broker_version"
 # The init container writes the address of a load balancer.
 [ -n "$advertised_host" ] || advertised_host="$(cat /var/rocketmq/advertised-host)"
 
@@ -77,6 +83,10 @@ configuration=/var/rocketmq/broker.conf
   # Each of these threads keeps 4 MB of direct memory once it has stored a message, and the product makes two for each processor of the
   # node. On a large one they leave none to the threads that deliver delayed messages. The release's own configuration overrides this.
   printf 'pullMessageThreadPoolNums=%s\nendTransactionThreadPoolNums=%s\n' "$(threads 25)" "$(threads 64)"
+  # Before 5.5.0, the checkpoint can be a minute ahead of the queues on disk, so a power loss hides messages (apache/rocketmq#10073).
+  case "$broker_version" in
+    5.[0-4].*) ! grep -q '^flushDiskType=SYNC_FLUSH' /config/brokers/broker.conf || echo flushConsumeQueueThoroughInterval=1000 ;;
+  esac
   cat /config/brokers/broker.conf
   echo
   mode_settings
@@ -136,7 +146,13 @@ fi
 end_own_epoch
 watch_start "$configuration"
 mkdir -p /data/store/commitlog
+# The steps above may have waited for days.
 pause_retention
 touch /data/queues-checked || true
 record_version "$broker_version" "$configuration" &
+if rewrites_tables "$broker_version"; then
+  watch_tables &
+else
+  rm -rf "$whole"
+fi
 become org.apache.rocketmq.broker.BrokerStartup -c "$configuration"

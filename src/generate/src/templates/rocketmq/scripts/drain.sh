@@ -5,7 +5,9 @@ set -u
 exec 2>/proc/1/fd/1
 . /scripts/empty-master.sh
 . /scripts/continuity.sh
-trap record_stop EXIT
+. /scripts/store.sh
+. /scripts/tables.sh
+trap 'record_stop; keep_tables' EXIT
 
 # To the container's log.
 say() {

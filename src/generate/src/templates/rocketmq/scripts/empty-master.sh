@@ -29,10 +29,19 @@ reason_to_wait() {
 }
 
 await_restore() {
-  reported=
+  reported='' began="$(date +%s)"
   while [ "${MIDSHIPS_BROKER_ID:-}" = 0 ] && [ -z "$(ls -A /data/store 2>/dev/null)" ]; do
     reason="$(reason_to_wait)"
     [ -n "$reason" ] || break
+    case "$reason" in
+      *'waiting for a restore'*) stop_waiting ;;
+      *)
+        # The replicas of a new group need some time to start.
+        silent="$(echo "$reason" | sed 's/.* replica \([^ ]*\) .*/\1-0/' | tr '\n' ' ')"
+        [ $(($(date +%s) - began)) -lt "${MIDSHIPS_PATIENCE_SECONDS:-60}" ] ||
+          ! is_given_up "${silent% }" 'this volume is empty, and they may have messages' || break
+        ;;
+    esac
     if [ "$reason" != "$reported" ]; then
       echo "$reason"
       echo "$reason" 2>/dev/null >/dev/termination-log || true
@@ -40,6 +49,7 @@ await_restore() {
     fi
     sleep 1
   done
+  stop_waiting
   [ -z "$reported" ] || true 2>/dev/null >/dev/termination-log || true
 }
 

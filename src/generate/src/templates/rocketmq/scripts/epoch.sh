@@ -29,10 +29,19 @@ await_leader() {
   done
 }
 
-# The first in-sync broker that starts is elected. With asynchronous replication, only the previous master has all messages.
+# Whether the group has several in-sync brokers, and none is alive. The first that starts is elected.
+is_leaderless() {
+  echo "$elections" | grep -o '"inSyncReplicas":[^]]*' | grep -v '"alive":true' | grep -q '},{'
+}
+
+# Prints the pods of the group's other brokers.
+peer_pods() {
+  grep "^$MIDSHIPS_GROUP_HOSTS" /config/brokers/masters | grep -v -F "$MIDSHIPS_HOST" | sed 's/[.].*/-0/' | tr '\n' ' ' | sed 's/ $//'
+}
+
+# With asynchronous replication, only the previous master has all messages. After this wait, the election is an ordinary failover.
 yield_to_previous_master() {
-  if grep -q '^allAckInSyncStateSet=false' /config/brokers/broker.conf &&
-    echo "$elections" | grep -o '"inSyncReplicas":[^]]*' | grep -v '"alive":true' | grep -q '},{'; then
+  if grep -q '^allAckInSyncStateSet=false' /config/brokers/broker.conf && is_leaderless; then
     echo 'the group has no master: waiting 10 s to let the previous one start first'
     sleep 10
   fi
@@ -86,7 +95,9 @@ end_own_epoch() {
       was_master=yes
       # The response begins with two binary lengths.
       echo "controller $leader responds: $(ask "$leader" 1002 "$group" 2>&1 | tr -cd '[:print:]' | cut -c 1-400)"
-    else
+    elif [ "$was_master" = yes ] || ! has_partial_table || ! is_leaderless ||
+      is_given_up "$(peer_pods)" 'this broker has stopped while it fetched the topics, and may lack some'; then
+      stop_waiting
       [ "$was_master" = yes ] || yield_to_previous_master
       return 0
     fi

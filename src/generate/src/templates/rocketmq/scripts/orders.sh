@@ -148,7 +148,9 @@ avoid_crash_recovery() {
 # full. It then indexes only the newest commit log files, so a search by key would miss all older messages.
 keep_key_index() {
   [ -e /data/store/abort ] && [ -s /data/store/checkpoint ] || return 0
+  written_at="$(date -r /data/store/checkpoint +%s)"
   printf '\177' | dd of=/data/store/checkpoint bs=1 seek=16 conv=notrunc 2>/dev/null || true
+  touch -d "@$written_at" /data/store/checkpoint || true
 }
 
 # A restored broker would adopt the empty tables of a peer that has not restarted yet, if that is or becomes the master. It would also
