@@ -223,7 +223,7 @@ questions:
     max: 90
   - variable: persistence.mode
     label: "持久化方式"
-    description: "数据的落盘方式（save、appendonly），在 RDB 与 AOF 之间切换时数据在重启时转换。选 None 时，在故障转移前重启的主节点为空并会清空其副本，该分片的键全部丢失。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    description: "数据的落盘方式（save、appendonly），在 RDB 与 AOF 之间切换时数据在重启时转换。选 None 时，若主节点重启时没有副本在运行，该分片的键全部丢失。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "持久化"
     type: "enum"
     options: ["None", "Snapshots", "AppendOnly", "Both"]

@@ -223,7 +223,7 @@ questions:
     max: 90
   - variable: persistence.mode
     label: "Persistence mode"
-    description: "How data is stored on disk (save, appendonly); switching between RDB and AOF converts it at restart. With None, a master that restarts before failover comes back empty and wipes its replicas, losing the shard's keys. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "How data is stored on disk (save, appendonly); switching between RDB and AOF converts it at restart. With None, a shard loses its keys if its master restarts while no replica is running. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Persistence"
     type: "enum"
     options: ["None", "Snapshots", "AppendOnly", "Both"]

@@ -140,8 +140,8 @@ memory:
 # RDB snapshots, AOF and data volumes.
 persistence:
   # How data is stored on disk (`save`, `appendonly`); switching between RDB and AOF converts it at restart.
-  # With `None`, a master that restarts before failover comes back empty and wipes its replicas, losing the
-  # shard's keys. Allowed: None, Snapshots, AppendOnly, Both.
+  # With `None`, a shard loses its keys if its master restarts while no replica is running. Allowed: None,
+  # Snapshots, AppendOnly, Both.
   mode: AppendOnly
   # A snapshot is written when any of these conditions is met (`save`).
   savePoints: [{seconds: 3600, changes: 1}, {seconds: 300, changes: 100}, {seconds: 60, changes: 10000}]

@@ -29,7 +29,8 @@ def late_members(trial: Trial) -> None:
 def before_server(image: str, script: str, *arguments: str) -> dict[str, Any]:
     """The pod values for an init container with the data volume."""
     mount = {"name": "data", "mountPath": "/data"}
-    return {"pod": {"initContainers": [{"name": "first", "image": image, "command": ["sh", "-c", script, *arguments], "volumeMounts": [mount]}]}}
+    container = {"name": "first", "image": image, "command": ["sh", "-c", script, *arguments], "volumeMounts": [mount]}
+    return {"pod": {"initContainers": [container]}}
 
 
 def restart_all(release: ChartRelease) -> None:
@@ -82,7 +83,6 @@ def cluster(trial: Trial, namespace: str) -> None:
     [replica] = [pod for pod in release.pod_names() if "-shard-0-" in pod and pod != master]
     release.run(master, "touch /data/late")
     restart_all(release)
-    until("the replica runs", lambda: any(it["metadata"]["name"] == replica and it["status"]["phase"] == "Running" for it in release.pods()), 120)
     until("doctor reports the wait", lambda: master in findings(release).get("peer-awaited", {}).get("command", ""), 240, 5)
     follow(release, "peer-awaited")
     release.await_ready(180)

@@ -5,5 +5,6 @@ from .rabbitmq import RabbitMQ
 from .redis import Cluster, ClusterCache, ClusterSnapshots, Sentinel, SentinelCache, StandaloneCache
 from .rocketmq import Controllers, FixedRoles
 
-ALL: list[type[Family]] = [Sentinel, SentinelCache, StandaloneCache, Cluster, ClusterSnapshots, ClusterCache, FixedRoles, Controllers, RabbitMQ]
+REDIS: list[type[Family]] = [Sentinel, SentinelCache, StandaloneCache, Cluster, ClusterSnapshots, ClusterCache]
+ALL: list[type[Family]] = [*REDIS, FixedRoles, Controllers, RabbitMQ]
 FAMILIES = {family.name: family for family in ALL}

@@ -82,7 +82,7 @@ def prepare(work: Path, names: set[str], against: str | None, stack: ExitStack) 
 
 
 def isolated(work: Path, home: str, *words: str) -> tuple[bool, str]:
-    """Runs `trial.py`, and returns whether it has passed and what it printed. Keeps the pods' logs of a failure, or all with MIDSHIPS_KEEP."""
+    """Runs `trial.py`, and returns whether it has passed and what it printed. Keeps the logs of a failure, or with MIDSHIPS_KEEP."""
     namespaces = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
     command = [*namespaces, sys.executable, "-B", "-m", "start_matrix.trial", str(work), *words]
     result = subprocess.run(command, cwd=CI, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
@@ -106,7 +106,8 @@ def run_all(work: Path, cases: list[Case], jobs: int) -> Counter[str]:
         def run(case: Case) -> str:
             has_volumes, text = volumes[case.family, case.ending].result()
             began = time.monotonic()
-            has_passed, text = isolated(work, f"case-{str(case).replace(':', '_')}", str(case)) if has_volumes else (False, f"set-up: {text}")
+            home = f"case-{str(case).replace(':', '_')}"
+            has_passed, text = isolated(work, home, str(case)) if has_volumes else (False, f"set-up: {text}")
             print(f"{'ok    ' if has_passed else 'FAILED'} {case} ({time.monotonic() - began:.0f} s): {text}", flush=True)
             return text.partition(";")[0] if has_passed else "FAILED"
 

@@ -210,12 +210,12 @@ class Sentinel(Redis):
         return []
 
     def needs_operator(self, case: Case) -> bool:
-        """A damaged volume may hold the newest data."""
-        return DAMAGED in case.volumes and case.members[-1][1] != RUNNING
+        """A damaged volume may hold the newest data. Only Sentinels that remember the master fail over from it."""
+        return DAMAGED in case.volumes and not (case.members[-1][1] == RUNNING and case.remembers)
 
     def can_give_up(self, case: Case) -> bool:
-        """Always."""
-        return True
+        """A server that has joined runs no script that could wait."""
+        return case.members[-1][1] != RUNNING
 
 
 class SentinelCache(Sentinel):

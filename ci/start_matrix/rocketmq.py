@@ -26,7 +26,7 @@ RETENTION = 72 * 3600
 SMALL = "-XX:TieredStopAtLevel=1"
 
 
-def call(pod: Pod, code: int, body: object = None, port: int = BROKER, **fields: object) -> tuple[dict[str, str], str]:
+def call(pod: Pod, code: int, body: object = None, /, port: object = BROKER, **fields: object) -> tuple[dict[str, str], str]:
     """The fields and the body of a successful response. Raises `OSError` for any other."""
     try:
         content = b"" if body is None else json.dumps(body).encode()
@@ -53,7 +53,8 @@ class FixedRoles(Family):
         "brokers.heapMegabytes=256,brokers.directMemoryMegabytes=192",
         f"nameServers.jvmOptions={{{SMALL}}},brokers.jvmOptions={{{SMALL}}},controllers.jvmOptions={{{SMALL}}}",
     ]
-    keeps_addresses, lateness, jobs = True, 25, 4
+    keeps_addresses, lateness, jobs = True, 20, 4
+    variables = {"MIDSHIPS_PATIENCE_SECONDS": "5"}
 
     @classmethod
     def cases(cls) -> list[Case]:
@@ -146,11 +147,11 @@ class Controllers(FixedRoles):
 
     name = "rocketmq-controllers"
     values = [*FixedRoles.values, "controllers.enabled=true,controllers.count=1,controllers.heapMegabytes=96"]
-    lateness = 35
+    lateness = 30
 
     @classmethod
     def cases(cls) -> list[Case]:
-        """An older replica is the master from before a failover, which the controllers have dropped from the in-sync set."""
+        """An older replica has the volume that it had as the master, before the last election."""
         arrivals = [members for members in starts(2) if members[0][0] != OLDER]
         return complete(cls.name, arrivals, [True, False])
 
@@ -191,8 +192,8 @@ class Controllers(FixedRoles):
 
     def needs_operator(self, case: Case) -> bool:
         """Only `recover-controllers` registers brokers with data again, and only a Job has a controller forget a lost volume."""
-        return case.volumes != [EMPTY, EMPTY] and (not case.remembers or NEWEST not in case.volumes)
+        return NEWEST not in case.volumes if case.remembers else case.volumes != [EMPTY, EMPTY]
 
     def can_give_up(self, case: Case) -> bool:
-        """Jobs do that."""
-        return False
+        """An outdated replica can start without a damaged master."""
+        return case.remembers and case.volumes == [DAMAGED, OLDER]

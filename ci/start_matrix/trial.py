@@ -125,10 +125,17 @@ class Trial:
                 pod.start()
         return late + [pod for pod, _ in self.arriving(LATE)]
 
+    def absent(self) -> list[Pod]:
+        """The members that never respond."""
+        return [pod for pod, (volume, arrival) in self.members if arrival == NEVER or volume == DAMAGED]
+
     def advice(self) -> tuple[Pod, str] | None:
-        """A pod that has printed the command that gives up a member, and that command."""
-        found = ((pod, GIVE_UP.findall(pod.log().rpartition(WAIT_ENDED)[2])) for pod, _ in self.arriving(FIRST, LATE))
-        return next(((pod, commands[-1]) for pod, commands in found if commands), None)
+        """A waiting pod whose command gives up only such members, and that command."""
+        for pod, _ in self.arriving(FIRST, LATE):
+            for command in GIVE_UP.findall(pod.log().rpartition(WAIT_ENDED)[2])[-1:]:
+                if set(command.split()[2:-1]) <= {it.name for it in self.absent()}:
+                    return pod, command
+        return None
 
     def give_up(self) -> str:
         """Follows the advice of a waiting pod. The release must then serve the best copy that is left."""
@@ -138,7 +145,7 @@ class Trial:
         result = pod.containers[0].run(shlex.split(command))
         if result.returncode != 0:
             raise Broken(f"`{command}` failed in {pod.name}: {result.stderr}")
-        for lost, _ in self.arriving(NEVER) + [it for it in self.arriving(FIRST) if it[1] == DAMAGED]:
+        for lost in self.absent():
             self.family.site.end([lost], is_clean=False)
             shutil.rmtree(lost.data, ignore_errors=True)
         self.best = self.best_of([EMPTY, *(volume for _, volume in self.arriving(FIRST, LATE, RUNNING) if volume != DAMAGED)])

@@ -87,6 +87,12 @@ are_in_step() {
   done
 }
 
+# Whether the leader, which promotes the replica with the highest offset, knows one that has everything.
+sees_replica_in_step() {
+  highest="$(ask_leader "sentinel slaves $master_name" | sed -n '/^slave-repl-offset$/{n;p;}' | sort -n | tail -n 1)"
+  [ "${highest:-0}" -ge "${written:-0}" ]
+}
+
 # Closes the ports and every connection, so that clients look up the new master. The pause is not lifted, because even a read-only replica
 # acknowledges PUBLISH. This server does not replicate from the new master: after a full sync, Redis ignores SIGTERM until it has written
 # its AOF. Fails if the ports stay open, as before Redis 6.2.
@@ -106,11 +112,27 @@ await_failover_end() {
 
 begun="$(date +%s)"
 stop_writes
-until are_in_step || is_over 5; do
-  sleep 0.1
+until are_in_step; do
+  if ! is_over 2; then
+    sleep 0.1
+  elif sees_replica_in_step; then
+    break
+  elif is_over 30; then
+    # The server is about to stop in any case, and the Sentinels would then fail over.
+    echo 'WARNING: no replica has caught up within 30 s, so this failover loses writes' 2>/dev/null >>/proc/1/fd/1 || true
+    break
+  else
+    # A longer pause would hold up the Sentinels' own requests, and they would fail over by themselves.
+    ask config set min-replicas-to-write "$closed" >/dev/null
+    ask client unpause >/dev/null
+    sleep 0.5
+  fi
 done
+begun="$(date +%s)"
 
-if [ "$(ask_leader "sentinel failover $master_name")" != OK ]; then
+# If the Sentinels have failed over meanwhile, a second failover would interrupt the new master.
+if [ "$(ask_leader "sentinel get-master-addr-by-name $master_name" | sed -n 1p)" = "$own" ] &&
+  [ "$(ask_leader "sentinel failover $master_name")" != OK ]; then
   exit 0
 fi
 until is_over 15; do

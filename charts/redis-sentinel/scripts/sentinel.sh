@@ -26,8 +26,11 @@ remembered="$run/remembered"
 : >"$remembered"
 # A volume that was copied from another namespace remembers the original's servers.
 if [ "$(cat /data/midships-domain 2>/dev/null || echo "$MIDSHIPS_DOMAIN")" != "$MIDSHIPS_DOMAIN" ]; then
-  rm -f "$configuration" "$places" /data/midships-master-seen
+  rm -f "$configuration" "$places" "$master_seen"
 fi
+# An older chart has started this Sentinel since it last recorded the master, so that time is too early.
+# shellcheck disable=SC3013
+[ ! "$places" -nt "$master_seen" ] || { [ -e "$master_seen.kept" ] && [ ! "$places" -nt "$master_seen.kept" ]; } || rm -f "$master_seen"
 echo "$MIDSHIPS_DOMAIN" >/data/midships-domain.part && mv /data/midships-domain.part /data/midships-domain
 if [ -s "$configuration" ]; then
   # `read` drops a last line that was cut off.
@@ -51,6 +54,7 @@ for pod in $(servers); do
   fi
 done
 mv "$places.part" "$places"
+touch "$master_seen.kept" || true
 
 master="$(sed -n "s/^sentinel monitor $master_name \([^ ]*\) .*$/\1/p" "$remembered" | sed -n 1p)"
 (umask 077 && : >"$configuration.part")

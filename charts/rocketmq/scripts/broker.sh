@@ -17,6 +17,7 @@ require_data_node brokers
 check_volume /data
 record_usage /data /var/rocketmq/volume-usage
 # Before any step changes a file's time.
+mark_partial_tables
 pause_retention
 stop_waiting
 choose_mode
@@ -82,6 +83,10 @@ configuration=/var/rocketmq/broker.conf
   # Each of these threads keeps 4 MB of direct memory once it has stored a message, and the product makes two for each processor of the
   # node. On a large one they leave none to the threads that deliver delayed messages. The release's own configuration overrides this.
   printf 'pullMessageThreadPoolNums=%s\nendTransactionThreadPoolNums=%s\n' "$(threads 25)" "$(threads 64)"
+  # Before 5.5.0, the checkpoint can be a minute ahead of the queues on disk, so a power loss hides messages (apache/rocketmq#10073).
+  case "$broker_version" in
+    5.[0-4].*) ! grep -q '^flushDiskType=SYNC_FLUSH' /config/brokers/broker.conf || echo flushConsumeQueueThoroughInterval=1000 ;;
+  esac
   cat /config/brokers/broker.conf
   echo
   mode_settings

@@ -23,6 +23,9 @@ commit_log_fault() {
     return
   fi
   whole="$(largest_size /data/store/commitlog)"
+  # A single file has no other to compare with, but every size is a number of MiB.
+  configured="$(sed -n 's/^mappedFileSizeCommitLog=//p' /config/brokers/broker.conf 2>/dev/null | tail -n 1)"
+  [ $((whole % 1048576)) -eq 0 ] || whole="${configured:-$whole}"
   for file in "$@"; do
     shift
     bytes="$(file_size "$file")"

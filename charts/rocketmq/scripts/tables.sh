@@ -72,6 +72,8 @@ keep_tables() {
   rewrites_tables "$(cat "$version_record" 2>/dev/null)" || return 0
   is_watched || { rm -rf "$whole" && mkdir -p "$whole" && touch "$whole/watched"; } || return 0
   for table in $tables; do
+    # A master that has just deleted an entry must not get it back.
+    [ ! -e "$whole/$table" ] || [ "$(count_entries "$config/$table")" = "$(count_entries "$whole/$table")" ] || sleep 3
     keep_table "$table" || [ -e "$whole/$table" ] || [ ! -e "$config/$table" ] || touch "$whole/$table.partial"
   done
 }
@@ -103,15 +105,21 @@ complete_table() {
   mv "$whole/$1.new" "$config/$1"
 }
 
+# Before a start changes any file's time: marks the tables that were incomplete when the broker was killed.
+mark_partial_tables() {
+  is_watched || rm -rf "$whole"
+  for table in $tables; do
+    if [ ! -e "$whole/$table" ] && rewrites_tables "$(cat "$version_record" 2>/dev/null)" && was_rewriting "$table"; then
+      { mkdir -p "$whole" && touch "$whole/$table.partial" "$whole/watched"; } || true
+    fi
+  done
+}
+
 # Before a start of the version $1: completes the tables, and copies them for the first fetch.
 restore_tables() {
   is_watched || rm -rf "$whole"
   for table in $tables; do
-    if [ -e "$whole/$table" ]; then
-      complete_table "$table"
-    elif rewrites_tables "$(cat "$version_record" 2>/dev/null)" && was_rewriting "$table"; then
-      { mkdir -p "$whole" && touch "$whole/$table.partial"; } || true
-    fi
+    [ ! -e "$whole/$table" ] || complete_table "$table"
     # On a full volume, the broker starts without a copy.
     if rewrites_tables "$1" && is_written "$config/$table" && mkdir -p "$whole" && cp -p "$config/$table" "$whole/$table.new"; then
       sync "$whole/$table.new" 2>/dev/null || true

@@ -121,7 +121,7 @@ impl Pod {
             });
             let script = script.replace("  sleep 1\n", "  sleep 0.01\n");
             let script = script
-                .replace("is_over 5;", "is_over 1;")
+                .replace("is_over 2;", "is_over 1;")
                 .replace("is_over 30;", "is_over 3;")
                 .replace("/proc/1/fd/1", "/dev/null");
             let rounds = "masterless=0\nwhile [ $((LOOKS -= 1)) -ge 0 ]; do";
@@ -771,14 +771,18 @@ fn a_master_fails_over_even_if_its_replicas_never_catch_up() {
 }
 
 #[test]
-fn a_master_keeps_writes_paused_until_the_leader_knows_a_replica_with_all_of_them() {
+fn a_master_rejects_writes_until_the_leader_knows_a_replica_with_all_of_them() {
     for (offset, waits) in [(101, false), (100, true)] {
         let pod = terminating_master();
         pod.server("own", "role:master\r\nmaster_repl_offset:101\r\n", 0);
         let replicas = format!("info-refresh\n300\nslave-repl-offset\n{offset}\n");
         pod.has("w0/slaves", &replicas);
-        let pauses = pre_stop(&pod, &shells()[0]).matches("client pause").count();
-        assert_eq!(pauses > 1, waits, "{offset}");
+        let done = pre_stop(&pod, &shells()[0]);
+        assert_eq!(
+            done.contains("min-replicas-to-write 1000000"),
+            waits,
+            "{offset}"
+        );
     }
 }
 

@@ -45,6 +45,7 @@ mod secrets;
 mod services;
 pub mod sites;
 mod start_failure;
+mod start_wait;
 #[cfg(test)]
 mod tests;
 mod unready;

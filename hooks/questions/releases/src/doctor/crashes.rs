@@ -5,6 +5,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use midships_client_kubernetes::fields::data_mount;
 
+use super::absence;
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
@@ -33,7 +34,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> 
             found.add(kind, format!("pod {name}: {said}"), remedy);
             explained.push(name);
         } else if let Some(absence) = seen.unready.get(&name).and_then(|it| it.absence.as_ref()) {
-            absence.report(seen, pod, found);
+            absence::report(absence, seen, pod, found);
             explained.push(name);
         } else if has_condition(pod, "Ready") {
             recent_crashes(seen, pod, found);

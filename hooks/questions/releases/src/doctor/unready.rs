@@ -9,8 +9,8 @@ use midships_client_kubernetes::Client;
 use midships_client_kubernetes::fields::data_mount;
 use midships_client_kubernetes::logs::ContainerLog;
 
-use super::absence::Absence;
 use super::start_failure::{self, Cause};
+use super::start_wait::Absence;
 use crate::details::{component_of, running_containers};
 
 const PROBE_TIMEOUT: Duration = Duration::from_secs(6);

@@ -113,7 +113,7 @@ await_failover_end() {
 begun="$(date +%s)"
 stop_writes
 until are_in_step; do
-  if ! is_over 5; then
+  if ! is_over 2; then
     sleep 0.1
   elif sees_replica_in_step; then
     break
@@ -122,13 +122,17 @@ until are_in_step; do
     echo 'WARNING: no replica has caught up within 30 s, so this failover loses writes' 2>/dev/null >>/proc/1/fd/1 || true
     break
   else
-    ask client pause 20000 write >/dev/null
+    # A longer pause would hold up the Sentinels' own requests, and they would fail over by themselves.
+    ask config set min-replicas-to-write "$closed" >/dev/null
+    ask client unpause >/dev/null
     sleep 0.5
   fi
 done
 begun="$(date +%s)"
 
-if [ "$(ask_leader "sentinel failover $master_name")" != OK ]; then
+# If the Sentinels have failed over meanwhile, a second failover would interrupt the new master.
+if [ "$(ask_leader "sentinel get-master-addr-by-name $master_name" | sed -n 1p)" = "$own" ] &&
+  [ "$(ask_leader "sentinel failover $master_name")" != OK ]; then
   exit 0
 fi
 until is_over 15; do

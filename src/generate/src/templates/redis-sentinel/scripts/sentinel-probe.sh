@@ -11,6 +11,10 @@ case "$answer" in
     exit 1
     ;;
 esac
+# The watcher of an older chart does not record the master.
+if [ ! -e "$run/records-master" ]; then
+  (looked="$run/probed" && mkdir -p "$looked" && ask sentinel master "$master_name" >"$looked/$me" && record_master) || true
+fi
 # Passes a rotated password on to the exporter. A failure must not restart the Sentinel.
 if [ -e "$exporter_password" ]; then
   sh /scripts/exporter.sh || true

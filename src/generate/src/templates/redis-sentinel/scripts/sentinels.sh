@@ -179,6 +179,24 @@ request_report() {
   printf 'sentinel get-master-addr-by-name %s\nsentinel master %s\n' "$master_name" "$master_name" >"$looked/question"
 }
 
+# The time of this file is when this pod's Sentinel last saw a server that acted as the master.
+master_seen=/data/midships-master-seen
+
+# Records that time if the Sentinel's last report shows such a master, and fails otherwise.
+record_master() {
+  signs='' key=''
+  while IFS= read -r line; do
+    line="${line%[[:cntrl:]]}"
+    case "$key" in
+      runid) signs="$signs${line:+ known}" ;;
+      flags | role-reported) signs="$signs $line" ;;
+    esac
+    key="$line"
+  done <"$looked/$me"
+  [ "$signs" = ' known master master' ] || return 1
+  true 2>/dev/null >"$master_seen" || rm -f "$master_seen" 2>/dev/null || true
+}
+
 # Looks at all Sentinels. The newest choice counts, also if most have not heard of it yet: its leader has asked them for it.
 look_at_sentinels() {
   [ -d "$looked" ] || (umask 077 && mkdir -p "$looked")

@@ -193,25 +193,7 @@ has_witnesses() {
   done
 }
 
-# The time of this file is when the Sentinel last saw a server that acted as the master.
-master_seen=/data/midships-master-seen
-
-# Records that time if the Sentinel's last report shows such a master, and fails otherwise.
-record_master() {
-  signs='' key=''
-  while IFS= read -r line; do
-    line="${line%[[:cntrl:]]}"
-    case "$key" in
-      runid) signs="$signs${line:+ known}" ;;
-      flags | role-reported) signs="$signs $line" ;;
-    esac
-    key="$line"
-  done <"$looked/$me"
-  [ "$signs" = ' known master master' ] || return 1
-  true 2>/dev/null >"$master_seen" || rm -f "$master_seen" 2>/dev/null || true
-}
-
-# Publishes that time for election.sh, as the name of a connection. A Sentinel has no setting that could hold it.
+# Publishes the time of $master_seen for election.sh, as the name of a connection. A Sentinel has no setting that could hold it.
 publish_last_seen() {
   [ -e "$master_seen" ] || return 0
   { echo "client setname master-seen-$(stat -c %Y "$master_seen")" && sleep 15; } | ask >/dev/null &
@@ -242,6 +224,7 @@ is_still_well() {
 }
 
 await_announced
+: >"$run/records-master"
 read="$(certificate)"
 since=
 misses=0

@@ -18,6 +18,7 @@ require_data_node brokers
 check_volume /data
 record_usage /data /var/rocketmq/volume-usage
 # Before any step changes a file's time.
+mark_partial_tables
 pause_retention
 stop_waiting
 choose_mode

@@ -1,0 +1,56 @@
+//! Reads from a container's log which peers its start waits for.
+
+pub(super) const SCRIPT: &str = "sh /scripts/start-without.sh";
+pub(super) const CONSENT: &str = "--accept-data-loss";
+/// What `absence.sh` logs when the wait has ended.
+const ENDED: &str = "no longer waiting for other pods";
+
+/// The wait that a start script has logged.
+#[derive(Debug, Eq, PartialEq)]
+pub(super) struct Absence {
+    pub pods: Vec<String>,
+    pub reason: String,
+}
+
+impl Absence {
+    /// The wait that still applies after these lines, oldest first.
+    pub fn of_log<'a>(lines: impl DoubleEndedIterator<Item = &'a str>) -> Option<Self> {
+        let mut current = lines.rev().take_while(|line| !line.ends_with(ENDED));
+        let line = current.find(|line| line.contains(SCRIPT) && line.ends_with(CONSENT))?;
+        let (pods, rest) = line.strip_prefix("waiting for ")?.split_once(": ")?;
+        Some(Self {
+            pods: pods.split(' ').map(str::to_owned).collect(),
+            reason: rest.split(". ").next()?.to_owned(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    /// What the chart's functions log.
+    fn read(commands: &str) -> Option<Absence> {
+        let script = include_str!("../../../../../charts/redis-sentinel/scripts/absence.sh")
+            .replace("/tmp/", "$directory/");
+        let setup = r#"directory="$(mktemp -d)"; trap 'rm -r "$directory"' EXIT"#;
+        let output = Command::new("sh")
+            .args(["-c", &format!("{setup}\n{script}\n{commands}")])
+            .output()
+            .unwrap();
+        Absence::of_log(String::from_utf8(output.stdout).unwrap().lines())
+    }
+
+    #[test]
+    fn the_last_wait_of_a_start_script_counts_until_it_ends() {
+        let waits = "is_given_up a-0 first; is_given_up 'a-0 a-1' 'they are late'; echo other";
+        let expected = Absence {
+            pods: vec!["a-0".to_owned(), "a-1".to_owned()],
+            reason: "they are late".to_owned(),
+        };
+        assert_eq!(read(waits), Some(expected));
+        assert_eq!(read(&format!("{waits}; stop_waiting")), None);
+    }
+}
