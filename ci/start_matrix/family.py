@@ -29,6 +29,8 @@ class Family(ABC):
     keeps_addresses: ClassVar[bool] = False
     # A cache may return empty.
     is_cache: ClassVar[bool] = False
+    # Whether the other pods record that a replica has fallen behind.
+    tracks_replicas: ClassVar[bool] = False
     # How long a late member is absent, in seconds. That exceeds the timeouts, which `values` and `variables` shorten.
     lateness: ClassVar[float]
     # How many cases two cores run at once.

@@ -147,11 +147,11 @@ class Controllers(FixedRoles):
 
     name = "rocketmq-controllers"
     values = [*FixedRoles.values, "controllers.enabled=true,controllers.count=1,controllers.heapMegabytes=96"]
-    lateness = 30
+    lateness, tracks_replicas = 30, True
 
     @classmethod
     def cases(cls) -> list[Case]:
-        """An older replica has the volume that it had as the master, before the last election."""
+        """An older replica is the master from before a failover, and has left the in-sync set."""
         arrivals = [members for members in starts(2) if members[0][0] != OLDER]
         return complete(cls.name, arrivals, [True, False])
 
@@ -195,5 +195,5 @@ class Controllers(FixedRoles):
         return NEWEST not in case.volumes if case.remembers else case.volumes != [EMPTY, EMPTY]
 
     def can_give_up(self, case: Case) -> bool:
-        """An outdated replica can start without a damaged master."""
-        return case.remembers and case.volumes == [DAMAGED, OLDER]
+        """Jobs do that."""
+        return False

@@ -22,6 +22,8 @@ from .family import NEW, OLD, Broken, Family
 from .pods import Pod, Site, wait_for
 
 FOUR_DAYS = 4 * 86_400
+# The newest volumes, after the master has run without its replica.
+ALONE = "alone"
 # How much earlier an older volume has ended.
 HEAD_START = 60
 # How long a complete release may need to serve, on a busy machine.
@@ -63,6 +65,14 @@ def write_volumes(family: Family, seeds: Path, *, is_clean: bool) -> None:
         for pod in pods:
             copy(pod.data, seeds / kind / pod.name)
             age(family, seeds / kind / pod.name, HEAD_START if kind == OLDER else 0)
+    if family.tracks_replicas:
+        pods = [*family.others, family.members[0]]
+        for pod in pods:
+            pod.start()
+        family.await_version(NEW)
+        family.site.end(pods, is_clean=is_clean)
+        for pod in pods:
+            copy(pod.data, seeds / ALONE / pod.name)
 
 
 class Trial:
@@ -87,7 +97,8 @@ class Trial:
         """Gives a pod its volume."""
         shutil.rmtree(pod.data, ignore_errors=True)
         if volume != EMPTY:
-            copy(self.seeds / (OLDER if volume == OLDER else NEWEST) / pod.name, pod.data)
+            newest = ALONE if self.family.tracks_replicas and OLDER in self.case.volumes else NEWEST
+            copy(self.seeds / (OLDER if volume == OLDER else newest) / pod.name, pod.data)
             age(self.family, pod.data, FOUR_DAYS if self.case.age == "old" else 0)
         if volume == DAMAGED:
             self.family.damage(pod.data)

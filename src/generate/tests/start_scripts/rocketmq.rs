@@ -34,7 +34,7 @@ fn an_empty_master_starts_only_when_all_its_replicas_are_empty() {
         });
         let commands = format!(
             "ask() {{ case $1 in *-1-replica-1.*) {first};; *-1-replica-2.*) {second};; esac; }}; sleep() {{ exit; }}
-             MIDSHIPS_BROKER_ID={id} MIDSHIPS_HOST=r-broker-1-master.ns; await_restore; echo started"
+             stop_waiting() {{ :; }}; MIDSHIPS_BROKER_ID={id} MIDSHIPS_HOST=r-broker-1-master.ns; await_restore; echo started"
         );
         let pod = Pod::new(&[replicas, store.unwrap_or(replicas)]);
         let said = printed(&pod.run("charts/rocketmq/scripts/empty-master.sh", None, &commands));
@@ -319,7 +319,7 @@ fn start_with_controllers(records: &[String], is_synchronous: bool) -> (bool, St
         ("records", &(records.join("\n") + "\n")),
     ]);
     let commands = r#"
-        own=o:1; can_ask_controllers() { :; }
+        own=o:1; can_ask_controllers() { :; }; has_partial_table() { false; }; stop_waiting() { :; }
         sleep() { echo "slept $1" >>log; [ "$(wc -l <log)" -lt 20 ] || exit 1; }
         ask() {
           case "$*" in
@@ -440,6 +440,28 @@ fn a_broker_waits_for_a_commit_log_file_that_is_cut_off_but_not_for_an_empty_las
     ] {
         let pod = Pod::new(&[(&first, contents[0]), (&second, contents[1])]);
         let commands = "file_size() { [ ! -s $1 ] || wc -c <$1; }; commit_log_fault";
+        let fault = printed(&pod.run("charts/rocketmq/scripts/damage.sh", None, commands));
+        assert!(
+            fault.trim().ends_with(expected) && fault.is_empty() == expected.is_empty(),
+            "{fault}"
+        );
+    }
+}
+
+#[test]
+fn a_single_commit_log_file_is_cut_off_unless_its_size_could_have_been_configured() {
+    for (bytes, expected) in [(100, "is truncated to 100 of 2097152 bytes"), (1 << 20, "")] {
+        let pod = Pod::new(&[
+            (
+                "data/store/commitlog/00000000000000000000",
+                &"x".repeat(bytes),
+            ),
+            (
+                "config/brokers/broker.conf",
+                "mappedFileSizeCommitLog=2097152\n",
+            ),
+        ]);
+        let commands = "file_size() { wc -c <$1; }; commit_log_fault";
         let fault = printed(&pod.run("charts/rocketmq/scripts/damage.sh", None, commands));
         assert!(
             fault.trim().ends_with(expected) && fault.is_empty() == expected.is_empty(),

@@ -39,18 +39,6 @@ peer_pods() {
   grep "^$MIDSHIPS_GROUP_HOSTS" /config/brokers/masters | grep -v -F "$MIDSHIPS_HOST" | sed 's/[.].*/-0/' | tr '\n' ' ' | sed 's/ $//'
 }
 
-# Prints why this broker must not be elected although the controllers list it as in sync, and fails if it may be.
-why_unfit() {
-  own_epoch="$(sed -n '$s/-.*//p' /data/store/epochFileCheckpoint 2>/dev/null)"
-  group_epoch="$(echo "$elections" | grep -a -o '"masterEpoch":[0-9]*' | head -n 1 | cut -d : -f 2)"
-  # The loss of the master has begun one more epoch.
-  if [ -n "$own_epoch" ] && [ $((own_epoch + 1)) -lt "${group_epoch:-0}" ]; then
-    echo 'this volume is from before the last election'
-  else
-    has_partial_table && echo 'this broker has stopped while it fetched the topics, and may lack some'
-  fi
-}
-
 # With asynchronous replication, only the previous master has all messages. After this wait, the election is an ordinary failover.
 yield_to_previous_master() {
   if grep -q '^allAckInSyncStateSet=false' /config/brokers/broker.conf && is_leaderless; then
@@ -107,7 +95,8 @@ end_own_epoch() {
       was_master=yes
       # The response begins with two binary lengths.
       echo "controller $leader responds: $(ask "$leader" 1002 "$group" 2>&1 | tr -cd '[:print:]' | cut -c 1-400)"
-    elif [ "$was_master" = yes ] || ! is_leaderless || ! doubt="$(why_unfit)" || is_given_up "$(peer_pods)" "$doubt"; then
+    elif [ "$was_master" = yes ] || ! has_partial_table || ! is_leaderless ||
+      is_given_up "$(peer_pods)" 'this broker has stopped while it fetched the topics, and may lack some'; then
       stop_waiting
       [ "$was_master" = yes ] || yield_to_previous_master
       return 0
