@@ -61,11 +61,12 @@ last_seen() (
   done
 )
 
-# Prints the silent servers that may have data. A hook Job marks the ordinals of pods whose volumes are new, as bits of a setting that
+# Sets $absent to the silent servers that may have data. A hook Job marks the ordinals of pods whose volumes are new, as bits of a setting that
 # has no effect outside a Redis Cluster. The mark is outdated on a server that has had a master.
-possible_holders() {
+find_absent() {
+  absent=
   [ "$MIDSHIPS_KEEPS" != nothing ] || return 0
-  ask config get cluster-announce-port >"$looked/$me"
+  ask config get cluster-announce-port >"$looked/$me" || true
   blank=0
   for server_pod in $(servers); do
     ! is_among "$server_pod" "$living" || continue
@@ -73,13 +74,13 @@ possible_holders() {
     blank=$((blank | ${bits:-0}))
   done
   for server_pod in $silent; do
-    [ "$blank" -ne 0 ] && [ $((blank >> ${server_pod##*-} & 1)) -eq 1 ] || printf ' %s' "$server_pod"
+    [ "$blank" -ne 0 ] && [ $((blank >> ${server_pod##*-} & 1)) -eq 1 ] || absent="$absent $server_pod"
   done
 }
 
 # Whether $newest may become the master although some servers are silent. $1 is the number of polls without a master.
 may_pass_over() {
-  absent="$(possible_holders)"
+  find_absent
   if [ "$newest" = "$named_pod" ]; then
     [ "$1" -ge 3 ] || return 1
     ! is_current "$newest_time" || return 0

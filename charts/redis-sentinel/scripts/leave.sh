@@ -124,7 +124,7 @@ until are_in_step; do
   else
     # A longer pause would hold up the Sentinels' own requests, and they would fail over by themselves.
     ask config set min-replicas-to-write "$closed" >/dev/null
-    ask client unpause >/dev/null
+    ask client unpause >/dev/null || true
     sleep 0.5
   fi
 done

@@ -378,7 +378,8 @@ fn a_broker_avoids_the_controllers_only_while_another_broker_has_its_id() {
         ]);
         let commands = format!(
             r#"ask() {{ echo 'replicasInfoTable{{"alive":{is_alive},"brokerAddress":"{address}","brokerId":1}}'; }}
-               can_ask_controllers() {{ :; }}; sleep() {{ :; }}; own=o:1 advertised_host=own; end_own_epoch"#
+               can_ask_controllers() {{ :; }}; has_partial_table() {{ false; }}; stop_waiting() {{ :; }}
+               sleep() {{ :; }}; own=o:1 advertised_host=own; end_own_epoch"#
         );
         printed(&pod.run("charts/rocketmq/scripts/epoch.sh", None, &commands));
         assert_eq!(!pod.read("var/rocketmq/broker.conf").is_empty(), avoids);

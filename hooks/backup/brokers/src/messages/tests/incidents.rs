@@ -408,7 +408,10 @@ fn an_empty_topic_is_restored_unless_a_master_has_deleted_it() {
                 source.tick(Interval::Ordinary);
                 delete(&mut source);
             }
-            let (plan, _) = restore(source.base(), &source.frames, 3).unwrap().remove(0);
+            let last = source.time / 1_000 - 1;
+            let (plan, _) = restore(source.base(), &source.frames, last)
+                .unwrap()
+                .remove(0);
             assert_eq!(
                 plan.topics.contains_key("idle"),
                 !is_deleted,
