@@ -180,7 +180,11 @@ impl Pod {
 
     fn start(&mut self) {
         self.spawn("start.sh");
-        self.wait_until(|| self.query("ping") == "PONG");
+        // A Sentinel server serves no reads until `join.sh`, which does not run here, allows them.
+        self.wait_until(|| {
+            self.query("config set replica-serve-stale-data yes") == "OK"
+                && self.query("ping") == "PONG"
+        });
     }
 
     fn query(&self, command: &str) -> String {
@@ -240,10 +244,11 @@ fn every_key_is_loaded_without_a_conversion() {
 /// These volumes have the files of a manual `SAVE` and `BGREWRITEAOF`.
 #[test]
 #[ignore = "needs redis-server"]
-fn a_server_without_persistence_starts() {
+fn a_server_without_persistence_starts_empty() {
     for chart in CHARTS {
         for mut pod in pods(chart, NONE.name, &NONE) {
             pod.start();
+            assert_eq!(pod.query("dbsize"), "0", "{}", pod.report());
         }
     }
 }
