@@ -176,9 +176,10 @@ class Controllers(FixedRoles):
             other.start()
 
     def end(self, *, is_clean: bool) -> None:
-        """Waits for the moment at which the replica's file has half of the topics."""
+        """Ends the brokers while the replica's file lacks topics. A controller that outlived the master would elect that replica."""
+        self.site.end(self.site.named("controller"), is_clean=is_clean)
         [table] = [pod.data / "store/config/topics.json" for pod in self.members if pod is not self.leader()]
-        whole, end = max(file.stat().st_size for file in self.site.home.glob("volumes/*/store/config/topics.json")), time.monotonic() + 30
+        whole, end = max(file.stat().st_size for file in self.site.home.glob("volumes/*/store/config/topics.json")), time.monotonic() + 60
         while time.monotonic() < end:
             with suppress(OSError):
                 if 0 < table.stat().st_size < whole * 0.8:
