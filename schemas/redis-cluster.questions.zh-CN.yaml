@@ -99,6 +99,11 @@ questions:
     group: "分片"
     type: "enum"
     options: ["Soft", "Hard", "None"]
+  - variable: shards.announceHostnames
+    label: "公布主机名"
+    description: "将客户端重定向到每个节点各自的 Service 名称（重启后不变），而不是 Pod IP。所有客户端都能解析集群 DNS 名称时建议开启。7.0 之前，或启用 TLS、负载均衡器、NodePort 时不起作用。更改随升级生效，不重启任何 Pod。"
+    group: "分片"
+    type: "boolean"
   - variable: shards.nodeTimeoutMilliseconds
     label: "节点超时 (ms)"
     description: "服务器无响应多久后被其他服务器视为失效，并由副本接替主节点（cluster-node-timeout）。被一条命令占用更久的服务器同样会被视为失效。更改随升级生效，不重启任何 Pod。"

@@ -21,6 +21,12 @@ questions:
     type: "int"
     min: 0
     max: 4
+  - variable: shards.announceHostnames
+    label: "Announce host names"
+    description: "Keep clients connected across restarts. Turn it off if they cannot resolve cluster DNS names."
+    group: "Basic"
+    type: "boolean"
+    default: true
   - variable: persistence.storage.size
     label: "Storage per server"
     description: "At least twice the memory. It cannot shrink later."

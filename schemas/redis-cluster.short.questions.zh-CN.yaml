@@ -21,6 +21,12 @@ questions:
     type: "int"
     min: 0
     max: 4
+  - variable: shards.announceHostnames
+    label: "公布主机名"
+    description: "使客户端在重启后仍能连接。客户端无法解析集群 DNS 名称时请关闭。"
+    group: "基本"
+    type: "boolean"
+    default: true
   - variable: persistence.storage.size
     label: "每个节点的存储容量"
     description: "至少为内存的两倍。之后不能缩小。"

@@ -99,6 +99,11 @@ questions:
     group: "Shards"
     type: "enum"
     options: ["Soft", "Hard", "None"]
+  - variable: shards.announceHostnames
+    label: "Announce host names"
+    description: "Redirect clients to a Service name for each server, which survives a restart, instead of the pod IP. Recommended if all clients resolve cluster DNS names. It has no effect before version 7.0, or with TLS, load balancers or NodePort Services. Changes apply without a restart."
+    group: "Shards"
+    type: "boolean"
   - variable: shards.nodeTimeoutMilliseconds
     label: "Node timeout (ms)"
     description: "How long a server can be unresponsive before failover starts (cluster-node-timeout). A command that blocks for longer also triggers failover. Changes apply without a restart."

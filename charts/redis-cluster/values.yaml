@@ -43,6 +43,10 @@ shards:
   antiAffinity: Soft
   # Spread the pods of each shard across zones or other topology domains (`topologySpreadConstraints`).
   topologySpread: []
+  # Redirect clients to a Service name for each server, which survives a restart, instead of the pod IP.
+  # Recommended if all clients resolve cluster DNS names. It has no effect before version 7.0, or with TLS,
+  # load balancers or `NodePort` Services. Allowed: true, false.
+  announceHostnames: false
 
 # Image, resources and pod settings of each Redis server.
 server:

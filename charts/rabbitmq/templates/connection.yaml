@@ -38,6 +38,7 @@ data:
   {{- if $hasLogin }}
   vhost: {{ quote $vhost }}
   {{- end }}
+  tls: {{ quote $isTls }}
 {{- end }}
 {{- if .Values.connectionSecret.enabled }}
 {{- if .midships.hasFirstHook }}

@@ -79,7 +79,8 @@ cluster-node-timeout {{ int .Values.shards.nodeTimeoutMilliseconds }}
 cluster-require-full-coverage {{ ternary "yes" "no" .Values.shards.requireFullCoverage }}
 {{- if $implied.hasHostnames }}
 # Certificates are of names, and so is what leads to load balancers. Those of pods are not known where nodes are.
-cluster-preferred-endpoint-type {{ ternary "hostname" "ip" (or .Values.outside.loadBalancers (not (or (empty .Values.tls.secretName) .Values.outside.nodePorts))) }}
+cluster-preferred-endpoint-type {{ ternary "hostname" "ip" (or (not (empty (include "redis-cluster@0.7.0.announcesServices" .)))
+      (not (or (empty .Values.tls.secretName) .Values.outside.nodePorts))) }}
 {{- end }}
 # memory-limit {{ include "redis-cluster@0.7.0.mebibytes" .Values.server.resources.limits.memory }}
 maxmemory {{ include "redis-cluster@0.7.0.dataMegabytes" . }}mb

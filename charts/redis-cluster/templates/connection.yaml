@@ -38,6 +38,7 @@ data:
   {{- else if and $hasPassword (include "redis-cluster@0.7.0.implied" . | fromYaml).hasUsers }}
   username: default
   {{- end }}
+  tls: {{ quote $isTls }}
 {{- end }}
 {{- if .Values.connectionSecret.enabled }}
 {{- if .midships.hasFirstHook }}

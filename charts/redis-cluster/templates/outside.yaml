@@ -1,15 +1,15 @@
 {{- include "redis-cluster@0.7.0.prepare" . -}}
-{{/* A Service for each server: for clients outside, with an address of a load balancer or ports of nodes. By ports of nodes the other servers
-     know it too. */}}
+{{/* A Service for each server. It gives the server a stable name, a load balancer or node ports. The cluster bus uses node ports too. */}}
 {{/* The annotations of such a Service: takes a dict of the root and the name of the server's pod. */}}
 {{- define "redis-cluster@0.7.0.outsideAnnotations" }}
 {{- $name := dict }}
 {{- if and .root.Values.outside.loadBalancers .root.Values.outside.externalDns }}
 {{- $_ := set $name "external-dns.alpha.kubernetes.io/hostname" (printf "%s%s" .pod (include "redis-cluster@0.7.0.announcedName" .root)) }}
 {{- end }}
-{{- merge (dict) .root.Values.outside.annotations $name .root.Values.commonAnnotations | toYaml }}
+{{- $own := ternary .root.Values.outside.annotations (dict) (or .root.Values.outside.loadBalancers .root.Values.outside.nodePorts) }}
+{{- merge (dict) $own $name .root.Values.commonAnnotations | toYaml }}
 {{- end }}
-{{- if or .Values.outside.loadBalancers .Values.outside.nodePorts }}
+{{- if or .Values.outside.loadBalancers .Values.outside.nodePorts (include "redis-cluster@0.7.0.announcesServices" .) }}
 {{- $name := include "redis-cluster@0.7.0.fullName" . }}
 {{- range $shard := until (int .Values.shards.count) }}
 {{- range $number := until (add (int $.Values.shards.replicasPerShard) 1 | int) }}
@@ -24,7 +24,7 @@ metadata:
           "userAnnotations" (include "redis-cluster@0.7.0.outsideAnnotations" (dict "root" $ "pod" $pod) | fromYaml)) $) | nindent
       2 }}
 spec:
-  type: {{ ternary "LoadBalancer" "NodePort" $.Values.outside.loadBalancers }}
+  type: {{ ternary "LoadBalancer" (ternary "NodePort" "ClusterIP" $.Values.outside.nodePorts) $.Values.outside.loadBalancers }}
   {{- if $.Values.outside.loadBalancers }}
   {{- with $.Values.outside.loadBalancerClass }}
   loadBalancerClass: {{ . | quote }}

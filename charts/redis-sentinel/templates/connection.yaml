@@ -45,6 +45,13 @@ data:
   username: default
   {{- end }}
   masterName: {{ quote .Values.masterName }}
+  {{- $set := print (include "redis-sentinel@0.7.0.fullName" .) "-sentinel" }}
+  {{- $sentinels := list }}
+  {{- range until (int .Values.sentinels.count) }}
+  {{- $sentinels = append $sentinels (printf "%s-%d.%s-pods.%s:%d" $set . $set $domain (ternary 26380 26379 $isTls)) }}
+  {{- end }}
+  sentinels: {{ join "," $sentinels | quote }}
+  tls: {{ quote $isTls }}
 {{- end }}
 {{- if .Values.connectionSecret.enabled }}
 {{- if .midships.hasFirstHook }}

@@ -30,9 +30,11 @@ data:
   host: {{ eq .Values.nameServers.source "Own" | ternary (print $name "-name-server." $domain) (first $first) | quote }}
   port: {{ last $first | quote }}
   uri: {{ quote $list }}
+  nameServerUrls: {{ print "http://" (replace ";" ";http://" $list) | quote }}
   {{- if .Values.proxy.enabled }}
   proxy: {{ include "rocketmq@0.7.0.proxyHost" . }}:8081
   {{- end }}
+  tls: {{ quote $isTls }}
 {{- end }}
 {{- if .Values.connectionSecret.enabled }}
 {{- if .midships.hasFirstHook }}

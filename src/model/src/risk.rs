@@ -151,6 +151,15 @@ fn shared_risk(change: &Change) -> Option<(RiskKind, Text<'static>)> {
             ),
         ));
     }
+    if name == "announceHostnames" && *new == true {
+        return Some((
+            RiskKind::Downtime,
+            (
+                "Clients that connect to pod IPs and cannot resolve cluster DNS names cannot follow redirects.",
+                "直接连接 Pod IP 且无法解析集群 DNS 名称的客户端将无法跟随重定向。",
+            ),
+        ));
+    }
     if name == "enforced" && *new == true {
         let text = match group {
             "tls" => (

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use midships_client_kubernetes::StatefulSet;
 use midships_engine::journal::hash;
 use midships_model::fields::{Storage, StorageMode};
-use midships_model::manifest::values::ClusterReplication;
+use midships_model::manifest::values::{ClusterReplication, Redirects};
 use midships_model::redis::cluster_standby::SAVE_POINTS;
 use midships_model::redis::replication::Role;
 use midships_model::redis::servers::Servers;
@@ -66,7 +66,7 @@ pub struct Watch {
 pub enum Outside {
     /// External access is disabled.
     Closed,
-    /// Servers announce hostnames, which resolve to load balancers for external clients.
+    /// Servers announce the names of their own Services, which may be load balancers for external clients.
     Balanced,
     /// Servers announce node ports. Maps each announce setting to the port of the first server.
     NodePorts(BTreeMap<&'static str, u16>),
@@ -148,6 +148,27 @@ impl Desired {
                 .insert("save".to_owned(), SAVE_POINTS.to_owned());
         }
         self
+    }
+
+    /// Applies `shards.announceHostnames`, unless other values already decide what the servers announce.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn redirecting(mut self, redirects: Redirects) -> Self {
+        if redirects.announce_hostnames && self.redirects_to_pod_ips() {
+            self.outside = Outside::Balanced;
+            self.digest = hash(&format!("{} {:?}", self.digest, self.outside));
+        }
+        self
+    }
+
+    /// Whether a cluster redirects clients to pod IPs, although its version could announce names.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn redirects_to_pod_ips(&self) -> bool {
+        self.kind == Kind::Cluster
+            && self.outside == Outside::Closed
+            && self.port != TLS_PORT
+            && self.version.has_hostnames()
     }
 
     /// Builds the desired state of a standalone release.

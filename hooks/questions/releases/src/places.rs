@@ -143,15 +143,16 @@ impl Places {
         Ok(())
     }
 
-    /// The pod and port behind `host:port`. A host is a pod IP, an external address, or a name that begins with that of a pod or of
-    /// its `StatefulSet` of one.
+    /// The pod and port behind `host:port`. A host is a pod IP, an external address, or a name that begins with that of a pod, of
+    /// its own Service or of its `StatefulSet` of one.
     fn target(&self, address: &str) -> Option<Target> {
         let (host, port) = address.rsplit_once(':')?;
         let (host, port) = (host.trim_matches(['[', ']']), port.parse().ok()?);
         let exposed =
             |host: Option<&str>| self.exposed.get(&(host.map(str::to_owned), port)).cloned();
         let first = host.split('.').next()?;
-        let named = [first.to_owned(), format!("{first}-0")]
+        let served = first.strip_suffix("-outside").unwrap_or(first);
+        let named = [served.to_owned(), format!("{first}-0")]
             .into_iter()
             .find(|name| self.pods.contains_key(name));
         let by_ip = || {
@@ -285,6 +286,7 @@ mod tests {
         for (address, expected) in [
             ("10.0.0.7:6379", "10.0.0.7:6379"),
             ("shop-server-0:6379", "10.0.0.7:6379"),
+            ("shop-server-0-outside.shop.svc:6379", "10.0.0.7:6379"),
             (
                 "shop-server-0.shop-servers.shop.svc.cluster.local:6379",
                 "10.0.0.7:6379",

@@ -15,6 +15,7 @@ mod kubernetes;
 mod log_files;
 mod moving;
 mod operating;
+mod redirects;
 mod servers;
 mod services;
 mod users;
@@ -41,6 +42,7 @@ pub use self::kubernetes::MANIFEST_PATTERN;
 use self::log_files::LogFilesRoot;
 use self::moving::ExtraNameServers;
 use self::operating::{BrokerFields, HealingRestarts, Resize, Stop, TopologyFields};
+use self::redirects::Redirects;
 use self::servers::{EnvironmentSources, Liveness, Readiness, ServerRoot};
 use self::users::DeclaredUsers;
 pub use self::volume_size::with_minimum_volume_size;
@@ -106,6 +108,7 @@ impl Extension {
             ],
             "backup" => vec![Self::of::<ContinuousBackup>("drill")],
             "brokers" => vec![Self::of::<BrokerFields>("discardDeadLetters")],
+            "shards" => vec![Self::of::<Redirects>("replicasPerShard")],
             "thresholds" => vec![Self::of::<CertificateThresholds>("backupAgeHours")],
             "selfHealing" => vec![Self::of::<HealingRestarts>("schedule")],
             "server" => {

@@ -10,6 +10,7 @@ pub use super::cluster_replication::{ClusterReplication, TIME_PATTERN};
 pub use super::continuous::{Continuous, ContinuousBackup};
 pub use super::moving::ExtraNameServers;
 pub use super::operating::{BrokerFields, HealingRestarts, Naming, Stop, TopologyFields};
+pub use super::redirects::Redirects;
 pub use super::users::{DeclaredUser, DeclaredUsers};
 
 /// The typed values of `manifest.json`. A field that a chart lacks has its default.
@@ -34,6 +35,9 @@ pub struct ManifestValues {
     pub replication: ClusterReplication,
     /// Fields of `selfHealing`.
     pub self_healing: HealingRestarts,
+    /// Fields of `shards`.
+    #[serde(default)]
+    pub shards: Redirects,
     /// Fields of `topology`.
     #[serde(default)]
     pub topology: TopologyFields,

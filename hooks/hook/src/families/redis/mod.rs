@@ -95,9 +95,9 @@ impl FamilyCommand for RedisCommand {
 pub fn desired(file: &File) -> Result<Desired, Error> {
     Ok(match file.chart() {
         redis::CHART => Desired::of_single(&file.typed()?, file.revision),
-        redis_cluster::CHART => {
-            Desired::of(&file.typed()?, file.revision).at_site(&file.rendering.values.replication)
-        }
+        redis_cluster::CHART => Desired::of(&file.typed()?, file.revision)
+            .redirecting(file.rendering.values.shards)
+            .at_site(&file.rendering.values.replication),
         _ => Desired::of_watched(&file.typed()?, file.revision),
     })
 }

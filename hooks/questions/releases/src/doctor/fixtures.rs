@@ -41,6 +41,7 @@ pub(super) fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) 
         digest: "new".to_owned(),
         is_stopped: false,
         replication: midships_model::manifest::values::ClusterReplication::default(),
+        redirects: midships_model::manifest::values::Redirects::default(),
         naming: midships_model::manifest::values::Naming::Auto,
         revision: Some(2),
         maps: vec![typed(

@@ -16,7 +16,7 @@ use midships_client_kubernetes::release::Revision;
 use midships_client_kubernetes::{Client, diagnosis};
 use midships_engine::journal::hash;
 use midships_model::desired::Desired;
-use midships_model::manifest::values::{ClusterReplication, Naming};
+use midships_model::manifest::values::{ClusterReplication, Naming, Redirects};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -64,6 +64,8 @@ pub(super) struct Observation {
     pub is_stopped: bool,
     /// `replication` of a Redis Cluster, which `desired` lacks.
     pub replication: ClusterReplication,
+    /// `shards.announceHostnames` of a Redis Cluster, which `desired` lacks.
+    pub redirects: Redirects,
     /// `brokers.naming` of RocketMQ, which it lacks too.
     pub naming: Naming,
     /// The Helm revision that rendered the applied manifests.
@@ -157,6 +159,7 @@ impl Observation {
             is_stopped: applied.rendering.is_stopped(),
             naming: applied.rendering.values.brokers.naming,
             replication: applied.rendering.values.replication.clone(),
+            redirects: applied.rendering.values.shards,
             revision: applied.revision,
             maps,
             pods,

@@ -1,6 +1,8 @@
 //! Notices about what a release lacks for production. They change neither its health nor the exit code.
 
 use midships_client_rabbitmq::QueueType;
+use midships_model::redis_cluster;
+use midships_operations_redis::Desired;
 use midships_questions_rabbitmq::Queues;
 
 use super::catalog::Kind;
@@ -29,6 +31,22 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
             remedy(seen, "topology"),
         );
     }
+    if redirects_to_pod_ips(seen) {
+        let advice = "If all clients resolve cluster DNS names, announce names. No pod restarts.";
+        found.add(
+            Kind::PodIpRedirects,
+            "pod IPs change at each restart, after which a client that does not refresh its topology, such as Lettuce 6, cannot connect",
+            seen.set_value(advice, "shards.announceHostnames", "true"),
+        );
+    }
+}
+
+fn redirects_to_pod_ips(seen: &Observation) -> bool {
+    seen.desired.chart == redis_cluster::CHART
+        && seen.typed().is_ok_and(|file| {
+            let desired = Desired::of(&file, None).redirecting(seen.redirects);
+            desired.redirects_to_pod_ips()
+        })
 }
 
 /// Names the durable classic queues of a cluster.

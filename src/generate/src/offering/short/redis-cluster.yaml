@@ -7,6 +7,7 @@ others: Locked
 hidden: [hook.image, imageRegistry, imagePullSecrets]
 presets:
   version: Redis 8.8
+  shards: {announceHostnames: true}
   connectionSecret: {enabled: true}
 exposed:
   - path: version
@@ -43,6 +44,9 @@ exposed:
     help: At most the limit. In production, set both the same.
     helpZh: 不能超过内存上限。生产环境建议两者相同。
     choices: [512Mi, 1Gi, 2Gi, 4Gi, 8Gi, 16Gi, 32Gi, 64Gi]
+  - path: shards.announceHostnames
+    help: Keep clients connected across restarts. Turn it off if they cannot resolve cluster DNS names.
+    helpZh: 使客户端在重启后仍能连接。客户端无法解析集群 DNS 名称时请关闭。
   - path: outside.loadBalancers
     title: External access
     titleZh: 集群外访问

@@ -1,5 +1,4 @@
-{{/* A Service for each server: for clients outside, with an address of a load balancer or ports of nodes. By ports of nodes the other servers
-     know it too. */}}
+{{/* A Service for each server. It gives the server a stable name, a load balancer or node ports. The cluster bus uses node ports too. */}}
 <% from "shared/macros" import balanced_by, metadata %>
 <% set of_shard = ["midships/shard: {{ $shard | quote }}"] %>
 <# A port of such a Service: its name, that of the server, and the field of the first server's port of nodes. #>
@@ -17,9 +16,10 @@
 {{- if and .root.Values.outside.loadBalancers .root.Values.outside.externalDns }}
 {{- $_ := set $name "external-dns.alpha.kubernetes.io/hostname" (printf "%s%s" .pod (include "<< chart >>.announcedName" .root)) }}
 {{- end }}
-{{- merge (dict) .root.Values.outside.annotations $name .root.Values.commonAnnotations | toYaml }}
+{{- $own := ternary .root.Values.outside.annotations (dict) (or .root.Values.outside.loadBalancers .root.Values.outside.nodePorts) }}
+{{- merge (dict) $own $name .root.Values.commonAnnotations | toYaml }}
 {{- end }}
-{{- if or .Values.outside.loadBalancers .Values.outside.nodePorts }}
+{{- if or .Values.outside.loadBalancers .Values.outside.nodePorts (include "<< chart >>.announcesServices" .) }}
 {{- $name := include "<< chart >>.fullName" . }}
 {{- range $shard := until (int .Values.shards.count) }}
 {{- range $number := until (add (int $.Values.shards.replicasPerShard) 1 | int) }}
@@ -30,7 +30,7 @@ apiVersion: v1
 kind: Service
 << metadata("{{ $pod }}-outside", "server", of_shard, passed='include "' ~ chart ~ '.outsideAnnotations" (dict "root" $ "pod" $pod) | fromYaml') >>
 spec:
-  type: {{ ternary "LoadBalancer" "NodePort" $.Values.outside.loadBalancers }}
+  type: {{ ternary "LoadBalancer" (ternary "NodePort" "ClusterIP" $.Values.outside.nodePorts) $.Values.outside.loadBalancers }}
   {{- if $.Values.outside.loadBalancers }}
 << balanced_by("outside") >>
   {{- with $.Values.outside.sourceRanges }}

@@ -56,10 +56,16 @@
 {{ include "<< chart >>.fullName" . }}-servers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
-{{/* The name by which clients are sent to a server, behind that of its pod. For the names of pods there are certificates; the address of a
-     Service outlives the pod, which resolvers inside may not have heard of yet. */}}
+{{/* Nonempty if the servers announce the names of their own Services. The IP of a Service outlives the pod, whereas resolvers cache the IP
+     behind a pod's name. With TLS they announce their pods' names, which the certificate covers. */}}
+{{- define "<< chart >>.announcesServices" -}}
+{{- $isWanted := and .Values.shards.announceHostnames (not .Values.outside.nodePorts) (include "<< chart >>.implied" . | fromYaml).hasHostnames }}
+{{- if and (or .Values.outside.loadBalancers $isWanted) (empty .Values.tls.secretName) }}true{{ end }}
+{{- end }}
+
+{{/* The name to which clients are redirected, without the pod's name at its start. */}}
 {{- define "<< chart >>.announcedName" -}}
-{{- if and .Values.outside.loadBalancers (empty .Values.tls.secretName) }}-outside.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}{{ else }}.{{ include "<< chart >>.servers" . }}{{ end }}
+{{- if include "<< chart >>.announcesServices" . }}-outside.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}{{ else }}.{{ include "<< chart >>.servers" . }}{{ end }}
 {{- end }}
 
 {{/* The settings by which servers announce ports of nodes, each with that of the first server; nothing where there are none. Of old ones,

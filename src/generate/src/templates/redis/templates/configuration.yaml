@@ -94,7 +94,7 @@ cluster-node-timeout {{ int .Values.shards.nodeTimeoutMilliseconds }}
 cluster-require-full-coverage {{ ternary "yes" "no" .Values.shards.requireFullCoverage }}
 {{- if $implied.hasHostnames }}
 # Certificates are of names, and so is what leads to load balancers. Those of pods are not known where nodes are.
-cluster-preferred-endpoint-type {{ ternary "hostname" "ip" (or .Values.outside.loadBalancers (not (or (empty .Values.tls.secretName) .Values.outside.nodePorts))) }}
+cluster-preferred-endpoint-type {{ ternary "hostname" "ip" (or (not (empty (include "<< chart >>.announcesServices" .))) (not (or (empty .Values.tls.secretName) .Values.outside.nodePorts))) }}
 {{- end }}
 <% endif %>
 # memory-limit {{ include "<< chart >>.mebibytes" .Values.server.resources.limits.memory }}

@@ -42,6 +42,8 @@ data:
   host: {{ eq .Values.nameServers.source "Own" | ternary (print $name "-name-server." $domain) (first $first) | quote }}
   port: {{ last $first | quote }}
   uri: {{ quote $list }}
+<# The Go client accepts a host name only after this scheme. #>
+  nameServerUrls: {{ print "http://" (replace ";" ";http://" $list) | quote }}
   {{- if .Values.proxy.enabled }}
   proxy: {{ include "rocketmq.proxyHost" . }}:<< proxyGrpcPort >>
   {{- end }}
@@ -91,8 +93,15 @@ data:
   {{- end }}
 <% if isSentinel %>
   masterName: {{ quote .Values.masterName }}
+  {{- $set := print (include "<< chart >>.fullName" .) "-sentinel" }}
+  {{- $sentinels := list }}
+  {{- range until (int .Values.sentinels.count) }}
+  {{- $sentinels = append $sentinels (printf "%s-%d.%s-pods.%s:%d" $set . $set $domain (ternary << sentinelTlsPort >> << sentinelPort >> $isTls)) }}
+  {{- end }}
+  sentinels: {{ join "," $sentinels | quote }}
 <% endif %>
 <% endif %>
+  tls: {{ quote $isTls }}
 {{- end }}
 {{- if .Values.connectionSecret.enabled }}
 {{- if .midships.hasFirstHook }}

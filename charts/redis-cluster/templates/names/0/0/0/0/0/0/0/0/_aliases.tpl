@@ -8,6 +8,7 @@
 {{- define "redis-cluster.allowScaleDown" }}{{ include "redis-cluster@0.7.0.allowScaleDown" . }}{{ end }}
 {{- define "redis-cluster.allowedClients" }}{{ include "redis-cluster@0.7.0.allowedClients" . }}{{ end }}
 {{- define "redis-cluster.announcedName" }}{{ include "redis-cluster@0.7.0.announcedName" . }}{{ end }}
+{{- define "redis-cluster.announcesServices" }}{{ include "redis-cluster@0.7.0.announcesServices" . }}{{ end }}
 {{- define "redis-cluster.apiServerRule" }}{{ include "redis-cluster@0.7.0.apiServerRule" . }}{{ end }}
 {{- define "redis-cluster.applyGlobal" }}{{ include "redis-cluster@0.7.0.applyGlobal" . }}{{ end }}
 {{- define "redis-cluster.beforeJob" }}{{ include "redis-cluster@0.7.0.beforeJob" . }}{{ end }}
