@@ -162,6 +162,39 @@ fn the_name_that_leads_to_a_load_balancer_is_one_that_clients_inside_know() {
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn announced_host_names_have_services_and_change_nothing_where_they_do_not_apply() {
+    let (root, program) = (checkout(), &helms()[0]);
+    for (other, applies) in [
+        ("", true),
+        ("version: Redis 6.2", false),
+        ("tls: {secretName: certificates}", false),
+        ("outside: {nodePorts: true}", false),
+        ("outside: {loadBalancers: true}", false),
+    ] {
+        let [without, with] = [false, true].map(|is_set| {
+            let values = format!("{{shards: {{announceHostnames: {is_set}}}, {other}}}");
+            let rendered = made("redis-cluster", program, root.path(), &values, &[]);
+            let lines = |part: &str| -> Vec<String> {
+                let matching = rendered.lines().filter(|line| line.contains(part));
+                matching.map(ToOwned::to_owned).collect()
+            };
+            let announced = ["-outside", "endpoint-type", "  type: "].map(lines);
+            (announced, lines("midships/template:"))
+        });
+        assert_eq!(with.1, without.1, "pods would restart with {other}");
+        assert_eq!(with.0 != without.0, applies, "{other}");
+        if applies {
+            let [names, kind, types] = with.0.map(|lines| lines.join("\n"));
+            assert!(names.contains("name: orders-redis-cluster-shard-2-1-outside\n"));
+            assert!(names.contains("name: \"-outside.shop.svc.cluster.local\""));
+            assert!(kind.ends_with("hostname"));
+            assert_eq!(types.matches("type: ClusterIP").count(), 6);
+        }
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn a_cluster_has_a_stateful_set_for_each_shard_and_its_jobs_may_evict_any_server() {
     let root = checkout();
     let program = &helms()[0];

@@ -70,3 +70,32 @@ pub(super) fn examine_queues(seen: &Observation, queues: &Queues, found: &mut Di
         );
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::doctor::fixtures::{healthy, ids};
+
+    #[test]
+    fn names_are_advised_only_where_the_value_would_replace_pod_ips() {
+        for (pointer, value, is_set, is_advised) in [
+            ("/version", json!("Redis 7.0"), false, true),
+            ("/version", json!("Redis 7.0"), true, false),
+            ("/version", json!("Redis 6.2"), false, false),
+            ("/tls/secretName", json!("tls"), false, false),
+            ("/outside/nodePorts", json!(true), false, false),
+            ("/outside/loadBalancers", json!(true), false, false),
+        ] {
+            let mut values = json!(redis_cluster::Values::default());
+            *values.pointer_mut(pointer).unwrap() = value;
+            let mut seen = healthy(redis_cluster::CHART, values, &[]);
+            seen.redirects.announce_hostnames = is_set;
+            let mut found = Diagnosis::default();
+            examine(&seen, &mut found);
+            let is_found = ids(&found).contains(&"pod-ip-redirects");
+            assert_eq!(is_found, is_advised, "{pointer}");
+        }
+    }
+}
