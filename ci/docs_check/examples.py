@@ -31,6 +31,8 @@ def find(page: Page) -> Iterator[Example | Problem]:
     shell = [(line, span) for line, text in page.prose for span in code_spans(text)]
     blocks: list[Example] = []
     for block in page.blocks:
+        if block.marker.startswith("example="):
+            continue
         if block.language in {"yaml", "yml"}:
             try:
                 for chart, text in values_in(block):

@@ -74,6 +74,7 @@ def main() -> int:
     problems = [problem for path, text in sources.items() for problem in references.check_citations(ROOT, path, text)]
     for page in pages:
         problems += references.check_links(page)
+        problems += references.check_excerpts(ROOT, page)
         problems += references.check_messages(page, messages)
         problems += helm.check_versions(page)
     programs = command_programs(hook) | {"midships": midships}

@@ -22,6 +22,19 @@ def link_error(path: Path, anchor: str) -> str | None:
     return None
 
 
+def check_excerpts(root: Path, page: Page) -> Iterator[Problem]:
+    """Checks that each block marked `example=FILE` consists of consecutive lines of that file, apart from their indentation."""
+
+    def unindented(text: str) -> str:
+        return "".join(f"\n{line.strip()}" for line in text.splitlines()) + "\n"
+
+    for block in page.blocks:
+        if marker := re.fullmatch(r"example=(\S+)", block.marker):
+            file = root / marker[1]
+            if not file.is_file() or unindented(block.text) not in unindented(file.read_text(encoding="utf-8")):
+                yield Problem(page.path, block.line, f"the block is not an excerpt of {marker[1]}; copy the lines from there")
+
+
 def check_links(page: Page) -> Iterator[Problem]:
     """Checks a page's relative links. External URLs are not fetched."""
     for line, target in page.links():

@@ -23,6 +23,14 @@ class PageTest(unittest.TestCase):
         return Page(path)
 
 
+class Excerpts(PageTest):
+    def test_a_block_must_be_whole_consecutive_lines_of_its_example(self) -> None:
+        (self.root / "app.py").write_text("def main():\n    one()\n    two()\n    three()\n", encoding="utf-8")
+        for name, lines, count in (("app", "one()\ntwo()", 0), ("app", "one()\nthree()", 1), ("app", "ne()", 1), ("gone", "one()", 1)):
+            page = self.page(f"```python example={name}.py\n{lines}\n```\n")
+            self.assertEqual(len(list(references.check_excerpts(self.root, page))), count, lines)
+
+
 class Links(PageTest):
     def test_anchors_follow_github_rules(self) -> None:
         page = self.page("# 1. Run `add_brokers` (4.x)\n## TLS\n## TLS\n## [A link](x.md)\n```sh\n# comment\n```\n")

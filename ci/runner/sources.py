@@ -8,6 +8,8 @@ SUFFIXES = {
     "python": {".py"},
     "shell": {".sh", ".bash"},
     "javascript": {".js", ".jsx", ".mjs", ".cjs", ".ts", ".tsx", ".mts"},
+    "java": {".java"},
+    "go": {".go"},
 }
 INTERPRETERS = {"python": rb"python3?", "shell": rb"(ba|da)?sh", "javascript": rb"node"}
 

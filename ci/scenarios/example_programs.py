@@ -12,14 +12,14 @@ from .programs import python_programs
 EXAMPLES = ROOT / "examples"
 # Many JVMs share a small machine, and none of them is busy.
 SMALL_JVM = ("-Xmx160m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+MAVEN_COMPILE = ("mvn", "-B", "-q", *(f"-Dmaven.compiler.{flag}" for flag in ("showWarnings", "showDeprecation", "failOnWarning")), "compile")
 
 
 @cache
 def java(directory: str) -> tuple[str, ...]:
     """Compiles a Maven project, with warnings as errors. The command lacks only the main class."""
     project = EXAMPLES / directory
-    strict = ["-Dmaven.compiler.showWarnings=true", "-Dmaven.compiler.showDeprecation=true", "-Dmaven.compiler.failOnWarning=true"]
-    output(["mvn", "-B", "-q", *strict, "compile", "dependency:build-classpath", "-Dmdep.outputFile=target/classpath"], cwd=project)
+    output([*MAVEN_COMPILE, "dependency:build-classpath", "-Dmdep.outputFile=target/classpath"], cwd=project)
     return ("java", *SMALL_JVM, "-cp", f"{project}/target/classes:{(project / 'target/classpath').read_text()}")
 
 

@@ -103,9 +103,13 @@ class Applications:
         logs = bed.explanations / self.release.namespace / "applications"
         logs.mkdir(parents=True, exist_ok=True)
         variables = {self.prefix + key: value for key, value in self.connection().items()}
+        # The search path of a pod, which short host names need.
+        domains = f"search {self.release.namespace}.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n"
+        (logs / "resolv.conf").write_text(output(bed.net("grep", "^nameserver", "/etc/resolv.conf")) + domains)
+        as_in_pod = ["sh", "-c", 'mount --bind resolv.conf /etc/resolv.conf && exec "$@"', "application"]
         for member in self.members:
             environment = {**os.environ, "PYTHONUNBUFFERED": "1", **self.trust, **variables}
-            member.start(bed.net(*member.command), environment, logs / f"{member.name}.log")
+            member.start(bed.net(*as_in_pod, *member.command), environment, logs / f"{member.name}.log")
         self._await(begun, "a start")
 
     def stop(self) -> None:
