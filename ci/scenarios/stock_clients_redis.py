@@ -17,6 +17,7 @@ from .bed import merged, output, program
 from .kubernetes import lives
 from .lanes import in_lanes
 from .member_operations import REDIS
+from .redis_haproxy import IMAGE
 from .redis_password import write
 from .redis_release import CLUSTER, SENTINEL, SIGN_IN, STANDALONE, RedisRelease
 from .sabotage import pod_processes
@@ -130,7 +131,7 @@ def standalone(trial: Trial, namespace: str, is_secured: bool) -> None:
 
 def sentinel(trial: Trial, namespace: str, is_secured: bool) -> None:
     """Each client runs twice: with the Sentinels, and through HAProxy."""
-    values = {"servers": {"replicas": 1}, "haproxy": {"enabled": True}}
+    values = {"servers": {"replicas": 1}, "haproxy": {"enabled": True, "image": IMAGE}}
     release = RedisRelease(trial, namespace, REDIS, chart_name=SENTINEL, values=values)
     with writing(release, is_secured, {"sentinel": "sentinel", "haproxy": "standalone"}) as applications:
         disturb(release, applications, {"servers": {"replicas": 2}}, {"servers": {"replicas": 1}})
