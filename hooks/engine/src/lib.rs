@@ -13,6 +13,108 @@
 //!
 //! `takeover` decides when a Job takes over a lease, and `repair` what self-healing may do, given the `repairs` in a family's `release.rs`.
 //! `remedy` has the advice that differs between Helm, Argo CD and Flux.
+//!
+//! # Example
+//!
+//! This operation makes a server writable. The only query asks whether the server is writable,
+//! so its type is `()` and its response is a `bool`. The example evaluates the operation and its
+//! step directly, as the runner does after each observation.
+//!
+//! ```
+//! use midships_engine::step::{
+//!     Direction, Limits, Memory, Operation, Phase, Planning, Seen, Step, Verdict,
+//! };
+//! use serde::{Deserialize, Serialize};
+//!
+//! // A step is named after the condition that it establishes. The journal stores it as JSON.
+//! #[derive(Clone, Debug, Serialize, Deserialize)]
+//! struct ServerWritable;
+//!
+//! impl Step for ServerWritable {
+//!     type Query = ();
+//!     type Answer = bool;
+//!     type Command = &'static str;
+//!
+//!     fn name(&self) -> String {
+//!         "server_writable".to_owned()
+//!     }
+//!
+//!     fn observe(&self, _: Direction, seen: &Seen<(), bool>) -> Vec<()> {
+//!         seen.unasked([()])
+//!     }
+//!
+//!     fn assess(&self, _: Direction, seen: &Seen<(), bool>) -> Verdict<&'static str> {
+//!         match seen.answer(&()) {
+//!             Some(Ok(true)) => Verdict::Done,
+//!             Some(Ok(false)) => Verdict::Act {
+//!                 commands: vec!["allow writes"],
+//!                 why: "the server is read-only".to_owned(),
+//!             },
+//!             _ => Verdict::Wait {
+//!                 why: "the server does not respond".to_owned(),
+//!                 progress: None,
+//!                 memory: Memory::new(),
+//!             },
+//!         }
+//!     }
+//!
+//!     // This step is never rolled back, so it can ignore the direction.
+//!     fn undoable(&self) -> bool {
+//!         false
+//!     }
+//! }
+//!
+//! struct AllowWrites;
+//!
+//! impl Operation for AllowWrites {
+//!     type Step = ServerWritable;
+//!
+//!     fn name(&self) -> &'static str {
+//!         "allow_writes"
+//!     }
+//!
+//!     fn phase(&self) -> &'static str {
+//!         Phase::After.as_str()
+//!     }
+//!
+//!     fn fingerprint(&self) -> String {
+//!         "writable".to_owned()
+//!     }
+//!
+//!     fn limits(&self) -> Limits {
+//!         Limits::default()
+//!     }
+//!
+//!     fn observe(&self, seen: &Seen<(), bool>) -> Vec<()> {
+//!         seen.unasked([()])
+//!     }
+//!
+//!     fn plan(&self, seen: &Seen<(), bool>) -> Planning<ServerWritable> {
+//!         match seen.answer(&()) {
+//!             Some(Ok(true)) => Planning::Nothing {
+//!                 why: "the server is writable".to_owned(),
+//!             },
+//!             _ => Planning::Steps(vec![ServerWritable]),
+//!         }
+//!     }
+//! }
+//!
+//! // The runner sends queries until `observe` returns none, and then asks for the plan.
+//! let mut seen: Seen<(), bool> = Seen::new(0, Memory::new());
+//! assert_eq!(AllowWrites.observe(&seen).len(), 1);
+//! seen.answers.insert((), Ok(false));
+//! assert!(AllowWrites.observe(&seen).is_empty());
+//! assert!(matches!(AllowWrites.plan(&seen), Planning::Steps(_)));
+//!
+//! // The step returns its command for as long as the server is read-only.
+//! let verdict = ServerWritable.assess(Direction::Doing, &seen);
+//! assert!(matches!(verdict, Verdict::Act { .. }));
+//!
+//! // It is done only when an observation shows the effect, so a crash in between is harmless.
+//! seen.answers.insert((), Ok(true));
+//! let verdict = ServerWritable.assess(Direction::Doing, &seen);
+//! assert!(matches!(verdict, Verdict::Done));
+//! ```
 
 pub mod harness;
 pub mod journal;
