@@ -1,4 +1,7 @@
-//! Builds queries and reads their typed responses. A query that was not sent counts as unanswered.
+//! Reads the typed responses of an observation, and exports the functions that build its queries.
+//! A query that was not sent counts as unanswered.
+
+mod queries;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,6 +14,11 @@ use midships_client_rocketmq::{
 };
 use midships_engine::step::{Moment, Seen, Unanswered};
 
+pub use self::queries::{
+    ask_claims, ask_config_map, ask_elections, ask_inventory, ask_name_server, ask_pods,
+    ask_stateful_sets, settings_query,
+};
+use self::queries::{ask_election, log_end_request};
 use crate::desired::Broker;
 use crate::query::{Answer, Query};
 
@@ -612,65 +620,6 @@ fn another_kind(query: &Query) -> Unanswered {
     }
 }
 
-/// The query for the pods of a cluster.
-#[must_use]
-pub fn ask_pods(cluster: &str) -> Query {
-    Query::Kubernetes(kubernetes::Query::Pods {
-        cluster: cluster.to_owned(),
-    })
-}
-
-/// The query for the inventory of a cluster.
-#[must_use]
-pub fn ask_inventory(cluster: &str) -> Query {
-    Query::Inventory(cluster.to_owned())
-}
-
-/// The query for the StatefulSets of a cluster.
-#[must_use]
-pub fn ask_stateful_sets(cluster: &str) -> Query {
-    Query::Kubernetes(kubernetes::Query::StatefulSets {
-        cluster: cluster.to_owned(),
-    })
-}
-
-/// The query for the PVCs of a cluster.
-#[must_use]
-pub fn ask_claims(cluster: &str) -> Query {
-    Query::Kubernetes(kubernetes::Query::Claims {
-        cluster: cluster.to_owned(),
-    })
-}
-
-/// The queries for a group's record on each controller. Only the leader returns it.
-pub fn ask_elections(controllers: &[String], group: &str) -> impl Iterator<Item = Query> {
-    controllers
-        .iter()
-        .map(move |controller| ask_election(controller, group))
-}
-
-fn ask_election(controller: &str, group: &str) -> Query {
-    let groups = BTreeSet::from([group.to_owned()]);
-    Query::rocketmq(controller, Request::Elections { groups })
-}
-
-/// The query for a broker's settings.
-#[must_use]
-pub fn settings_query(broker: &Broker) -> Query {
-    Query::rocketmq(&broker.address, Request::BrokerConfiguration)
-}
-
-/// The cheapest request for a broker's commit log end. The runtime information has it in every
-/// version, but since 5.0 computing that scans all 1.2 million timer wheel slots
-/// (`TimerWheel.getAllNum`).
-fn log_end_request(version: ProductVersion) -> Request {
-    if Request::ReplicationStatus.is_known_by(version) {
-        Request::ReplicationStatus
-    } else {
-        Request::RuntimeInformation
-    }
-}
-
 /// The queries for a broker's commit log end. The second depends on the version that the first
 /// returns.
 #[must_use]
@@ -681,23 +630,6 @@ pub fn ask_log_end(broker: &Broker, view: View<'_>) -> Vec<Query> {
         wanted.push(Query::rocketmq(&broker.address, request));
     }
     wanted
-}
-
-/// The query for a ConfigMap.
-#[must_use]
-pub fn ask_config_map(name: &str) -> Query {
-    Query::Kubernetes(kubernetes::Query::ConfigMap {
-        name: name.to_owned(),
-    })
-}
-
-/// The queries that the view needs about a name server's brokers and topics.
-#[must_use]
-pub fn ask_name_server(address: &str) -> [Query; 2] {
-    [
-        Query::rocketmq(address, rocketmq::Request::ClusterInfo),
-        Query::rocketmq(address, rocketmq::Request::TopicList),
-    ]
 }
 
 /// Parses a name server list into a set of addresses.
