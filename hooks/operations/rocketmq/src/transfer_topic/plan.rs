@@ -1,0 +1,152 @@
+//! Runs the checks in order, and turns their findings into the steps of a transfer.
+
+use std::collections::BTreeSet;
+
+use midships_engine::remedy::Remedy::Upgrade;
+use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
+use midships_model::rocketmq_topic_transfer::Action;
+
+use super::checks::Source;
+use super::refusal::{NoTransfer, Verdict, refused, some_of};
+use super::wish::masters;
+use super::{TransferTopic, stale_queues};
+use crate::desired::{Broker, Phase};
+use crate::steps::transfer::{held_claim, makes_groups};
+use crate::steps::{RocketmqStep, Transfer, TransferPart};
+use crate::view::View;
+use crate::vocabulary::{Answer, Query};
+
+impl TransferTopic {
+    fn survey(&self, view: View<'_>) -> Verdict<Vec<RocketmqStep>> {
+        let found = self.found(view)?;
+        if let Some(transfer) = self.claimed(&found)? {
+            return Ok(self.steps(&transfer));
+        }
+        Self::check_servers(&found)?;
+        let source = self.check_source(&found)?;
+        let new_at = self.check_target(&found, source.configuration)?;
+        let groups = self.groups(&found, &source)?;
+        self.check_consumers(&source, view)?;
+        self.check_messages(&source, &groups, view)?;
+        let entry = self.entry(&found, source.configuration)?;
+        self.check_unread(&source, view)?;
+        let queues = stale_queues::target_queues(&self.wish, &source.masters, &found.target, view)?;
+        let stale = stale_queues::stale(&queues, view)?;
+        if !stale.is_empty() {
+            let why = format!(
+                "its brokers still have the queues of an earlier topic, and would serve the deleted messages: {}",
+                some_of(&stale)
+            );
+            return Err(refused("target".to_owned(), why, stale_queues::REMEDY));
+        }
+        let Source {
+            masters: having,
+            configuration,
+            version,
+        } = source;
+        let source: Vec<Broker> = having.into_iter().cloned().collect();
+        let is_of_side = |master: &Broker| source.contains(master) || found.target.contains(master);
+        let mut making = BTreeSet::new();
+        for master in source.iter().chain(&found.target) {
+            if makes_groups(&view.settings(&master.address)?) {
+                making.insert(master.name.clone());
+            }
+        }
+        let transfer = Transfer {
+            topic: self.wish.topic.clone(),
+            owner: self.wish.owner.clone(),
+            others: masters(&self.lists(view))
+                .into_iter()
+                .filter(|master| !is_of_side(master))
+                .collect(),
+            source: source.clone(),
+            target: found.target.clone(),
+            name_servers: found.name_servers.clone(),
+            configuration: configuration.clone(),
+            version,
+            new_at,
+            makes_groups: making,
+            groups,
+            entry,
+            messages: self.wish.messages,
+            unread: self.unread(),
+            route_refresh_seconds: self.wish.route_refresh_seconds,
+            drain_seconds: self.wish.drain_seconds,
+        };
+        Ok(self.steps(&transfer))
+    }
+
+    fn steps(&self, transfer: &Transfer) -> Vec<RocketmqStep> {
+        TransferPart::all(self.wish.keeps_source)
+            .map(|part| RocketmqStep::TopicTransferred {
+                transfer: Box::new(transfer.clone()),
+                part,
+            })
+            .collect()
+    }
+
+    /// Plans a requested rollback when no plan is open.
+    fn taken_back(&self, view: View<'_>) -> Planning<RocketmqStep> {
+        for server in &self.wish.name_servers {
+            // A name server that is gone holds no lock to roll back.
+            let Ok(Some(claim)) = held_claim(server, &self.wish.topic, view) else {
+                continue;
+            };
+            if claim.owner() == self.wish.owner {
+                return Planning::Refused(Problem {
+                    object: format!("topic {}", self.wish.topic),
+                    why: format!(
+                        "the journal has no transfer in progress, but name server {server} holds this release's transfer lock"
+                    ),
+                    remedy: format!(
+                        "{Upgrade} with `action: Transfer` to resume from the lock, then with `action: TakeBack`"
+                    ),
+                });
+            }
+        }
+        // `Absent` needs no journal or lease, so the release can be uninstalled even if those are
+        // gone.
+        Planning::Absent {
+            why: "this release has no transfer in progress".to_owned(),
+        }
+    }
+}
+
+impl Operation for TransferTopic {
+    type Step = RocketmqStep;
+
+    fn name(&self) -> &'static str {
+        "transfer_topic"
+    }
+
+    fn phase(&self) -> &'static str {
+        Phase::After.as_str()
+    }
+
+    fn fingerprint(&self) -> String {
+        self.wish.digest.clone()
+    }
+
+    fn limits(&self) -> Limits {
+        Limits {
+            rounds: 8,
+            ..Limits::default()
+        }
+    }
+
+    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+        let view = View::new(seen);
+        view.unasked(self.queries(view))
+    }
+
+    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+        let view = View::new(seen);
+        if self.wish.action == Action::TakeBack {
+            return self.taken_back(view);
+        }
+        match self.survey(view) {
+            Ok(steps) => Planning::Steps(steps),
+            Err(NoTransfer(planning)) => *planning,
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! The results with which planning ends without a transfer.
+
+use midships_engine::step::{Planning, Problem, Unanswered};
+
+use crate::steps::RocketmqStep;
+use crate::survey::unanswering;
+
+/// The maximum number of items that a refusal lists.
+const NAMED: usize = 8;
+
+/// Why there is no transfer: a refusal, a wait, or nothing to do.
+pub(super) struct NoTransfer(pub(super) Box<Planning<RocketmqStep>>);
+
+pub(super) type Verdict<T> = Result<T, NoTransfer>;
+
+impl From<Unanswered> for NoTransfer {
+    fn from(unanswered: Unanswered) -> Self {
+        Self(Box::new(unanswering(&unanswered.object, &unanswered.why)))
+    }
+}
+
+impl From<Planning<RocketmqStep>> for NoTransfer {
+    fn from(planning: Planning<RocketmqStep>) -> Self {
+        Self(Box::new(planning))
+    }
+}
+
+pub(super) fn some_of(names: &[String]) -> String {
+    let first: Vec<&str> = names.iter().take(NAMED).map(String::as_str).collect();
+    match names.len().saturating_sub(NAMED) {
+        0 if first.is_empty() => "none".to_owned(),
+        0 => first.join(", "),
+        more => format!("{} and {more} more", first.join(", ")),
+    }
+}
+
+pub(super) fn refused(object: String, why: String, remedy: &str) -> NoTransfer {
+    NoTransfer::from(Planning::Refused(Problem {
+        object,
+        why,
+        remedy: remedy.to_owned(),
+    }))
+}
