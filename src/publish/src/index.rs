@@ -1,7 +1,7 @@
 //! The index of a chart repository on a plain web server: `index.yaml` as Helm 3 and Helm 4 read it.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 
 use flate2::read::GzDecoder;
@@ -261,15 +261,21 @@ impl Index {
             index.charts.entry(name).or_default().push(entry);
         }
         let mut changes = Vec::new();
+        // The versions that already have their `created` time from an earlier index.
+        let mut dated = BTreeSet::new();
         for (name, old) in earlier.iter().flat_map(Self::entries) {
             match index.find(name, &old.version) {
-                None => index
-                    .charts
-                    .entry(name.clone())
-                    .or_default()
-                    .push(old.clone()),
+                None => {
+                    if old.fields.contains_key("created") {
+                        dated.insert((name, &old.version));
+                    }
+                    let entries = index.charts.entry(name.clone()).or_default();
+                    entries.push(old.clone());
+                }
                 Some(new) if new.digest == old.digest => {
-                    if let Some(created) = old.fields.get("created") {
+                    if let Some(created) = old.fields.get("created")
+                        && dated.insert((name, &old.version))
+                    {
                         new.fields.insert("created".to_owned(), created.clone());
                     }
                 }

@@ -202,3 +202,16 @@ fn refuses_what_is_no_archive_no_index_and_no_address() {
     invalid --url `https://charts.example.org/?a=b`: it has a query string or fragment; expected http://HOST[:PORT][/PATH] or https://…, such as `https://charts.example.org/stable`
     ");
 }
+
+#[test]
+fn the_first_earlier_index_supplies_the_created_time() {
+    let charts = archives(&[("1.0.0", "a")]);
+    let earlier = ["60", "120"].map(|seconds| {
+        Index::parse(&build(&charts, &[], Existing::Keep, seconds).unwrap()).unwrap()
+    });
+    // The archive is either still in the directory, or listed only by the earlier indexes.
+    for present in [charts, Archives::new()] {
+        let text = build(&present, &earlier, Existing::Keep, "180").unwrap();
+        assert_eq!(values(&text, "created"), ["1970-01-01T00:01:00Z"], "{text}");
+    }
+}
