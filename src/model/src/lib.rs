@@ -13,6 +13,38 @@
 //! - [`risk::Assessment`] lists the changes of an upgrade, with their risks of downtime and data loss.
 //! - [`input::Input`] is the content of a hook ConfigMap, including the desired state, [`desired::Desired`].
 //!
+//! # Example
+//!
+//! Validate the values of a chart, and then assess an upgrade:
+//!
+//! ```
+//! use midships_model::change::Effect;
+//! use midships_model::charts;
+//! use serde_json::json;
+//!
+//! # fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! let model = charts::model("nfs-storage").ok_or("unknown chart")?;
+//! let description = model.description()?;
+//!
+//! // The defaults alone are incomplete: the NFS export is required.
+//! let mut values = description.defaults().clone();
+//! let findings = model.check(&values, None, &description)?;
+//! assert!(findings.iter().any(|finding| finding.path == "nfs.server"));
+//!
+//! values["nfs"]["server"] = json!("nfs.example");
+//! values["nfs"]["path"] = json!("/exports");
+//! assert!(model.check(&values, None, &description)?.is_empty());
+//!
+//! // The server is a create-only field, so an upgrade that changes it is refused.
+//! let mut upgraded = values.clone();
+//! upgraded["nfs"]["server"] = json!("other.example");
+//! let assessment = model.assess(&values, &upgraded, &description);
+//! assert_eq!(assessment.changes[0].path, "nfs.server");
+//! assert_eq!(assessment.changes[0].effect, Effect::Refused);
+//! # Ok(())
+//! # }
+//! ```
+//!
 //! # Where to start
 //!
 //! Read [`nfs_storage`], a small chart with one values file and one rule table, and then [`model`]. Newer fields are declared in
