@@ -1,0 +1,100 @@
+//! Joins the results for the parts of a stream into one output.
+
+use super::position::line_breaks;
+use super::refusal::Faulty;
+use crate::deny::Violation;
+use crate::edit::{Edit, apply};
+
+/// The result of processing a part of the stream.
+pub(super) struct Part {
+    /// The new text, if anything has changed.
+    pub(super) text: Option<String>,
+    /// The number of documents in the part.
+    documents: usize,
+    /// The number of line breaks in the part's original text.
+    lines: usize,
+    pub(super) violations: Vec<Violation>,
+}
+
+impl Part {
+    pub(super) fn new(
+        text: &str,
+        documents: usize,
+        mut edits: Vec<Edit>,
+        violations: Vec<Violation>,
+    ) -> Self {
+        let lines = line_breaks(text);
+        let text = (!edits.is_empty()).then(|| {
+            let mut output = String::with_capacity(text.len() + text.len() / 4);
+            apply(text, 0, &mut edits, &mut output);
+            output
+        });
+        Self {
+            text,
+            documents,
+            lines,
+            violations,
+        }
+    }
+}
+
+/// Joins the results of consecutive parts, and adjusts their document and line numbers.
+pub(super) struct Assembly<'t> {
+    /// The original text of all parts.
+    before: &'t str,
+    /// The length of the unchanged prefix. It is copied only once a part changes.
+    unchanged: usize,
+    all: Part,
+}
+
+impl<'t> Assembly<'t> {
+    pub(super) fn new(before: &'t str) -> Self {
+        let all = Part {
+            text: None,
+            documents: 0,
+            lines: 0,
+            violations: Vec::new(),
+        };
+        Self {
+            before,
+            unchanged: 0,
+            all,
+        }
+    }
+
+    pub(super) fn add(&mut self, before: &str, part: Part) {
+        let (documents, lines) = (self.all.documents, self.all.lines);
+        self.all
+            .violations
+            .extend(part.violations.into_iter().map(|violation| Violation {
+                document: violation.document + documents,
+                line: violation.line + lines,
+                ..violation
+            }));
+        self.all.documents += part.documents;
+        self.all.lines += part.lines;
+        match (&mut self.all.text, part.text) {
+            (Some(text), changed) => text.push_str(changed.as_deref().unwrap_or(before)),
+            (None, Some(changed)) => {
+                let mut text = String::with_capacity(self.before.len() + self.before.len() / 8);
+                text.push_str(self.before.get(..self.unchanged).unwrap_or_default());
+                text.push_str(&changed);
+                self.all.text = Some(text);
+            }
+            (None, None) => self.unchanged += before.len(),
+        }
+    }
+
+    /// Makes the position of an error in the next part relative to the whole text.
+    pub(super) fn shifted(&self, fault: Faulty) -> Faulty {
+        Faulty {
+            document: fault.document + self.all.documents,
+            line: fault.line + self.all.lines,
+            ..fault
+        }
+    }
+
+    pub(super) fn finish(self) -> Part {
+        self.all
+    }
+}
