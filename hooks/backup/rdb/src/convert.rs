@@ -6,9 +6,9 @@ use crate::decode::Decoder;
 use crate::element::{Element, Shape};
 use crate::error::Result;
 use crate::format::Format;
-use crate::input::{Cursor, Input};
+use crate::input::{CopyingCursor, Input};
 use crate::output::{put_length, put_string};
-use crate::packed::{Entries, Packing};
+use crate::packed::{PackedEntries, PackedFormat};
 use crate::{stream, templates};
 
 /// Marks a template whose field names follow as separate strings, not as a listpack.
@@ -27,7 +27,7 @@ pub struct Converted {
 }
 
 #[derive(Default)]
-struct Record {
+struct DecodedRecord {
     words: Vec<Vec<u8>>,
     expiry: Option<i64>,
 }
@@ -65,15 +65,19 @@ pub(crate) fn run(decoder: Decoder, value: &[u8], now: i64) -> Result<Option<Con
 }
 
 /// Splits `value` into the bytes that `input` has consumed and the rest.
-fn split<'v>(value: &'v [u8], input: &Cursor) -> (&'v [u8], &'v [u8]) {
+fn split<'v>(value: &'v [u8], input: &CopyingCursor) -> (&'v [u8], &'v [u8]) {
     value.split_at(usize::try_from(input.offset()).unwrap_or(value.len()))
 }
 
 /// Replaces the reference to a template by its field names, so that the target shares them again.
-fn with_own_template(decoder: Decoder, input: &mut Cursor, value: &[u8]) -> Result<Converted> {
+fn with_own_template(
+    decoder: Decoder,
+    input: &mut CopyingCursor,
+    value: &[u8],
+) -> Result<Converted> {
     let (id, values) = if decoder.kind == 30 {
         (
-            Entries::open(input, Packing::Listpack)?
+            PackedEntries::open(input, PackedFormat::Listpack)?
                 .integer()?
                 .cast_unsigned(),
             value,
@@ -98,11 +102,11 @@ fn with_own_template(decoder: Decoder, input: &mut Cursor, value: &[u8]) -> Resu
     })
 }
 
-fn records(decoder: Decoder, input: &mut Cursor) -> Result<Vec<Record>> {
-    let mut records: Vec<Record> = Vec::new();
+fn records(decoder: Decoder, input: &mut CopyingCursor) -> Result<Vec<DecodedRecord>> {
+    let mut records: Vec<DecodedRecord> = Vec::new();
     decoder.run(input, &mut |element| {
         match (element, records.last_mut()) {
-            (Element::Record(_), _) => records.push(Record::default()),
+            (Element::Record(_), _) => records.push(DecodedRecord::default()),
             (Element::Word(word), Some(record)) => record.words.push(word.to_vec()),
             (Element::Long(_), Some(record)) => record.words.push(Vec::new()),
             (Element::Chunk(bytes), Some(record)) => {
@@ -121,9 +125,9 @@ fn records(decoder: Decoder, input: &mut Cursor) -> Result<Vec<Record>> {
 /// Serializes records in the unpacked RDB types, which every server reads and then packs according
 /// to its own settings.
 fn serialize(
-    input: &Cursor,
+    input: &CopyingCursor,
     shape: Shape,
-    records: &[Record],
+    records: &[DecodedRecord],
     target: Format,
 ) -> Result<Converted> {
     let earliest = records.iter().filter_map(|record| record.expiry).min();
@@ -142,7 +146,7 @@ fn serialize(
         value.extend(earliest.to_le_bytes());
     }
     put_length(&mut value, records.len() as u64);
-    for Record { words, expiry } in records {
+    for DecodedRecord { words, expiry } in records {
         if kind == 24 {
             put_length(
                 &mut value,

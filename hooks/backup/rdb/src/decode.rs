@@ -3,10 +3,10 @@
 use crate::element::{Element, Shape, Sink};
 use crate::error::Result;
 use crate::format::Format;
-use crate::input::Cursor;
-use crate::packed::{Entries, Packing};
+use crate::input::CopyingCursor;
+use crate::packed::{PackedEntries, PackedFormat};
 use crate::stream;
-use crate::templates::{self, Templates};
+use crate::templates::{self, HashTemplates};
 
 /// The context for decoding one value: its RDB type, the file's and the target's versions, and the
 /// file's hash templates.
@@ -14,21 +14,21 @@ use crate::templates::{self, Templates};
 pub(crate) struct Decoder<'a> {
     pub format: Format,
     pub target: Format,
-    pub templates: &'a Templates,
+    pub templates: &'a HashTemplates,
     pub kind: u8,
 }
 
 impl Decoder<'_> {
-    pub fn run(self, input: &mut Cursor, sink: Sink) -> Result<()> {
+    pub fn run(self, input: &mut CopyingCursor, sink: Sink) -> Result<()> {
         let earliest_expiry = match self.kind {
             24 | 25 => i64::from_le_bytes(input.array()?),
             _ => 1,
         };
         match self.kind {
-            0 => self.packed(input, Packing::Plain, sink),
-            10 | 12 | 13 => self.packed(input, Packing::Ziplist, sink),
-            11 => self.packed(input, Packing::Intset, sink),
-            16 | 17 | 20 | 23 | 25 => self.packed(input, Packing::Listpack, sink),
+            0 => self.packed(input, PackedFormat::Plain, sink),
+            10 | 12 | 13 => self.packed(input, PackedFormat::Ziplist, sink),
+            11 => self.packed(input, PackedFormat::Intset, sink),
+            16 | 17 | 20 | 23 | 25 => self.packed(input, PackedFormat::Listpack, sink),
             15 | 19 | 21 | 26 | 27 => stream::decode(input, self.kind, self.target, sink),
             30 => self.packed_template(input, sink),
             32 => self
@@ -47,20 +47,20 @@ impl Decoder<'_> {
     }
 
     /// Decodes one item of a collection that starts with its item count.
-    fn item(self, input: &mut Cursor, earliest_expiry: i64, sink: Sink) -> Result<()> {
+    fn item(self, input: &mut CopyingCursor, earliest_expiry: i64, sink: Sink) -> Result<()> {
         match self.kind {
             1 | 2 => {
                 sink(Element::Record(1))?;
                 word(input, sink)
             }
-            14 => self.packed(input, Packing::Ziplist, sink),
+            14 => self.packed(input, PackedFormat::Ziplist, sink),
             18 => match input.length()? {
-                1 => self.packed(input, Packing::Plain, sink),
-                2 => self.packed(input, Packing::Listpack, sink),
+                1 => self.packed(input, PackedFormat::Plain, sink),
+                2 => self.packed(input, PackedFormat::Listpack, sink),
                 _ => Err(input.invalid("unknown list node")),
             },
             3 | 5 => {
-                let member = held(input, sink)?;
+                let member = read_word(input, sink)?;
                 start_pair(&score(input, self.kind)?, sink)?;
                 Ok(sink(Element::Word(&member))?)
             }
@@ -72,7 +72,7 @@ impl Decoder<'_> {
             _ => {
                 let is_valkey = self.format.is_valkey();
                 let offset = if is_valkey { 0 } else { input.length()? };
-                let field = held(input, sink)?;
+                let field = read_word(input, sink)?;
                 start_pair(&field, sink)?;
                 word(input, sink)?;
                 let expiry = match offset {
@@ -85,8 +85,8 @@ impl Decoder<'_> {
         }
     }
 
-    fn packed(self, input: &mut Cursor, packing: Packing, sink: Sink) -> Result<()> {
-        let mut entries = Entries::open(input, packing)?;
+    fn packed(self, input: &mut CopyingCursor, packing: PackedFormat, sink: Sink) -> Result<()> {
+        let mut entries = PackedEntries::open(input, packing)?;
         while entries.has_more() {
             match Shape::of(self.kind) {
                 Some(Shape::SortedSet) => {
@@ -111,9 +111,9 @@ impl Decoder<'_> {
         entries.close()
     }
 
-    fn packed_template(self, input: &mut Cursor, sink: Sink) -> Result<()> {
+    fn packed_template(self, input: &mut CopyingCursor, sink: Sink) -> Result<()> {
         let unknown = input.invalid(templates::UNKNOWN);
-        let mut entries = Entries::open(input, Packing::Listpack)?;
+        let mut entries = PackedEntries::open(input, PackedFormat::Listpack)?;
         for field in self
             .templates
             .get(entries.integer()?.cast_unsigned())
@@ -139,26 +139,26 @@ fn field_expiry(field: &[u8], expiry: i64, sink: Sink) -> Result<()> {
     Ok(())
 }
 
-fn word(input: &mut Cursor, sink: Sink) -> Result<()> {
+fn word(input: &mut CopyingCursor, sink: Sink) -> Result<()> {
     if let Some(word) = input.buffered_string() {
         return Ok(sink(Element::Word(word))?);
     }
-    let mut entries = Entries::open(input, Packing::Plain)?;
+    let mut entries = PackedEntries::open(input, PackedFormat::Plain)?;
     entries.word(sink)?;
     entries.close()
 }
 
-fn held(input: &mut Cursor, sink: Sink) -> Result<Vec<u8>> {
+fn read_word(input: &mut CopyingCursor, sink: Sink) -> Result<Vec<u8>> {
     if let Some(word) = input.buffered_string() {
         return Ok(word.to_vec());
     }
-    let mut entries = Entries::open(input, Packing::Plain)?;
+    let mut entries = PackedEntries::open(input, PackedFormat::Plain)?;
     let word = entries.held(sink)?;
     entries.close().map(|()| word)
 }
 
 /// A score as the shortest text that parses to the same number.
-fn score(input: &mut Cursor, kind: u8) -> Result<Vec<u8>> {
+fn score(input: &mut CopyingCursor, kind: u8) -> Result<Vec<u8>> {
     let number = if kind == 5 {
         f64::from_le_bytes(input.array()?)
     } else {

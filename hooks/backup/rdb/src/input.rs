@@ -78,8 +78,8 @@ impl<'a> Input<'a> {
     }
 
     /// A cursor that also writes the bytes that it consumes to `copy`.
-    pub fn cursor<'c>(&'c mut self, copy: Option<&'c mut dyn Write>) -> Cursor<'c, 'a> {
-        Cursor {
+    pub fn cursor<'c>(&'c mut self, copy: Option<&'c mut dyn Write>) -> CopyingCursor<'c, 'a> {
+        CopyingCursor {
             copied: self.position,
             input: self,
             copy,
@@ -87,20 +87,20 @@ impl<'a> Input<'a> {
     }
 }
 
-pub(crate) enum Encoding {
+pub(crate) enum StringEncoding {
     Plain(u64),
     Integer(i32),
     Compressed { stored: u64, length: u64 },
 }
 
-pub(crate) struct Cursor<'c, 'a> {
+pub(crate) struct CopyingCursor<'c, 'a> {
     input: &'c mut Input<'a>,
     copy: Option<&'c mut dyn Write>,
     /// The position in the buffer up to which bytes were copied.
     copied: usize,
 }
 
-impl Cursor<'_, '_> {
+impl CopyingCursor<'_, '_> {
     pub fn offset(&self) -> u64 {
         self.input.offset()
     }
@@ -197,29 +197,29 @@ impl Cursor<'_, '_> {
         })
     }
 
-    pub fn encoding(&mut self) -> Result<Encoding> {
+    pub fn encoding(&mut self) -> Result<StringEncoding> {
         Ok(match self.byte()? {
-            0xc0 => Encoding::Integer(i8::from_le_bytes(self.array()?).into()),
-            0xc1 => Encoding::Integer(i16::from_le_bytes(self.array()?).into()),
-            0xc2 => Encoding::Integer(i32::from_le_bytes(self.array()?)),
+            0xc0 => StringEncoding::Integer(i8::from_le_bytes(self.array()?).into()),
+            0xc1 => StringEncoding::Integer(i16::from_le_bytes(self.array()?).into()),
+            0xc2 => StringEncoding::Integer(i32::from_le_bytes(self.array()?)),
             0xc3 => {
                 let (stored, length) = (self.length()?, self.length()?);
                 // Three bytes of LZF expand to at most 264.
                 if length / 88 > stored {
                     return Err(self.invalid("impossible compression ratio"));
                 }
-                Encoding::Compressed { stored, length }
+                StringEncoding::Compressed { stored, length }
             }
-            first => Encoding::Plain(self.length_from(first)?),
+            first => StringEncoding::Plain(self.length_from(first)?),
         })
     }
 
     /// Skips a string and returns its uncompressed length, or 0 for an integer.
     pub fn skip_string(&mut self) -> Result<u64> {
         match self.encoding()? {
-            Encoding::Integer(_) => Ok(0),
-            Encoding::Plain(length) => self.skip(length).map(|()| length),
-            Encoding::Compressed { stored, length } => self.skip(stored).map(|()| length),
+            StringEncoding::Integer(_) => Ok(0),
+            StringEncoding::Plain(length) => self.skip(length).map(|()| length),
+            StringEncoding::Compressed { stored, length } => self.skip(stored).map(|()| length),
         }
     }
 
@@ -241,9 +241,9 @@ impl Cursor<'_, '_> {
     pub fn string(&mut self, output: &mut Vec<u8>) -> Result<()> {
         output.clear();
         match self.encoding()? {
-            Encoding::Integer(number) => Ok(write!(output, "{number}")?),
-            Encoding::Plain(length) => self.append(length, output),
-            Encoding::Compressed { stored, length } => {
+            StringEncoding::Integer(number) => Ok(write!(output, "{number}")?),
+            StringEncoding::Plain(length) => self.append(length, output),
+            StringEncoding::Compressed { stored, length } => {
                 let length = self.bounded(length)?;
                 let mut compressed = std::mem::take(&mut self.input.compressed);
                 compressed.clear();

@@ -3,13 +3,13 @@
 
 use crate::element::{Element, Sink};
 use crate::error::Result;
-use crate::input::{Cursor, MAX_STRING};
-use crate::text::{CHUNK, Text};
+use crate::input::{CopyingCursor, MAX_STRING};
+use crate::text::{CHUNK, StringReader};
 
 const END: u64 = 0xff;
 
 #[derive(Clone, Copy, Eq, PartialEq)]
-pub(crate) enum Packing {
+pub(crate) enum PackedFormat {
     /// The string is the only entry.
     Plain,
     Listpack,
@@ -17,28 +17,28 @@ pub(crate) enum Packing {
     Intset,
 }
 
-enum Entry {
+enum PackedEntry {
     Integer(i64),
     /// This many bytes follow.
     Bytes(u64),
 }
 
-pub(crate) struct Entries<'t, 'c, 'a> {
-    text: Text<'t, 'c, 'a>,
-    packing: Packing,
+pub(crate) struct PackedEntries<'t, 'c, 'a> {
+    text: StringReader<'t, 'c, 'a>,
+    packing: PackedFormat,
     /// The size of an intset's entries.
     width: u64,
     is_started: bool,
 }
 
-impl<'t, 'c, 'a> Entries<'t, 'c, 'a> {
-    pub fn open(input: &'t mut Cursor<'c, 'a>, packing: Packing) -> Result<Self> {
-        let (mut text, mut width) = (Text::open(input)?, 0);
+impl<'t, 'c, 'a> PackedEntries<'t, 'c, 'a> {
+    pub fn open(input: &'t mut CopyingCursor<'c, 'a>, packing: PackedFormat) -> Result<Self> {
+        let (mut text, mut width) = (StringReader::open(input)?, 0);
         match packing {
-            Packing::Plain => {}
-            Packing::Listpack => text.skip(6)?,
-            Packing::Ziplist => text.skip(10)?,
-            Packing::Intset => {
+            PackedFormat::Plain => {}
+            PackedFormat::Listpack => text.skip(6)?,
+            PackedFormat::Ziplist => text.skip(10)?,
+            PackedFormat::Intset => {
                 width = text.unsigned(4)?;
                 if !matches!(width, 2 | 4 | 8) || text.unsigned(4)? * width != text.left {
                     return Err(text.damaged());
@@ -55,15 +55,15 @@ impl<'t, 'c, 'a> Entries<'t, 'c, 'a> {
 
     pub fn has_more(&self) -> bool {
         match self.packing {
-            Packing::Plain => !self.is_started,
-            Packing::Intset => self.text.left > 0,
-            Packing::Listpack | Packing::Ziplist => self.text.left > 1,
+            PackedFormat::Plain => !self.is_started,
+            PackedFormat::Intset => self.text.left > 0,
+            PackedFormat::Listpack | PackedFormat::Ziplist => self.text.left > 1,
         }
     }
 
     /// Checks that no entry is left.
     pub fn close(mut self) -> Result<()> {
-        if matches!(self.packing, Packing::Listpack | Packing::Ziplist)
+        if matches!(self.packing, PackedFormat::Listpack | PackedFormat::Ziplist)
             && self.text.unsigned(1)? != END
         {
             return Err(self.text.damaged());
@@ -72,17 +72,20 @@ impl<'t, 'c, 'a> Entries<'t, 'c, 'a> {
     }
 
     /// Reads an entry's header, lets `body` consume its bytes, and skips its trailer.
-    fn entry<T>(&mut self, body: impl FnOnce(&mut Text, Entry) -> Result<T>) -> Result<T> {
+    fn entry<T>(
+        &mut self,
+        body: impl FnOnce(&mut StringReader, PackedEntry) -> Result<T>,
+    ) -> Result<T> {
         let (before, text) = (self.text.left, &mut self.text);
         self.is_started = true;
         let entry = match self.packing {
-            Packing::Plain => Entry::Bytes(before),
-            Packing::Intset => Entry::Integer(text.signed(self.width)?),
-            Packing::Listpack => listpack_header(text)?,
-            Packing::Ziplist => ziplist_header(text)?,
+            PackedFormat::Plain => PackedEntry::Bytes(before),
+            PackedFormat::Intset => PackedEntry::Integer(text.signed(self.width)?),
+            PackedFormat::Listpack => listpack_header(text)?,
+            PackedFormat::Ziplist => ziplist_header(text)?,
         };
         let result = body(text, entry)?;
-        if self.packing == Packing::Listpack {
+        if self.packing == PackedFormat::Listpack {
             skip_back_length(text, before - text.left)?;
         }
         Ok(result)
@@ -90,15 +93,15 @@ impl<'t, 'c, 'a> Entries<'t, 'c, 'a> {
 
     pub fn integer(&mut self) -> Result<i64> {
         self.entry(|text, entry| match entry {
-            Entry::Integer(number) => Ok(number),
-            Entry::Bytes(_) => Err(text.damaged()),
+            PackedEntry::Integer(number) => Ok(number),
+            PackedEntry::Bytes(_) => Err(text.damaged()),
         })
     }
 
     /// Passes the next entry to `sink` as a word, in chunks if it is long.
     pub fn word(&mut self, sink: Sink) -> Result<()> {
         self.entry(|text, entry| match entry {
-            Entry::Bytes(length) if length > CHUNK => {
+            PackedEntry::Bytes(length) if length > CHUNK => {
                 sink(Element::Long(length))?;
                 text.take(length, |bytes| Ok(sink(Element::Chunk(bytes))?))
             }
@@ -110,7 +113,7 @@ impl<'t, 'c, 'a> Entries<'t, 'c, 'a> {
     /// above `MAX_STRING` is skipped, and reported to `sink` as oversized.
     pub fn held(&mut self, sink: Sink) -> Result<Vec<u8>> {
         self.entry(|text, entry| match entry {
-            Entry::Bytes(length) if length > MAX_STRING as u64 => {
+            PackedEntry::Bytes(length) if length > MAX_STRING as u64 => {
                 sink(Element::Oversized)?;
                 text.skip(length).map(|()| Vec::new())
             }
@@ -119,25 +122,25 @@ impl<'t, 'c, 'a> Entries<'t, 'c, 'a> {
     }
 }
 
-/// Consumes a string. Returns its length as [`Cursor::skip_string`] does, and its number of
+/// Consumes a string. Returns its length as [`CopyingCursor::skip_string`] does, and its number of
 /// entries, or of bytes for a plain string.
-pub(crate) fn count(input: &mut Cursor, packing: Packing) -> Result<(u64, u64)> {
+pub(crate) fn count(input: &mut CopyingCursor, packing: PackedFormat) -> Result<(u64, u64)> {
     /// The count in a header when the real one does not fit in 16 bits.
     const MANY: u64 = 0xffff;
-    let mut text = Text::open(input)?;
+    let mut text = StringReader::open(input)?;
     let length = if text.is_integer() { 0 } else { text.left };
     text.ahead = 10;
     let mut count = match packing {
-        Packing::Plain => text.left,
-        Packing::Intset => text.unsigned(8)? >> 32,
-        Packing::Listpack => text.unsigned(6)? >> 32,
-        Packing::Ziplist => text.skip(8).and_then(|()| text.unsigned(2))?,
+        PackedFormat::Plain => text.left,
+        PackedFormat::Intset => text.unsigned(8)? >> 32,
+        PackedFormat::Listpack => text.unsigned(6)? >> 32,
+        PackedFormat::Ziplist => text.skip(8).and_then(|()| text.unsigned(2))?,
     };
-    if count != MANY || matches!(packing, Packing::Plain | Packing::Intset) {
+    if count != MANY || matches!(packing, PackedFormat::Plain | PackedFormat::Intset) {
         return text.abandon().map(|()| (length, count));
     }
     (text.ahead, count) = (CHUNK, 0);
-    let mut entries = Entries {
+    let mut entries = PackedEntries {
         text,
         packing,
         width: 0,
@@ -150,11 +153,11 @@ pub(crate) fn count(input: &mut Cursor, packing: Packing) -> Result<(u64, u64)> 
     entries.close().map(|()| (length, count))
 }
 
-fn collect(text: &mut Text, entry: &Entry) -> Result<Vec<u8>> {
+fn collect(text: &mut StringReader, entry: &PackedEntry) -> Result<Vec<u8>> {
     let mut word = Vec::new();
     match entry {
-        Entry::Integer(number) => word = number.to_string().into_bytes(),
-        Entry::Bytes(length) => text.take(*length, |bytes| {
+        PackedEntry::Integer(number) => word = number.to_string().into_bytes(),
+        PackedEntry::Bytes(length) => text.take(*length, |bytes| {
             word.extend_from_slice(bytes);
             Ok(())
         })?,
@@ -163,7 +166,7 @@ fn collect(text: &mut Text, entry: &Entry) -> Result<Vec<u8>> {
 }
 
 /// A listpack entry ends with its size, in groups of seven bits. Some servers pad boundary sizes with a leading zero.
-fn skip_back_length(text: &mut Text, size: u64) -> Result<()> {
+fn skip_back_length(text: &mut StringReader, size: u64) -> Result<()> {
     let mut found = 0;
     for _ in 0..5 {
         found = (found << 7) | (text.unsigned(1)? & 0x7f);
@@ -174,39 +177,39 @@ fn skip_back_length(text: &mut Text, size: u64) -> Result<()> {
     Err(text.damaged())
 }
 
-fn listpack_header(text: &mut Text) -> Result<Entry> {
+fn listpack_header(text: &mut StringReader) -> Result<PackedEntry> {
     let first = text.unsigned(1)?;
     Ok(match first {
-        0..0x80 => Entry::Integer(first.cast_signed()),
-        0x80..0xc0 => Entry::Bytes(first & 0x3f),
+        0..0x80 => PackedEntry::Integer(first.cast_signed()),
+        0x80..0xc0 => PackedEntry::Bytes(first & 0x3f),
         // A signed number of 13 bits.
         0xc0..0xe0 => {
-            Entry::Integer((((first << 8) | text.unsigned(1)?) << 51).cast_signed() >> 51)
+            PackedEntry::Integer((((first << 8) | text.unsigned(1)?) << 51).cast_signed() >> 51)
         }
-        0xe0..0xf0 => Entry::Bytes(((first & 0x0f) << 8) | text.unsigned(1)?),
-        0xf0 => Entry::Bytes(text.unsigned(4)?),
-        0xf1..=0xf3 => Entry::Integer(text.signed(first - 0xef)?),
-        0xf4 => Entry::Integer(text.signed(8)?),
+        0xe0..0xf0 => PackedEntry::Bytes(((first & 0x0f) << 8) | text.unsigned(1)?),
+        0xf0 => PackedEntry::Bytes(text.unsigned(4)?),
+        0xf1..=0xf3 => PackedEntry::Integer(text.signed(first - 0xef)?),
+        0xf4 => PackedEntry::Integer(text.signed(8)?),
         _ => return Err(text.damaged()),
     })
 }
 
-fn ziplist_header(text: &mut Text) -> Result<Entry> {
+fn ziplist_header(text: &mut StringReader) -> Result<PackedEntry> {
     // The size of the previous entry.
     if text.unsigned(1)? == 0xfe {
         text.skip(4)?;
     }
     let first = text.unsigned(1)?;
     Ok(match first {
-        0..0x40 => Entry::Bytes(first),
-        0x40..0x80 => Entry::Bytes(((first & 0x3f) << 8) | text.unsigned(1)?),
-        0x80 => Entry::Bytes(text.unsigned(4)?.swap_bytes() >> 32),
-        0xc0 => Entry::Integer(text.signed(2)?),
-        0xd0 => Entry::Integer(text.signed(4)?),
-        0xe0 => Entry::Integer(text.signed(8)?),
-        0xf0 => Entry::Integer(text.signed(3)?),
-        0xf1..=0xfd => Entry::Integer((first - 0xf1).cast_signed()),
-        0xfe => Entry::Integer(text.signed(1)?),
+        0..0x40 => PackedEntry::Bytes(first),
+        0x40..0x80 => PackedEntry::Bytes(((first & 0x3f) << 8) | text.unsigned(1)?),
+        0x80 => PackedEntry::Bytes(text.unsigned(4)?.swap_bytes() >> 32),
+        0xc0 => PackedEntry::Integer(text.signed(2)?),
+        0xd0 => PackedEntry::Integer(text.signed(4)?),
+        0xe0 => PackedEntry::Integer(text.signed(8)?),
+        0xf0 => PackedEntry::Integer(text.signed(3)?),
+        0xf1..=0xfd => PackedEntry::Integer((first - 0xf1).cast_signed()),
+        0xfe => PackedEntry::Integer(text.signed(1)?),
         _ => return Err(text.damaged()),
     })
 }

@@ -7,8 +7,8 @@ use crate::decode::Decoder;
 use crate::element::Sink;
 use crate::error::{Error, Result};
 use crate::format::Format;
-use crate::input::{Cursor, Input};
-use crate::templates::Templates;
+use crate::input::{CopyingCursor, Input};
+use crate::templates::HashTemplates;
 use crate::value::{self, Value};
 
 const HASH_TEMPLATE: u8 = 242;
@@ -69,7 +69,7 @@ pub struct Origin {
 }
 
 impl Origin {
-    fn read_field(&mut self, input: &mut Cursor) -> Result<()> {
+    fn read_field(&mut self, input: &mut CopyingCursor) -> Result<()> {
         let (mut name, mut value) = (Vec::new(), Vec::new());
         input.string(&mut name)?;
         match &name[..] {
@@ -101,7 +101,7 @@ pub struct Reader<'a> {
     pending: Option<u8>,
     checksum: Option<u64>,
     origin: Origin,
-    templates: Templates,
+    templates: HashTemplates,
 }
 
 impl<'a> Reader<'a> {
@@ -120,7 +120,7 @@ impl<'a> Reader<'a> {
             pending: None,
             checksum: None,
             origin: Origin::default(),
-            templates: Templates::default(),
+            templates: HashTemplates::default(),
         })
     }
 

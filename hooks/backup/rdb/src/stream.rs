@@ -3,9 +3,9 @@
 use crate::element::{Element, Sink, Skeleton};
 use crate::error::Result;
 use crate::format::Format;
-use crate::input::{Cursor, MAX_STRING};
+use crate::input::{CopyingCursor, MAX_STRING};
 use crate::output::{put_length, put_string};
-use crate::packed::{Entries, Packing};
+use crate::packed::{PackedEntries, PackedFormat};
 
 // The RDB types of the revisions, named after what each added.
 const ORIGINAL: u8 = 15;
@@ -21,7 +21,12 @@ const TIME: u64 = 8;
 /// The value of a group's read counter that makes the server compute it.
 const UNKNOWN_COUNT: u64 = u64::MAX;
 
-pub(crate) fn decode(input: &mut Cursor, kind: u8, target: Format, sink: Sink) -> Result<()> {
+pub(crate) fn decode(
+    input: &mut CopyingCursor,
+    kind: u8,
+    target: Format,
+    sink: Sink,
+) -> Result<()> {
     for _ in 0..input.length()? {
         node(input, sink)?;
     }
@@ -35,13 +40,13 @@ pub(crate) fn decode(input: &mut Cursor, kind: u8, target: Format, sink: Sink) -
 
 /// Decodes one stream node, a listpack of entries. IDs are relative to the node's ID, and most
 /// entries share the field names of the first.
-fn node(input: &mut Cursor, sink: Sink) -> Result<()> {
+fn node(input: &mut CopyingCursor, sink: Sink) -> Result<()> {
     let mut id = Vec::new();
     input.string(&mut id)?;
     let ([time, sequence], []) = id.as_chunks::<8>() else {
         return Err(input.invalid("damaged stream ID"));
     };
-    let mut entries = Entries::open(input, Packing::Listpack)?;
+    let mut entries = PackedEntries::open(input, PackedFormat::Listpack)?;
     let (_live, _deleted) = (entries.integer()?, entries.integer()?);
     let (shared_count, mut shared, mut bytes) = (entries.integer()?, Vec::new(), 0);
     for _ in 0..shared_count {
@@ -92,7 +97,7 @@ fn node(input: &mut Cursor, sink: Sink) -> Result<()> {
 /// Converts the metadata that follows the nodes for `target`. If `nodes` has the serialized nodes,
 /// the result is the whole stream instead of a skeleton.
 pub(crate) fn metadata(
-    input: &mut Cursor,
+    input: &mut CopyingCursor,
     from: u8,
     target: Format,
     nodes: Option<&[u8]>,
@@ -130,7 +135,7 @@ pub(crate) fn metadata(
     if nodes.is_none() {
         header = [0, 0, 0, 0, 0, 0, 0, added];
     }
-    let mut copier = Copier {
+    let mut copier = MetadataCopier {
         input,
         output: nodes.unwrap_or(&[0]).to_vec(),
         from,
@@ -139,8 +144,8 @@ pub(crate) fn metadata(
     for number in &header[..width(to)] {
         put_length(&mut copier.output, *number);
     }
-    copier.list(Copier::group)?;
-    let producers = copier.since(PRODUCERS, Copier::producers)?;
+    copier.list(MetadataCopier::group)?;
+    let producers = copier.copy_if_supported(PRODUCERS, MetadataCopier::producers)?;
     Ok(Skeleton {
         kind: to,
         value: copier.output,
@@ -151,14 +156,14 @@ pub(crate) fn metadata(
 
 /// Copies stream metadata from one revision to another. Its output stops growing once it exceeds
 /// `MAX_STRING`.
-struct Copier<'t, 'c, 'a> {
-    input: &'t mut Cursor<'c, 'a>,
+struct MetadataCopier<'t, 'c, 'a> {
+    input: &'t mut CopyingCursor<'c, 'a>,
     output: Vec<u8>,
     from: u8,
     to: u8,
 }
 
-impl Copier<'_, '_, '_> {
+impl MetadataCopier<'_, '_, '_> {
     fn lengths(&mut self, count: u8) -> Result<()> {
         for _ in 0..count {
             put_length(&mut self.output, self.input.length()?);
@@ -190,7 +195,11 @@ impl Copier<'_, '_, '_> {
 
     /// Copies a part that was added in `revision`. Drops it if the target revision is older and
     /// cannot store it.
-    fn since<T: Default>(&mut self, revision: u8, part: fn(&mut Self) -> Result<T>) -> Result<T> {
+    fn copy_if_supported<T: Default>(
+        &mut self,
+        revision: u8,
+        part: fn(&mut Self) -> Result<T>,
+    ) -> Result<T> {
         if self.from < revision {
             return Ok(T::default());
         }
@@ -209,7 +218,7 @@ impl Copier<'_, '_, '_> {
     fn group(&mut self) -> Result<()> {
         self.string()?;
         self.lengths(2)?;
-        self.since(COUNTERS, |read| read.lengths(1))?;
+        self.copy_if_supported(COUNTERS, |read| read.lengths(1))?;
         if self.from < self.to {
             put_length(&mut self.output, UNKNOWN_COUNT);
         }
@@ -220,10 +229,10 @@ impl Copier<'_, '_, '_> {
         self.list(|consumer| {
             consumer.string()?;
             consumer.raw(TIME)?;
-            consumer.since(ACTIVE_TIME, |time| time.raw(TIME))?;
+            consumer.copy_if_supported(ACTIVE_TIME, |time| time.raw(TIME))?;
             consumer.ids().map(drop)
         })?;
-        if self.since(RELEASED, Self::ids)? > 0 && self.to < RELEASED {
+        if self.copy_if_supported(RELEASED, Self::ids)? > 0 && self.to < RELEASED {
             return Err(self
                 .input
                 .unsupported("stream entries released by XNACK".to_owned()));

@@ -3,21 +3,21 @@
 use std::collections::BTreeMap;
 
 use crate::error::Result;
-use crate::input::Cursor;
+use crate::input::CopyingCursor;
 
 /// The memory that the templates of one file may take.
 const MAX_BYTES: usize = 16 << 20;
 const OVERHEAD: usize = 48;
 
 #[derive(Default)]
-pub(crate) struct Templates {
+pub(crate) struct HashTemplates {
     fields: BTreeMap<u64, Vec<Vec<u8>>>,
     bytes: usize,
 }
 
-impl Templates {
+impl HashTemplates {
     /// Reads and stores one template definition.
-    pub fn read(&mut self, input: &mut Cursor) -> Result<()> {
+    pub fn read(&mut self, input: &mut CopyingCursor) -> Result<()> {
         let (id, mut fields) = (input.length()?, Vec::new());
         for _ in 0..input.length()? {
             let mut field = Vec::new();
@@ -41,7 +41,7 @@ impl Templates {
     }
 
     /// Consumes an ID, and returns the fields of that template.
-    pub fn referenced(&self, input: &mut Cursor) -> Result<&[Vec<u8>]> {
+    pub fn referenced(&self, input: &mut CopyingCursor) -> Result<&[Vec<u8>]> {
         self.get(input.length()?)
             .ok_or_else(|| input.invalid(UNKNOWN))
     }

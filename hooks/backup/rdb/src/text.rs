@@ -1,7 +1,7 @@
 //! Reads one RDB string of any length in chunks, and decompresses it incrementally.
 
 use crate::error::{Error, Result};
-use crate::input::{Cursor, Encoding};
+use crate::input::{CopyingCursor, StringEncoding};
 use crate::lzf;
 
 /// The approximate size of a chunk.
@@ -9,8 +9,8 @@ pub(crate) const CHUNK: u64 = 64 << 10;
 /// How far back an LZF match can start.
 const WINDOW: usize = 8 << 10;
 
-pub(crate) struct Text<'t, 'c, 'a> {
-    input: &'t mut Cursor<'c, 'a>,
+pub(crate) struct StringReader<'t, 'c, 'a> {
+    input: &'t mut CopyingCursor<'c, 'a>,
     /// The decoded bytes that have not been consumed.
     pub left: u64,
     /// The stored bytes that have not been read.
@@ -23,12 +23,12 @@ pub(crate) struct Text<'t, 'c, 'a> {
     pub ahead: u64,
 }
 
-impl<'t, 'c, 'a> Text<'t, 'c, 'a> {
-    pub fn open(input: &'t mut Cursor<'c, 'a>) -> Result<Self> {
+impl<'t, 'c, 'a> StringReader<'t, 'c, 'a> {
+    pub fn open(input: &'t mut CopyingCursor<'c, 'a>) -> Result<Self> {
         let (buffer, stored, length) = match input.encoding()? {
-            Encoding::Integer(number) => (number.to_string().into_bytes(), 0, None),
-            Encoding::Plain(length) => (Vec::new(), length, None),
-            Encoding::Compressed { stored, length } => (Vec::new(), stored, Some(length)),
+            StringEncoding::Integer(number) => (number.to_string().into_bytes(), 0, None),
+            StringEncoding::Plain(length) => (Vec::new(), length, None),
+            StringEncoding::Compressed { stored, length } => (Vec::new(), stored, Some(length)),
         };
         Ok(Self {
             input,
@@ -45,7 +45,7 @@ impl<'t, 'c, 'a> Text<'t, 'c, 'a> {
         self.input.invalid("damaged string or packed collection")
     }
 
-    fn claim(&mut self, count: u64) -> Result<()> {
+    fn consume_stored(&mut self, count: u64) -> Result<()> {
         self.stored = self
             .stored
             .checked_sub(count)
@@ -54,12 +54,12 @@ impl<'t, 'c, 'a> Text<'t, 'c, 'a> {
     }
 
     fn stored_byte(&mut self) -> Result<usize> {
-        self.claim(1)?;
+        self.consume_stored(1)?;
         self.input.byte().map(usize::from)
     }
 
     fn literal(&mut self, count: u64) -> Result<()> {
-        self.claim(count)?;
+        self.consume_stored(count)?;
         self.input.append(count, &mut self.buffer)
     }
 

@@ -2,9 +2,9 @@
 
 use crate::error::Result;
 use crate::format::Format;
-use crate::input::Cursor;
-use crate::packed::{self, Packing};
-use crate::templates::Templates;
+use crate::input::CopyingCursor;
+use crate::packed::{self, PackedFormat};
+use crate::templates::HashTemplates;
 
 const TIME: u64 = 8;
 const STREAM_ID: u64 = 16;
@@ -34,10 +34,10 @@ pub fn allocation(length: u64) -> u64 {
     size.next_multiple_of((size.next_power_of_two() / 8).max(8))
 }
 
-enum Layout {
+enum ValueLayout {
     /// One string: a plain one, a ziplist, a listpack, an intset or a zipmap.
     Blob,
-    Collection(Element),
+    Collection(ElementLayout),
     /// A stream, with the revision of its format, starting at 1.
     Stream(u8),
     Module,
@@ -47,7 +47,7 @@ enum Layout {
 }
 
 #[derive(Clone, Copy)]
-enum Element {
+enum ElementLayout {
     Node,
     TaggedNode,
     Member,
@@ -58,26 +58,26 @@ enum Element {
     FieldThenExpiry,
 }
 
-fn layout(format: Format, kind: u8) -> Option<Layout> {
+fn layout(format: Format, kind: u8) -> Option<ValueLayout> {
     Some(match (kind, format.is_valkey()) {
-        (0 | 9..=13 | 16 | 17 | 20, _) | (23 | 25, false) => Layout::Blob,
-        (1 | 14, _) => Layout::Collection(Element::Node),
-        (2, _) => Layout::Collection(Element::Member),
-        (3, _) => Layout::Collection(Element::TextScored),
-        (4, _) => Layout::Collection(Element::Field),
-        (5, _) => Layout::Collection(Element::Scored),
-        (7, _) => Layout::Module,
-        (15, _) => Layout::Stream(1),
-        (18, _) => Layout::Collection(Element::TaggedNode),
-        (19, _) => Layout::Stream(2),
-        (21, _) => Layout::Stream(3),
-        (22, true) => Layout::Collection(Element::FieldThenExpiry),
-        (22 | 24, false) => Layout::Collection(Element::ExpiryThenField),
-        (26, false) => Layout::Stream(4),
-        (27, false) => Layout::Stream(5),
-        (28, false) => Layout::Array,
-        (30, _) if format.has_templates() => Layout::Blob,
-        (32, _) if format.has_templates() => Layout::Templated,
+        (0 | 9..=13 | 16 | 17 | 20, _) | (23 | 25, false) => ValueLayout::Blob,
+        (1 | 14, _) => ValueLayout::Collection(ElementLayout::Node),
+        (2, _) => ValueLayout::Collection(ElementLayout::Member),
+        (3, _) => ValueLayout::Collection(ElementLayout::TextScored),
+        (4, _) => ValueLayout::Collection(ElementLayout::Field),
+        (5, _) => ValueLayout::Collection(ElementLayout::Scored),
+        (7, _) => ValueLayout::Module,
+        (15, _) => ValueLayout::Stream(1),
+        (18, _) => ValueLayout::Collection(ElementLayout::TaggedNode),
+        (19, _) => ValueLayout::Stream(2),
+        (21, _) => ValueLayout::Stream(3),
+        (22, true) => ValueLayout::Collection(ElementLayout::FieldThenExpiry),
+        (22 | 24, false) => ValueLayout::Collection(ElementLayout::ExpiryThenField),
+        (26, false) => ValueLayout::Stream(4),
+        (27, false) => ValueLayout::Stream(5),
+        (28, false) => ValueLayout::Array,
+        (30, _) if format.has_templates() => ValueLayout::Blob,
+        (32, _) if format.has_templates() => ValueLayout::Templated,
         _ => return None,
     })
 }
@@ -91,9 +91,9 @@ pub(crate) fn is_known(format: Format, kind: u8) -> bool {
 ///
 /// If `length` is `Some(0)`, it becomes the value's length, or `None` if its type has none.
 pub(crate) fn walk(
-    input: &mut Cursor,
+    input: &mut CopyingCursor,
     format: Format,
-    templates: &Templates,
+    templates: &HashTemplates,
     kind: u8,
     length: &mut Option<u64>,
 ) -> Result<Value> {
@@ -107,8 +107,8 @@ pub(crate) fn walk(
         ..Value::default()
     };
     value.memory = match layout(format, kind).ok_or_else(|| input.invalid("unknown value type"))? {
-        Layout::Blob => counted_string(input, kind, length)?,
-        Layout::Collection(shape) => {
+        ValueLayout::Blob => counted_string(input, kind, length)?,
+        ValueLayout::Collection(shape) => {
             let count = input.length()?;
             value.is_empty = count == 0;
             value.entries = count;
@@ -116,16 +116,16 @@ pub(crate) fn walk(
                 element(input, kind, shape, &mut value, length).map(|size| sum + size)
             })?
         }
-        Layout::Stream(revision) => stream(input, revision, length)?,
-        Layout::Array => array(input, length)?,
-        Layout::Templated => {
+        ValueLayout::Stream(revision) => stream(input, revision, length)?,
+        ValueLayout::Array => array(input, length)?,
+        ValueLayout::Templated => {
             let fields = templates.referenced(input)?;
             add(length, fields.len() as u64);
             fields
                 .iter()
                 .try_fold(16, |sum, _| string(input).map(|size| sum + size + 8))?
         }
-        Layout::Module => {
+        ValueLayout::Module => {
             *length = None;
             let (name, memory) = module(input)?;
             value.module = Some(name);
@@ -135,7 +135,7 @@ pub(crate) fn walk(
     Ok(value)
 }
 
-fn string(input: &mut Cursor) -> Result<u64> {
+fn string(input: &mut CopyingCursor) -> Result<u64> {
     input.skip_string().map(allocation)
 }
 
@@ -144,16 +144,16 @@ fn add(length: &mut Option<u64>, count: u64) {
 }
 
 /// Consumes a string that is a value of this type, or a node of one, and adds its elements to `length`.
-fn counted_string(input: &mut Cursor, kind: u8, length: &mut Option<u64>) -> Result<u64> {
+fn counted_string(input: &mut CopyingCursor, kind: u8, length: &mut Option<u64>) -> Result<u64> {
     let (packing, width) = match kind {
         _ if length.is_none() => return string(input),
-        0 => (Packing::Plain, 1),
-        10 | 14 => (Packing::Ziplist, 1),
-        11 => (Packing::Intset, 1),
-        12 | 13 => (Packing::Ziplist, 2),
-        18 | 20 | 30 => (Packing::Listpack, 1),
-        16 | 17 => (Packing::Listpack, 2),
-        23 | 25 => (Packing::Listpack, 3),
+        0 => (PackedFormat::Plain, 1),
+        10 | 14 => (PackedFormat::Ziplist, 1),
+        11 => (PackedFormat::Intset, 1),
+        12 | 13 => (PackedFormat::Ziplist, 2),
+        18 | 20 | 30 => (PackedFormat::Listpack, 1),
+        16 | 17 => (PackedFormat::Listpack, 2),
+        23 | 25 => (PackedFormat::Listpack, 3),
         _ => {
             *length = None;
             return string(input);
@@ -166,22 +166,25 @@ fn counted_string(input: &mut Cursor, kind: u8, length: &mut Option<u64>) -> Res
 }
 
 /// Consumes a count and that many items, and sums their memory.
-fn list(input: &mut Cursor, mut item: impl FnMut(&mut Cursor) -> Result<u64>) -> Result<u64> {
+fn list(
+    input: &mut CopyingCursor,
+    mut item: impl FnMut(&mut CopyingCursor) -> Result<u64>,
+) -> Result<u64> {
     (0..input.length()?).try_fold(0, |sum, _| Ok(sum + item(input)?))
 }
 
 fn element(
-    input: &mut Cursor,
+    input: &mut CopyingCursor,
     kind: u8,
-    shape: Element,
+    shape: ElementLayout,
     value: &mut Value,
     length: &mut Option<u64>,
 ) -> Result<u64> {
     const SKIP_LIST_NODE: u64 = 48;
     const PACKED_NODE: u64 = 2;
     let is_packed = match shape {
-        Element::TaggedNode => input.length()? == PACKED_NODE,
-        Element::ExpiryThenField => input.length().map(|_| false)?,
+        ElementLayout::TaggedNode => input.length()? == PACKED_NODE,
+        ElementLayout::ExpiryThenField => input.length().map(|_| false)?,
         _ => kind == 14,
     };
     if is_packed {
@@ -190,16 +193,16 @@ fn element(
     add(length, 1);
     let first = string(input)?;
     let rest = match shape {
-        Element::Node | Element::TaggedNode | Element::Member => 0,
-        Element::TextScored => {
+        ElementLayout::Node | ElementLayout::TaggedNode | ElementLayout::Member => 0,
+        ElementLayout::TextScored => {
             // The three highest lengths stand for NaN and the infinities.
             let length = input.byte()?;
             input.skip(if length < 253 { length.into() } else { 0 })?;
             SKIP_LIST_NODE
         }
-        Element::Scored => input.skip(8).map(|()| SKIP_LIST_NODE)?,
-        Element::Field | Element::ExpiryThenField => string(input)?,
-        Element::FieldThenExpiry => {
+        ElementLayout::Scored => input.skip(8).map(|()| SKIP_LIST_NODE)?,
+        ElementLayout::Field | ElementLayout::ExpiryThenField => string(input)?,
+        ElementLayout::FieldThenExpiry => {
             let (memory, expiry) = (string(input)?, i64::from_le_bytes(input.array()?));
             value.field_expiry = value.field_expiry.max(Some(expiry));
             memory + TIME
@@ -208,7 +211,7 @@ fn element(
     Ok(first + rest)
 }
 
-fn stream(input: &mut Cursor, revision: u8, length: &mut Option<u64>) -> Result<u64> {
+fn stream(input: &mut CopyingCursor, revision: u8, length: &mut Option<u64>) -> Result<u64> {
     let mut memory = list(input, |input| Ok(string(input)? + string(input)?))?;
     add(length, input.length()?);
     // The last ID; then the first ID, the highest deleted ID and the number of entries ever added.
@@ -228,8 +231,8 @@ fn stream(input: &mut Cursor, revision: u8, length: &mut Option<u64>) -> Result<
     Ok(memory + 128)
 }
 
-fn consumer_group(input: &mut Cursor, revision: u8) -> Result<u64> {
-    let ids = |input: &mut Cursor| list(input, |input| input.skip(STREAM_ID).map(|()| 32));
+fn consumer_group(input: &mut CopyingCursor, revision: u8) -> Result<u64> {
+    let ids = |input: &mut CopyingCursor| list(input, |input| input.skip(STREAM_ID).map(|()| 32));
     input.skip_string()?;
     // The last delivered ID; then the number of entries read.
     input.skip_lengths(if revision >= 2 { 3 } else { 2 })?;
@@ -249,7 +252,7 @@ fn consumer_group(input: &mut Cursor, revision: u8) -> Result<u64> {
     Ok(pending + consumers + 128)
 }
 
-fn array(input: &mut Cursor, length: &mut Option<u64>) -> Result<u64> {
+fn array(input: &mut CopyingCursor, length: &mut Option<u64>) -> Result<u64> {
     let count = input.length()?;
     add(length, count);
     let has_insert_index = input.length()? != 0;
@@ -268,7 +271,7 @@ fn array(input: &mut Cursor, length: &mut Option<u64>) -> Result<u64> {
 }
 
 /// Consumes module data, and returns the name of its type and its memory.
-pub(crate) fn module(input: &mut Cursor) -> Result<(String, u64)> {
+pub(crate) fn module(input: &mut CopyingCursor) -> Result<(String, u64)> {
     const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     let id = input.length()?;
     let letter = |index: u32| char::from(ALPHABET[((id >> (58 - 6 * index)) & 63) as usize]);
@@ -276,7 +279,7 @@ pub(crate) fn module(input: &mut Cursor) -> Result<(String, u64)> {
 }
 
 /// Consumes the metadata that modules attached to the next key. Only classes that servers may ignore are supported.
-pub(crate) fn key_metadata(input: &mut Cursor) -> Result<()> {
+pub(crate) fn key_metadata(input: &mut CopyingCursor) -> Result<()> {
     const MAY_BE_IGNORED: u32 = 1;
     for _ in 0..input.length()? {
         if u32::from_le_bytes(input.array()?) & MAY_BE_IGNORED == 0 {
@@ -287,7 +290,7 @@ pub(crate) fn key_metadata(input: &mut Cursor) -> Result<()> {
     Ok(())
 }
 
-fn module_fields(input: &mut Cursor) -> Result<u64> {
+fn module_fields(input: &mut CopyingCursor) -> Result<u64> {
     let mut memory = 0;
     loop {
         memory += match input.length()? {

@@ -13,7 +13,7 @@ use midships_engine::task::Control;
 use midships_rdb::{Error, Format, Origin, Reader};
 
 use crate::connection::unavailable;
-use crate::snapshot::{Request, Snapshot};
+use crate::snapshot::{Snapshot, SnapshotRequest};
 use crate::threads::{self, STREAMS};
 use crate::topology::{Servers, Shard};
 use crate::{pause, scan};
@@ -71,7 +71,7 @@ pub(crate) fn capture(
     shards: &[Shard],
     draft: &Draft,
     (write_pause, streams): (Duration, usize),
-    request: &(dyn Fn(&Shard) -> Result<Request> + Sync),
+    request: &(dyn Fn(&Shard) -> Result<SnapshotRequest> + Sync),
 ) -> Result<Contents> {
     control.begin("streaming snapshots", 0);
     let store = |index: usize, snapshot| store(control, draft, index, &shards[index], snapshot);
@@ -106,10 +106,14 @@ pub(crate) fn capture(
 }
 
 /// Chooses a replica that has every write from before the backup, or else the master.
-pub(crate) fn request(control: &Control, servers: &Servers, shard: &Shard) -> Result<Request> {
+pub(crate) fn request(
+    control: &Control,
+    servers: &Servers,
+    shard: &Shard,
+) -> Result<SnapshotRequest> {
     control.permit()?;
     for replica in &shard.replicas {
-        if let Ok(mut request) = Request::prepare(servers, replica)
+        if let Ok(mut request) = SnapshotRequest::prepare(servers, replica)
             && threads::poll(control, Instant::now() + CATCH_UP, &mut || {
                 request.has_reached(shard.head.offset())
             }) == Ok(true)
@@ -118,11 +122,11 @@ pub(crate) fn request(control: &Control, servers: &Servers, shard: &Shard) -> Re
         }
     }
     control.permit()?;
-    Request::prepare(servers, &shard.head)
+    SnapshotRequest::prepare(servers, &shard.head)
 }
 
 /// Uploads the bytes of a snapshot while the RDB reader consumes them.
-struct Tee<'a> {
+struct UploadingReader<'a> {
     control: &'a Control,
     snapshot: Snapshot,
     writer: ObjectWriter<'a>,
@@ -132,7 +136,7 @@ struct Tee<'a> {
 /// The manifest detail with the number of keys that had no expiry just before the snapshot.
 pub(crate) const PERMANENT_KEYS: &str = "permanentKeys";
 
-impl Read for Tee<'_> {
+impl Read for UploadingReader<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let copied = self.snapshot.read(self.control, buffer).and_then(|count| {
             self.writer.append(&buffer[..count])?;
@@ -158,7 +162,7 @@ pub(crate) fn store(
     };
     control.log(&format!("{name}: reading from {role} {}", server.address));
     let writer = draft.object(&name, server.number("used_memory"))?;
-    let mut tee = Tee {
+    let mut tee = UploadingReader {
         control,
         snapshot,
         writer,

@@ -10,8 +10,8 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use crate::restore::{Overwrite, Restore, Restored};
-use crate::temporary::{Host, Temporary};
-use crate::usage::{Usage, detail};
+use crate::temporary::{ServerHost, TemporaryServer};
+use crate::usage::{MemoryUsage, detail};
 
 /// The directory of the bundled modules in the official Redis 8 image.
 const MODULES: &str = "/usr/local/lib/redis/modules";
@@ -76,7 +76,7 @@ impl<'a> Release<'a> {
         let needed: u64 = source
             .objects
             .iter()
-            .filter_map(Usage::recorded)
+            .filter_map(MemoryUsage::recorded)
             .map(|usage| usage.data)
             .sum();
         let room = limit * self.shards;
@@ -116,7 +116,7 @@ pub(crate) fn recorded_limits(object: &Object) -> [String; 3] {
         ),
         format!(
             "maxmemory {}",
-            Usage::recorded(object).map_or(0, |usage| usage.limit)
+            MemoryUsage::recorded(object).map_or(0, |usage| usage.limit)
         ),
         "proto-max-bulk-len 64gb\nclient-query-buffer-limit 64gb".to_owned(),
     ]
@@ -151,7 +151,7 @@ pub fn run_for(
     let mut total = 0;
     for object in &source.objects {
         let settings = release.map_or_else(|| recorded_settings(object), Release::settings);
-        let server = Temporary::start(control, Host::Program(program), &settings)?;
+        let server = TemporaryServer::start(control, ServerHost::Program(program), &settings)?;
         if let Some(release) = release {
             release.require_room(
                 source,

@@ -14,9 +14,9 @@ use serde::Serialize;
 
 use crate::PRODUCTS;
 use crate::backup::{check_count, unreadable};
-use crate::prefixes::Prefixes;
+use crate::prefixes::PrefixTotals;
 pub use crate::prefixes::Sum;
-use crate::restore::Overhead;
+use crate::restore::MemoryOverhead;
 
 /// A key name can be megabytes long, so it is truncated to this many bytes.
 const LONGEST_NAME: usize = 512;
@@ -102,14 +102,14 @@ impl Report {
     ) -> Result<Self> {
         source.require_product(&PRODUCTS)?;
         control.begin(&format!("reading {}", source.name()), source.size_bytes());
-        let mut tally = Tally {
+        let mut tally = KeyStatistics {
             limit,
             separators,
             depth,
-            ..Tally::default()
+            ..KeyStatistics::default()
         };
         let contents = source.manifest.as_ref().map(|it| &it.contents);
-        let writer = contents.map(|it| Overhead::of((&it.product, &it.version)));
+        let writer = contents.map(|it| MemoryOverhead::of((&it.product, &it.version)));
         for object in &source.objects {
             let before = tally.total.keys;
             let has_more = source.read(control, object, |content| {
@@ -160,24 +160,24 @@ impl Report {
 }
 
 #[derive(Default)]
-struct Tally<'a> {
+struct KeyStatistics<'a> {
     limit: usize,
     separators: &'a [u8],
     depth: usize,
     total: Sum,
     types: BTreeMap<&'static str, Sum>,
     /// Each name is an index into [`TYPES`], followed by the prefix.
-    prefixes: Prefixes,
+    prefixes: PrefixTotals,
     largest: BinaryHeap<Reverse<Large>>,
 }
 
-impl Tally<'_> {
+impl KeyStatistics<'_> {
     /// Adds the keys of a file, and returns whether other data follows them.
     fn read(
         &mut self,
         content: &mut dyn Read,
         file: &str,
-        writer: Option<Overhead>,
+        writer: Option<MemoryOverhead>,
     ) -> std::result::Result<bool, midships_rdb::Error> {
         let (mut reader, mut group) = (Reader::new(content)?, Vec::new());
         // A plain file has no manifest. Formats from 13 on are written only by versions with the newer memory layout.
@@ -186,7 +186,7 @@ impl Tally<'_> {
         } else {
             "7.0"
         };
-        let overhead = writer.unwrap_or_else(|| Overhead::of(("redis", version)));
+        let overhead = writer.unwrap_or_else(|| MemoryOverhead::of(("redis", version)));
         while let Some(item) = reader.next_item()? {
             let Item::Key(key) = item else { continue };
             let (value, length) = reader.counted_value()?;

@@ -14,7 +14,7 @@ use midships_engine::task::Control;
 use serde::{Deserialize, Serialize};
 
 use crate::backup;
-use crate::snapshot::Request;
+use crate::snapshot::SnapshotRequest;
 use crate::threads::STREAMS;
 use crate::topology::{Server, Servers, Shard};
 
@@ -124,7 +124,7 @@ impl Live {
                 &shards,
                 draft,
                 (Duration::ZERO, STREAMS),
-                &|shard| Request::read_only(&self.0, &shard.head),
+                &|shard| SnapshotRequest::read_only(&self.0, &shard.head),
             )
         })?;
         Source::backup(scratch, &manifest.id, Identities::default())

@@ -1,7 +1,7 @@
 //! Key patterns, with the syntax of the `KEYS` command.
 
 /// The start of a key's name, quoted for a message.
-pub(crate) fn shown(name: &[u8]) -> String {
+pub(crate) fn quoted_key_name(name: &[u8]) -> String {
     format!("\"{}\"", name[..name.len().min(80)].escape_ascii())
 }
 

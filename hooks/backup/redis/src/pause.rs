@@ -7,14 +7,14 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use crate::connection::Connection;
-use crate::snapshot::{Request, Snapshot};
+use crate::snapshot::{Snapshot, SnapshotRequest};
 use crate::threads;
 use crate::topology::{Servers, Shard};
 
 /// Connections to the masters, which are unpaused on drop. The pause also expires by itself.
-struct Masters(Vec<Connection>);
+struct PausedMasters(Vec<Connection>);
 
-impl Drop for Masters {
+impl Drop for PausedMasters {
     fn drop(&mut self) {
         for master in &mut self.0 {
             let _ = master.call(&["CLIENT", "UNPAUSE"]);
@@ -27,11 +27,11 @@ pub(crate) fn start_together(
     control: &Control,
     servers: &Servers,
     shards: &[Shard],
-    requests: Vec<Request>,
+    requests: Vec<SnapshotRequest>,
     limit: Duration,
 ) -> Result<(Vec<Snapshot>, bool)> {
     let connections = shards.iter().map(|shard| servers.connect(&shard.head));
-    let mut masters = Masters(connections.collect::<Result<_>>()?);
+    let mut masters = PausedMasters(connections.collect::<Result<_>>()?);
     control.permit()?;
     let began = Instant::now();
     for (master, shard) in masters.0.iter_mut().zip(shards) {

@@ -26,14 +26,14 @@ impl Sum {
 }
 
 #[derive(Default)]
-pub(crate) struct Prefixes {
+pub(crate) struct PrefixTotals {
     /// Each name's sum, and an upper bound for the bytes that it had before it entered the table.
     sums: HashMap<Box<[u8]>, (Sum, u64)>,
     /// An upper bound for the bytes of any name that is not in the table.
     floor: u64,
 }
 
-impl Prefixes {
+impl PrefixTotals {
     pub fn add(&mut self, name: &[u8], memory: u64) {
         if let Some((sum, _)) = self.sums.get_mut(name) {
             return sum.add(memory);
@@ -67,7 +67,7 @@ mod tests {
 
     #[test]
     fn heavy_names_survive_a_flood_of_unique_ones_within_the_stated_error() {
-        let (mut table, mut random) = (Prefixes::default(), fastrand::Rng::with_seed(1));
+        let (mut table, mut random) = (PrefixTotals::default(), fastrand::Rng::with_seed(1));
         let (mut total, mut exact) = (0, HashMap::<_, u64>::new());
         for number in 0..8 * CAPACITY {
             let name = match number % 100 {

@@ -22,9 +22,9 @@ use midships_engine::task::Control;
 use serde::{Deserialize, Serialize};
 
 use self::inspection::Inspection;
-use self::memory::{Budget, Raise};
+use self::memory::{MaxmemoryOverride, MemoryBudget};
 pub(crate) use self::pieces::TEMPORARY_PREFIX;
-pub(crate) use self::tally::Overhead;
+pub(crate) use self::tally::MemoryOverhead;
 pub use self::target::KEEP_DATA;
 use self::target::{MORE_MEMORY, Target};
 use crate::threads::{self, STREAMS, locked};
@@ -76,7 +76,7 @@ pub struct Position {
     /// Whether overwriting has begun, so that a backup taken now would no longer contain the earlier data.
     overwrites: bool,
     /// The `maxmemory` limits that may still be raised.
-    raised: Vec<Raise>,
+    raised: Vec<MaxmemoryOverride>,
     /// The checksum of each file, which is part of the temporary key names of its unfinished large values.
     checksums: Vec<u64>,
 }
@@ -217,7 +217,7 @@ impl Restore<'_> {
         &self,
         resumed: Option<&Position>,
         options: Options,
-    ) -> Result<(Target<'_>, Inspection, Budget)> {
+    ) -> Result<(Target<'_>, Inspection, MemoryBudget)> {
         let raised = resumed.map_or(&[][..], |position| &position.raised);
         let mut target = Target::observe(self.control, self.servers)?;
         let is_protected = self.overwrite == Overwrite::Never;
@@ -245,7 +245,7 @@ impl Restore<'_> {
         target.keeps_keys = is_protected && (is_partial || resumed.is_some());
         let written = resumed.map_or(0, |position| position.keys.iter().sum::<u64>());
         let merged = (is_partial || self.overwrite == Overwrite::MatchingKeys).then_some(written);
-        let budget = Budget::of(&target, &inspection, merged, raised);
+        let budget = MemoryBudget::of(&target, &inspection, merged, raised);
         budget.require_room(self.control, &target, options.skip_memory_check)?;
         target.is_tight = budget.raises().next().is_some();
         let has_begun = resumed.is_some_and(|it| it.flushed || it.overwrites);
@@ -288,7 +288,7 @@ impl Restore<'_> {
         &self,
         target: &Target,
         inspection: &Inspection,
-        budget: &Budget,
+        budget: &MemoryBudget,
         position: &Mutex<Position>,
     ) -> Result<Restored> {
         let skipped = self.prepare(target, inspection, budget, &mut locked(position))?;
@@ -332,7 +332,7 @@ impl Restore<'_> {
         &self,
         target: &Target,
         inspection: &Inspection,
-        budget: &Budget,
+        budget: &MemoryBudget,
         position: &mut Position,
     ) -> Result<Vec<u64>> {
         let is_same_source =

@@ -26,13 +26,13 @@ pub fn serve(socket: &Path, program: &Path) -> io::Result<()> {
     // A container that was killed leaves its socket behind.
     let _ = std::fs::remove_file(socket);
     for client in UnixListener::bind(socket)?.incoming() {
-        attend(&client?, program);
+        serve_client(&client?, program);
     }
     Ok(())
 }
 
 /// Runs a server for one client, and returns when the server has exited.
-pub(crate) fn attend(mut client: &UnixStream, program: &Path) {
+pub(crate) fn serve_client(mut client: &UnixStream, program: &Path) {
     let end = spawn(client, program).map_or_else(
         |error| format!("cannot be started: {error}"),
         |mut server| {

@@ -10,7 +10,7 @@ use midships_engine::task::Control;
 
 use crate::connection::{Connection, put_command};
 use crate::topology::{Server, Servers, key_counts};
-use crate::usage::Usage;
+use crate::usage::MemoryUsage;
 
 const AUXILIARY: u8 = 0xfa;
 const EXPIRY: u8 = 0xfc;
@@ -33,7 +33,7 @@ fn string(bytes: &[u8]) -> Vec<u8> {
     [&length(bytes.len() as u64), bytes].concat()
 }
 
-struct Scan<'a> {
+struct KeyScanner<'a> {
     control: &'a Control,
     server: &'a Server,
     connection: Connection,
@@ -42,7 +42,7 @@ struct Scan<'a> {
     keys: u64,
 }
 
-impl Scan<'_> {
+impl KeyScanner<'_> {
     fn call(&mut self, words: &[&[u8]]) -> Result<Vec<Vec<u8>>> {
         self.connection
             .try_call(words)?
@@ -202,7 +202,7 @@ pub(crate) fn capture(
         server.address
     ));
     control.begin("copying keys", 0);
-    let mut scan = Scan {
+    let mut scan = KeyScanner {
         control,
         server,
         connection: servers.connect(server)?,
@@ -238,7 +238,9 @@ pub(crate) fn capture(
         ("usedMemory", Some(server.text("used_memory").to_owned())),
         ("role", Some("replica".to_owned())),
     ];
-    let details = details.into_iter().chain(Usage::of(&server.info).details());
+    let details = details
+        .into_iter()
+        .chain(MemoryUsage::of(&server.info).details());
     let (product, version) = server.product();
     Ok(Contents {
         product: product.to_owned(),

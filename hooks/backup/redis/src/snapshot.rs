@@ -5,24 +5,24 @@ use midships_engine::task::Control;
 
 use crate::connection::{Connection, put_command};
 use crate::topology::{Server, Servers};
-use crate::usage::Usage;
+use crate::usage::MemoryUsage;
 
 const DELAY: &str = "repl-diskless-sync-delay";
 
 /// A snapshot request that is ready to be sent. While it exists, the server does not delay its fork to wait for more replicas.
-pub(crate) struct Request {
-    admin: Admin,
+pub(crate) struct SnapshotRequest {
+    admin: SyncDelayGuard,
     stream: Connection,
     server: Server,
 }
 
 /// Resets the delay on drop. If the process is killed first, the delay stays 0, which is harmless.
-struct Admin {
+struct SyncDelayGuard {
     connection: Connection,
     delay: Option<u64>,
 }
 
-impl Drop for Admin {
+impl Drop for SyncDelayGuard {
     fn drop(&mut self) {
         if let Some(delay) = self.delay {
             let _ = self
@@ -32,10 +32,10 @@ impl Drop for Admin {
     }
 }
 
-impl Request {
+impl SnapshotRequest {
     pub fn prepare(servers: &Servers, server: &Server) -> Result<Self> {
         let mut request = Self::read_only(servers, server)?;
-        let Admin { connection, delay } = &mut request.admin;
+        let SyncDelayGuard { connection, delay } = &mut request.admin;
         *delay = connection.setting(DELAY).filter(|delay| *delay > 0);
         if delay.is_some() {
             let _ = connection.try_call(&["CONFIG", "SET", DELAY, "0"])?;
@@ -62,7 +62,7 @@ impl Request {
             let _ = stream.try_call(&["REPLCONF", option, value])?;
         }
         Ok(Self {
-            admin: Admin {
+            admin: SyncDelayGuard {
                 connection: servers.connect(server)?,
                 delay: None,
             },
@@ -79,7 +79,7 @@ impl Request {
     /// Sends the request, and returns when the server forks.
     pub fn start(mut self, control: &Control) -> Result<Snapshot> {
         let databases = self.admin.connection.setting("databases");
-        let usage = Usage::of(&self.admin.connection.info()?);
+        let usage = MemoryUsage::of(&self.admin.connection.info()?);
         let mut request = Vec::new();
         put_command(&mut request, &["PSYNC", "?", "-1"]);
         self.stream.send(&request)?;
@@ -115,7 +115,7 @@ fn next_line(stream: &mut Connection, control: &Control) -> Result<String> {
 }
 
 /// How a transfer ends.
-enum End {
+enum TransferEnd {
     /// After this many more bytes.
     Length(usize),
     /// With this marker, when the server does not know the length in advance.
@@ -129,22 +129,22 @@ pub(crate) struct Snapshot {
     pub id: String,
     pub offset: u64,
     pub databases: Option<u64>,
-    pub usage: Usage,
+    pub usage: MemoryUsage,
     stream: Connection,
-    end: Option<End>,
+    end: Option<TransferEnd>,
     /// The last bytes received, which may be part of the marker.
     buffer: Vec<u8>,
 }
 
 impl Snapshot {
-    fn header(&mut self, control: &Control) -> Result<End> {
+    fn header(&mut self, control: &Control) -> Result<TransferEnd> {
         let line = next_line(&mut self.stream, control)?;
         let end = match line.strip_prefix("$EOF:") {
-            Some(marker) => (marker.len() == 40).then(|| End::Marker(marker.into())),
+            Some(marker) => (marker.len() == 40).then(|| TransferEnd::Marker(marker.into())),
             None => line
                 .strip_prefix('$')
                 .and_then(|length| length.parse().ok())
-                .map(End::Length),
+                .map(TransferEnd::Length),
         };
         end.ok_or_else(|| self.stream.problem(format!("the snapshot failed: {line}")))
     }
@@ -154,15 +154,15 @@ impl Snapshot {
         loop {
             match &mut self.end {
                 None => self.end = Some(self.header(control)?),
-                Some(End::Length(0)) => return Ok(0),
-                Some(End::Length(left)) => {
+                Some(TransferEnd::Length(0)) => return Ok(0),
+                Some(TransferEnd::Length(left)) => {
                     let wanted = output.len().min(*left);
                     let count = self.stream.receive(&mut output[..wanted])?;
                     *left -= count;
                     return Ok(count);
                 }
-                Some(End::Marker(marker)) if self.buffer == *marker => return Ok(0),
-                Some(End::Marker(marker)) => {
+                Some(TransferEnd::Marker(marker)) if self.buffer == *marker => return Ok(0),
+                Some(TransferEnd::Marker(marker)) => {
                     let held = self.buffer.len();
                     output[..held].copy_from_slice(&self.buffer);
                     let filled = held + self.stream.receive(&mut output[held..])?;

@@ -27,21 +27,21 @@ const SAME_SERVER: &str = "use a target or a --server-program with the recorded 
 
 /// Where a temporary server runs.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Host<'a> {
+pub(crate) enum ServerHost<'a> {
     /// As a child of this process, from this program.
     Program(&'a Path),
     /// Behind this socket of [`sandbox::serve`].
     Sandbox(&'a Path),
 }
 
-impl Host<'_> {
+impl ServerHost<'_> {
     fn connect(self, control: &Control) -> Result<UnixStream> {
         match self {
             Self::Program(program) => {
                 let (near, far) = UnixStream::pair()
                     .map_err(|error| Problem::new(program.display(), error, "retry"))?;
                 let program = program.to_owned();
-                thread::spawn(move || sandbox::attend(&far, &program));
+                thread::spawn(move || sandbox::serve_client(&far, &program));
                 Ok(near)
             }
             Self::Sandbox(socket) => {
@@ -64,13 +64,13 @@ impl Host<'_> {
 
 /// The server's state and last warnings, as parsed from its log.
 #[derive(Default)]
-struct Log {
+struct ServerLog {
     process: Option<u32>,
     end: Option<String>,
     warnings: VecDeque<String>,
 }
 
-impl Log {
+impl ServerLog {
     fn follow(shared: &Mutex<Self>, stream: UnixStream) {
         let (mut stream, mut line) = (BufReader::new(stream), Vec::new());
         while let Ok(1..) = (&mut stream).take(MAX_LINE).read_until(b'\n', &mut line) {
@@ -127,16 +127,16 @@ impl Log {
 }
 
 /// A server on loopback with a random password, which is killed on drop.
-pub(crate) struct Temporary {
+pub(crate) struct TemporaryServer {
     host: UnixStream,
-    log: Arc<Mutex<Log>>,
+    log: Arc<Mutex<ServerLog>>,
     reader: Option<JoinHandle<()>>,
     pub servers: Servers,
 }
 
-impl Temporary {
+impl TemporaryServer {
     /// Returns when the server responds.
-    pub fn start(control: &Control, host: Host, settings: &[String]) -> Result<Self> {
+    pub fn start(control: &Control, host: ServerHost, settings: &[String]) -> Result<Self> {
         let attempt = || Self::try_start(control, host, settings);
         // Any connection on this machine can take the free port before the server does.
         (0..3).fold(attempt(), |started, _| match started {
@@ -145,7 +145,7 @@ impl Temporary {
         })
     }
 
-    fn try_start(control: &Control, host: Host, settings: &[String]) -> Result<Self> {
+    fn try_start(control: &Control, host: ServerHost, settings: &[String]) -> Result<Self> {
         let server = Self::spawn(host.connect(control)?, settings)
             .map_err(|error| Problem::new(OBJECT, error, "retry"))?;
         let is_ready = threads::poll(control, Instant::now() + START_TIMEOUT, &mut || {
@@ -193,7 +193,7 @@ impl Temporary {
             format!("save \"\"\ndbfilename {file}.rdb\nloglevel warning\n\0"),
         ];
         host.write_all(lines.join("\n").as_bytes())?;
-        let (log, stream) = (Arc::<Mutex<Log>>::default(), host.try_clone()?);
+        let (log, stream) = (Arc::<Mutex<ServerLog>>::default(), host.try_clone()?);
         let shared = log.clone();
         let credentials = Some(Credentials {
             user: None,
@@ -203,7 +203,7 @@ impl Temporary {
         Ok(Self {
             host,
             log,
-            reader: Some(thread::spawn(move || Log::follow(&shared, stream))),
+            reader: Some(thread::spawn(move || ServerLog::follow(&shared, stream))),
             servers: Servers {
                 client: Client {
                     credentials,
@@ -216,7 +216,7 @@ impl Temporary {
     }
 }
 
-impl Drop for Temporary {
+impl Drop for TemporaryServer {
     /// Waits until the server's memory is free for the next one.
     fn drop(&mut self) {
         let _ = self.host.shutdown(Shutdown::Write);

@@ -236,7 +236,7 @@ impl Servers {
             .unwrap_or_default()
         };
         let mut probed = probe_all(&self.addresses);
-        probed.extend(probe_all(&unlisted(&probed)));
+        probed.extend(probe_all(&unprobed_addresses(&probed)));
         let failure = probed
             .iter()
             .find_map(|result| result.as_ref().err())
@@ -279,7 +279,7 @@ impl Servers {
 }
 
 /// The addresses of cluster nodes that have not been probed.
-fn unlisted(probed: &[Result<Server>]) -> Vec<String> {
+fn unprobed_addresses(probed: &[Result<Server>]) -> Vec<String> {
     let views = || {
         probed
             .iter()
@@ -298,7 +298,7 @@ fn unlisted(probed: &[Result<Server>]) -> Vec<String> {
         .collect()
 }
 
-fn linked(servers: &[Server]) -> impl Iterator<Item = &Server> {
+fn connected_replicas(servers: &[Server]) -> impl Iterator<Item = &Server> {
     servers
         .iter()
         .filter(|server| server.text("master_link_status") == "up")
@@ -310,7 +310,10 @@ fn shard(head: &Server, servers: &[Server]) -> Shard {
     };
     Shard {
         head: head.clone(),
-        replicas: linked(servers).filter(follows).cloned().collect(),
+        replicas: connected_replicas(servers)
+            .filter(follows)
+            .cloned()
+            .collect(),
         slots: head.nodes.as_ref().map(|view| view.myself.slots.clone()),
     }
 }
@@ -322,7 +325,9 @@ fn single(servers: &[Server]) -> std::result::Result<Vec<Shard>, String> {
         .collect::<Vec<_>>()[..]
     {
         [master] => master,
-        [] => linked(servers).next().ok_or("no master is available")?,
+        [] => connected_replicas(servers)
+            .next()
+            .ok_or("no master is available")?,
         [first, second, ..] => {
             return Err(format!(
                 "{} and {} are both masters",

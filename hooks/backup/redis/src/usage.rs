@@ -9,14 +9,14 @@ const DATA: &str = "dataMemory";
 const LIMIT: &str = "maxMemory";
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Usage {
+pub(crate) struct MemoryUsage {
     /// The bytes of keys, values and their hash tables.
     pub data: u64,
     /// The server's `maxmemory`; 0 is unlimited.
     pub limit: u64,
 }
 
-impl Usage {
+impl MemoryUsage {
     pub fn of(info: &Information) -> Self {
         let number = |name| info.value::<u64>(name).unwrap_or(0);
         let other = [
@@ -55,7 +55,8 @@ impl Usage {
 /// Records the base's `maxmemory` for replayed data. If the data far exceeds it, the limit must have been raised after the base, so
 /// a higher one is derived from the data's size.
 pub(crate) fn inherit_limit(replayed: &mut Object, base: &Object) {
-    if let (Some(usage), Some(limit @ 1..)) = (Usage::recorded(replayed), detail(base, LIMIT)) {
+    if let (Some(usage), Some(limit @ 1..)) = (MemoryUsage::recorded(replayed), detail(base, LIMIT))
+    {
         let limit = limit.max(usage.data - usage.data / 10);
         replayed.details.insert(LIMIT.to_owned(), limit.to_string());
     }
@@ -75,5 +76,5 @@ pub(crate) fn detail(object: &Object, key: &str) -> Option<u64> {
 pub(crate) fn calibrated(object: &Object, estimate: u64) -> u64 {
     // The total of older backups includes buffers, so it is only an upper bound.
     let bounded = || detail(object, "usedMemory").map_or(estimate, |total| total.min(estimate));
-    Usage::recorded(object).map_or_else(bounded, |usage| usage.data)
+    MemoryUsage::recorded(object).map_or_else(bounded, |usage| usage.data)
 }

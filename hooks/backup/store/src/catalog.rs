@@ -7,7 +7,7 @@ use midships_engine::step::Problem;
 
 use crate::Result;
 use crate::codec::damaged;
-use crate::latest::State;
+use crate::latest::RestorePoint;
 use crate::manifest::{BEFORE_RESTORE, FILE, Manifest, time_of};
 use crate::store::Store;
 
@@ -92,13 +92,17 @@ impl<'a> Catalog<'a> {
     }
 
     /// Like [`Self::check_latest`], but also compares the newest backup with `others`.
-    pub(crate) fn check_latest_among(&self, others: impl Iterator<Item = State>) -> Result<()> {
-        State::from(&self.find("latest")?).check_as_latest(self.store, self.states().chain(others))
+    pub(crate) fn check_latest_among(
+        &self,
+        others: impl Iterator<Item = RestorePoint>,
+    ) -> Result<()> {
+        RestorePoint::from(&self.find("latest")?)
+            .check_as_latest(self.store, self.states().chain(others))
     }
 
     /// The readable backups, newest first.
-    pub(crate) fn states(&self) -> impl Iterator<Item = State> {
-        self.backups().flatten().map(|it| State::from(&it))
+    pub(crate) fn states(&self) -> impl Iterator<Item = RestorePoint> {
+        self.backups().flatten().map(|it| RestorePoint::from(&it))
     }
 
     fn manifest(&self, id: &str) -> Result<Manifest> {

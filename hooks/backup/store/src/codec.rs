@@ -78,8 +78,8 @@ impl Encoding {
         format!("{name}{compression}{encryption}")
     }
 
-    pub(crate) fn encoder(&self, upload: Upload) -> io::Result<Box<dyn Stage>> {
-        let mut stage: Box<dyn Stage> = Box::new(upload);
+    pub(crate) fn encoder(&self, upload: Upload) -> io::Result<Box<dyn EncoderStage>> {
+        let mut stage: Box<dyn EncoderStage> = Box::new(upload);
         if self.is_encrypted() {
             let encryptor =
                 age::Encryptor::with_recipients(self.recipients.iter().map(|key| key as _));
@@ -99,30 +99,30 @@ impl Encoding {
 }
 
 /// A writer in the chain that ends in an upload.
-pub(crate) trait Stage: Write {
+pub(crate) trait EncoderStage: Write {
     /// Finishes this stage and those after it, except the upload, which it returns.
     fn close(self: Box<Self>) -> io::Result<Upload>;
 }
 
-impl Stage for Upload {
+impl EncoderStage for Upload {
     fn close(self: Box<Self>) -> io::Result<Upload> {
         Ok(*self)
     }
 }
 
-impl Stage for age::stream::StreamWriter<Box<dyn Stage>> {
+impl EncoderStage for age::stream::StreamWriter<Box<dyn EncoderStage>> {
     fn close(self: Box<Self>) -> io::Result<Upload> {
         self.finish()?.close()
     }
 }
 
-impl Stage for zstd::Encoder<'static, Box<dyn Stage>> {
+impl EncoderStage for zstd::Encoder<'static, Box<dyn EncoderStage>> {
     fn close(self: Box<Self>) -> io::Result<Upload> {
         self.finish()?.close()
     }
 }
 
-impl Stage for flate2::write::GzEncoder<Box<dyn Stage>> {
+impl EncoderStage for flate2::write::GzEncoder<Box<dyn EncoderStage>> {
     fn close(self: Box<Self>) -> io::Result<Upload> {
         self.finish()?.close()
     }

@@ -47,7 +47,7 @@ impl LocalCopy {
 
     /// Reads from the start, and reports progress in proportion to the object's `stored` size.
     pub fn reader<'a>(&'a self, control: &'a Control, stored: u64) -> impl Read + 'a {
-        Reader {
+        LocalCopyReader {
             copy: self,
             control,
             stored,
@@ -62,14 +62,14 @@ impl Drop for LocalCopy {
     }
 }
 
-struct Reader<'a> {
+struct LocalCopyReader<'a> {
     copy: &'a LocalCopy,
     control: &'a Control,
     stored: u64,
     offset: u64,
 }
 
-impl Reader<'_> {
+impl LocalCopyReader<'_> {
     fn progress(&self) -> u64 {
         let scaled =
             u128::from(self.offset) * u128::from(self.stored) / u128::from(self.copy.length.max(1));
@@ -77,7 +77,7 @@ impl Reader<'_> {
     }
 }
 
-impl Read for Reader<'_> {
+impl Read for LocalCopyReader<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let (count, before) = (
             self.copy.file.read_at(buffer, self.offset)?,
@@ -93,12 +93,12 @@ impl Read for Reader<'_> {
 
 /// Writes everything that is read to a local copy. If space runs out, it drops the copy and
 /// continues reading, because the copy is only a cache.
-pub(crate) struct Tee<'a, R> {
+pub(crate) struct CopyingReader<'a, R> {
     pub inner: R,
     pub copy: &'a mut Option<LocalCopy>,
 }
 
-impl<R: Read> Read for Tee<'_, R> {
+impl<R: Read> Read for CopyingReader<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.inner.read(buffer)?;
         self.copy.take_if(|copy| !copy.append(&buffer[..count]));

@@ -22,7 +22,7 @@ const MARGIN: SignedDuration = SignedDuration::from_mins(5);
 const COOLDOWN: SignedDuration = SignedDuration::from_secs(30);
 const RETRY_MILLISECONDS: [u64; 5] = [250, 1_000, 2_000, 4_000, 8_000];
 
-type Failure = Box<dyn std::error::Error + Send + Sync>;
+type BoxedError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Explicit S3 credentials. There is deliberately no variant for anonymous access or for discovery.
 #[derive(Clone, Debug)]
@@ -88,7 +88,7 @@ impl Credentials {
     pub(crate) fn provider(&self, client: &reqwest::Client) -> AwsCredentialProvider {
         match self {
             Self::Keys(keys) => keys.clone(),
-            Self::WebIdentity(role) => Arc::new(Exchange {
+            Self::WebIdentity(role) => Arc::new(TokenExchange {
                 role: role.clone(),
                 client: client.clone(),
                 cached: Mutex::default(),
@@ -100,14 +100,14 @@ impl Credentials {
 /// Exchanges the token for temporary keys, and caches them. The exchange in `object_store` is only
 /// available as part of a discovery chain that ends at the instance metadata service.
 #[derive(Debug)]
-struct Exchange {
+struct TokenExchange {
     role: Role,
     client: reqwest::Client,
-    cached: Mutex<Option<Grant>>,
+    cached: Mutex<Option<TemporaryKeys>>,
 }
 
 #[derive(Debug)]
-struct Grant {
+struct TemporaryKeys {
     keys: Arc<AwsCredential>,
     renew: Timestamp,
     expires: Timestamp,
@@ -135,9 +135,9 @@ struct Session {
     expiration: Option<String>,
 }
 
-impl Exchange {
+impl TokenExchange {
     /// Retries a transient failure after each of the delays.
-    async fn assume(&self, delays: &[u64]) -> std::result::Result<Grant, Failure> {
+    async fn assume(&self, delays: &[u64]) -> std::result::Result<TemporaryKeys, BoxedError> {
         let Role {
             arn,
             token_file,
@@ -191,7 +191,7 @@ impl Exchange {
             .and_then(|text| text.parse().ok())
             .filter(|time| *time > now)
             .unwrap_or(now + SHORTEST_SESSION);
-        Ok(Grant {
+        Ok(TemporaryKeys {
             keys: Arc::new(AwsCredential {
                 key_id: session.access_key_id,
                 secret_key: session.secret_access_key,
@@ -213,7 +213,7 @@ fn is_transient(status: reqwest::StatusCode, text: &str) -> bool {
 }
 
 #[async_trait::async_trait]
-impl CredentialProvider for Exchange {
+impl CredentialProvider for TokenExchange {
     type Credential = AwsCredential;
 
     async fn get_credential(&self) -> object_store::Result<Arc<AwsCredential>> {

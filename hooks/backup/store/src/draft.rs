@@ -7,7 +7,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use crate::Result;
-use crate::codec::{Encoding, Stage, damaged};
+use crate::codec::{EncoderStage, Encoding, damaged};
 use crate::manifest::{self, Contents, Manifest, Object};
 use crate::store::Store;
 use crate::upload::Upload;
@@ -101,7 +101,7 @@ pub struct ObjectWriter<'a> {
     directory: &'a Store,
     name: String,
     file: String,
-    stage: Box<dyn Stage>,
+    stage: Box<dyn EncoderStage>,
 }
 
 impl ObjectWriter<'_> {

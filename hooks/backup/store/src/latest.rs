@@ -16,15 +16,15 @@ pub(crate) fn has_collapsed(items: u64, earlier: u64) -> bool {
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) enum Kind {
+pub(crate) enum RestorePointKind {
     Backup,
     Window,
 }
 
 /// The data of a release at one time: a backup, or the end of a window.
 #[derive(Clone, Debug)]
-pub(crate) struct State {
-    pub kind: Kind,
+pub(crate) struct RestorePoint {
+    pub kind: RestorePointKind,
     pub id: String,
     /// In Unix microseconds.
     pub time: i64,
@@ -36,7 +36,7 @@ pub(crate) struct State {
     pub is_replaced: bool,
 }
 
-impl From<&Manifest> for State {
+impl From<&Manifest> for RestorePoint {
     fn from(backup: &Manifest) -> Self {
         let flaw = match backup.trigger.as_str() {
             DURING_RESTORE => Some("was taken during an unfinished restore"),
@@ -44,7 +44,7 @@ impl From<&Manifest> for State {
             _ => None,
         };
         Self {
-            kind: Kind::Backup,
+            kind: RestorePointKind::Backup,
             id: backup.id.clone(),
             time: time_of(&backup.id).map_or(0, jiff::Timestamp::as_microsecond),
             items: backup.items(),
@@ -54,7 +54,7 @@ impl From<&Manifest> for State {
     }
 }
 
-impl Display for Kind {
+impl Display for RestorePointKind {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self {
             Self::Backup => "backup",
@@ -63,11 +63,11 @@ impl Display for Kind {
     }
 }
 
-impl State {
+impl RestorePoint {
     fn flag(&self) -> String {
         match self.kind {
-            Kind::Backup => format!("--backup {}", self.id),
-            Kind::Window => format!("--to {}", self.id),
+            RestorePointKind::Backup => format!("--backup {}", self.id),
+            RestorePointKind::Window => format!("--to {}", self.id),
         }
     }
 
@@ -108,7 +108,7 @@ impl State {
             _ => format!("is empty, but {name} is not"),
         };
         let mut remedy = "name one of them instead of latest".to_owned();
-        if [self.kind, older.kind].contains(&Kind::Window) {
+        if [self.kind, older.kind].contains(&RestorePointKind::Window) {
             remedy = format!(
                 "{remedy}: `backup restore` with {} or {}",
                 older.flag(),

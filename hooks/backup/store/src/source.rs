@@ -12,7 +12,7 @@ use ring::digest::{Context, SHA256};
 use crate::Result;
 use crate::catalog::Catalog;
 use crate::codec::{Identities, damaged};
-use crate::copy::{LocalCopy, Tee};
+use crate::copy::{CopyingReader, LocalCopy};
 use crate::manifest::{Manifest, Object};
 use crate::store::{Entry, Store};
 
@@ -174,12 +174,12 @@ impl Source {
             (None, copy)
         };
         let result = self.read_stored(control, object, |stored| {
-            let mut stored = Tee {
+            let mut stored = CopyingReader {
                 inner: stored,
                 copy: &mut encrypted,
             };
             let inner = self.identities.decoder(&mut stored, &object.file)?;
-            let mut content = Tee {
+            let mut content = CopyingReader {
                 inner,
                 copy: &mut decoded,
             };
@@ -209,7 +209,7 @@ impl Source {
         object: &Object,
         consume: impl FnOnce(&mut dyn Read) -> Result<T>,
     ) -> Result<T> {
-        let mut stored = Metered {
+        let mut stored = MeteredReader {
             inner: self.directory.open(&object.file)?,
             digest: (!object.sha256.is_empty()).then(|| Context::new(&SHA256)),
             failure: None,
@@ -239,14 +239,14 @@ impl Source {
 
 /// Hashes the download and reports progress. It records store failures separately, so that they are
 /// not reported as damaged content.
-struct Metered<'a> {
+struct MeteredReader<'a> {
     inner: Box<dyn Read + 'a>,
     digest: Option<Context>,
     failure: Option<io::Error>,
     control: &'a Control,
 }
 
-impl Read for Metered<'_> {
+impl Read for MeteredReader<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.inner.read(buffer).map_err(|error| {
             self.failure = Some(error);

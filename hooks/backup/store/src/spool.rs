@@ -50,7 +50,7 @@ impl Spool {
 }
 
 /// The spooled parts of one upload, oldest first.
-pub(crate) struct Backlog {
+pub(crate) struct SpooledParts {
     spool: Option<Arc<Spool>>,
     file: Option<File>,
     /// The offset and length of each part.
@@ -61,7 +61,7 @@ pub(crate) struct Backlog {
     reserved: u64,
 }
 
-impl Backlog {
+impl SpooledParts {
     pub fn new(spool: Option<Arc<Spool>>) -> Self {
         Self {
             spool,
@@ -109,7 +109,7 @@ impl Backlog {
     }
 }
 
-impl Drop for Backlog {
+impl Drop for SpooledParts {
     fn drop(&mut self) {
         if let Some(spool) = &self.spool {
             spool.release(self.reserved);

@@ -11,7 +11,7 @@ use ring::digest::{Context, SHA256};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::JoinSet;
 
-use crate::spool::Backlog;
+use crate::spool::SpooledParts;
 use crate::store::Store;
 
 /// S3 requires parts of at least 5 MiB, and at most 10,000 of them.
@@ -29,7 +29,7 @@ pub(crate) struct Upload {
     part_size: usize,
     buffer: Vec<u8>,
     /// The full parts that precede `buffer`.
-    backlog: Backlog,
+    backlog: SpooledParts,
     multipart: Option<Box<dyn MultipartUpload>>,
     parts: JoinSet<object_store::Result<()>>,
     size: u64,
@@ -45,7 +45,7 @@ impl Upload {
                 .unwrap_or(0)
                 .max(MIN_PART),
             buffer: Vec::new(),
-            backlog: Backlog::new(store.spool.clone()),
+            backlog: SpooledParts::new(store.spool.clone()),
             multipart: None,
             parts: JoinSet::new(),
             size: 0,
@@ -59,7 +59,7 @@ impl Upload {
     }
 
     /// Empties the buffer into the store, or into the spool if the store is busy.
-    async fn make_room(&mut self) -> io::Result<()> {
+    async fn drain_buffer(&mut self) -> io::Result<()> {
         let mut patience = if self.backlog.bytes() == 0 {
             PATIENCE
         } else {
@@ -143,7 +143,7 @@ impl Upload {
 impl Write for Upload {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.buffer.len() == self.part_size && !bytes.is_empty() {
-            self.store.runtime.clone().block_on(self.make_room())?;
+            self.store.runtime.clone().block_on(self.drain_buffer())?;
         }
         let room = self.part_size - self.buffer.len();
         let taken = &bytes[..bytes.len().min(room)];

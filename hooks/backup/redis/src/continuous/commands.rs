@@ -10,7 +10,7 @@ use super::point::Point;
 use crate::usage::detail;
 
 /// Receives the streams of all shards in the order of their arrival.
-pub(super) trait Visitor {
+pub(super) trait CommandVisitor {
     /// Receives the next bytes of a shard's current command.
     fn bytes(&mut self, _shard: usize, _bytes: &[u8]) -> Result<()> {
         Ok(())
@@ -29,7 +29,7 @@ pub(super) fn read(
     identities: &Identities,
     (chain, base): (&Chain, &Base),
     until: i64,
-    visitor: &mut dyn Visitor,
+    visitor: &mut dyn CommandVisitor,
 ) -> Result<()> {
     let stream = |object| {
         let number = |key| detail(object, key).unwrap_or(0);

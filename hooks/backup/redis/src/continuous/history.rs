@@ -8,7 +8,7 @@ use midships_backup::continuous::shown;
 use midships_engine::task::Control;
 
 use super::Recording;
-use super::commands::{self, Visitor};
+use super::commands::{self, CommandVisitor};
 pub use super::keys::Effect;
 use super::keys::{effect, flushes_slot};
 use super::parser::Command;
@@ -88,7 +88,7 @@ impl Recording {
                 let after = base.ready.max(since);
                 if after < until && events.len() < search.limit {
                     control.begin(&format!("searching the log after {}", shown(after)), 0);
-                    let mut finder = Finder {
+                    let mut finder = EventFinder {
                         search,
                         after,
                         limit: search.limit - events.len(),
@@ -111,7 +111,7 @@ impl Recording {
     }
 }
 
-struct Finder<'a> {
+struct EventFinder<'a> {
     search: &'a Search<'a>,
     after: i64,
     limit: usize,
@@ -129,15 +129,16 @@ fn push_bounded<T>(list: &mut VecDeque<T>, item: T, limit: usize) {
     }
 }
 
-impl Finder<'_> {
+impl EventFinder<'_> {
     fn is_partial(&self, flush: &Event) -> bool {
         flush.shards.len() < self.changes.len() || flush.command == FLUSH_SLOT
     }
 
     fn may_lack_start_of_flush(&self, base: i64) -> bool {
         let mut flushes = self.events.iter().filter(|it| it.effect == Effect::Flushed);
-        flushes.any(|it| {
-            it.point.time <= base || (self.is_partial(it) && it.point.time - base < NEXT_SHARD)
+        flushes.any(|flush| {
+            flush.point.time <= base
+                || (self.is_partial(flush) && flush.point.time - base < NEXT_SHARD)
         })
     }
 
@@ -169,7 +170,7 @@ impl Finder<'_> {
     }
 }
 
-impl Visitor for Finder<'_> {
+impl CommandVisitor for EventFinder<'_> {
     fn word(&mut self, shard: usize, command: &Command) {
         let (Some(effect), key) = (effect(command), command.latest()) else {
             return;

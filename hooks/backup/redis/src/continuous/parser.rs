@@ -91,7 +91,7 @@ fn number(digits: &[u8]) -> Option<u64> {
 
 /// The input is not a valid stream of RESP commands.
 #[derive(Debug, Eq, PartialEq)]
-pub(super) struct Invalid;
+pub(super) struct InvalidStream;
 
 #[derive(Default)]
 pub(super) struct Parser {
@@ -117,11 +117,11 @@ impl Parser {
     }
 
     /// Consumes input up to the end of a word, and returns whether one ended.
-    pub fn advance(&mut self, input: &mut &[u8]) -> Result<bool, Invalid> {
+    pub fn advance(&mut self, input: &mut &[u8]) -> Result<bool, InvalidStream> {
         while let Some((&byte, rest)) = input.split_first() {
             if self.bytes_left == 0 {
                 *input = rest;
-                self.header_byte(byte).ok_or(Invalid)?;
+                self.header_byte(byte).ok_or(InvalidStream)?;
                 continue;
             }
             let (taken, rest) = input.split_at(self.bytes_left.min(input.len()));

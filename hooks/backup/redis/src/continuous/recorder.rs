@@ -19,7 +19,7 @@ use midships_backup::continuous::recorder::{Pacing, Writer};
 pub use midships_backup::continuous::recorder::{Settings, Status};
 use midships_engine::task::Control;
 
-use self::session::Session;
+use self::session::ReplicationSession;
 use self::site::Reporter;
 pub use self::site::Site;
 use crate::threads;
@@ -31,7 +31,7 @@ pub fn run(control: &Control, site: &dyn Site) {
     let reporter = Reporter::new(site);
     let (mut may_resume, mut pacing) = (true, Pacing::new(site.settings().tick));
     while !site.is_stopping() {
-        if handover::rest(control, &reporter) {
+        if handover::wait_while_standby(control, &reporter) {
             // The other site learns of a promotion from the next chain, so start that chain without a backoff.
             (may_resume, pacing) = (false, Pacing::new(site.settings().tick));
             continue;
@@ -55,10 +55,10 @@ fn start<'a>(
     reporter: &'a Reporter,
     may_resume: bool,
     pacing: &mut Pacing,
-) -> Result<Option<Session<'a>>> {
+) -> Result<Option<ReplicationSession<'a>>> {
     let (site, destination) = (reporter.site, reporter.destination()?);
     if may_resume && let Some(writer) = Writer::resume(reporter, pacing)? {
-        return Ok(Some(Session { reporter, writer }));
+        return Ok(Some(ReplicationSession { reporter, writer }));
     }
     if let Some(wait) = pacing.wait(now()) {
         reporter.log(&format!(
@@ -68,7 +68,7 @@ fn start<'a>(
     }
     // A log is useless without a base, so replication does not start until the backoff allows a snapshot.
     while let Some(wait) = pacing.wait(now()) {
-        if handover::rest(control, reporter) {
+        if handover::wait_while_standby(control, reporter) {
             *pacing = Pacing::new(site.settings().tick);
             return Ok(None);
         }
@@ -78,5 +78,5 @@ fn start<'a>(
             return Ok(None);
         }
     }
-    Session::begin(reporter, destination.installation).map(Some)
+    ReplicationSession::begin(reporter, destination.installation).map(Some)
 }

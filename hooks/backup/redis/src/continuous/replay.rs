@@ -22,17 +22,17 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use tempfile::TempDir;
 
-use self::failures::Failures;
-use self::replica::{Replica, Shard, explained};
-use self::script::{Script, Writer};
+use self::failures::FailedCommands;
+use self::replica::{BaseShard, Replica, with_exit_reason};
+use self::script::{ReplayScript, ScriptWriter};
 use super::Recording;
-use super::commands::{self, Visitor};
+use super::commands::{self, CommandVisitor};
 use super::parser::Command;
 use super::point::Point;
 use crate::backup;
 use crate::drill::{self, Release};
-use crate::snapshot::Request;
-use crate::temporary::{Host, Temporary};
+use crate::snapshot::SnapshotRequest;
+use crate::temporary::{ServerHost, TemporaryServer};
 use crate::usage::{self, detail};
 
 /// The server program, scratch directory and server configuration for a replay.
@@ -60,7 +60,7 @@ pub struct Choices<'a> {
 pub struct Replayed {
     /// The backup to restore from.
     pub source: Source,
-    failures: Failures,
+    failures: FailedCommands,
     _directory: TempDir,
 }
 
@@ -81,9 +81,9 @@ fn no_room(error: io::Error) -> Problem {
 }
 
 /// The scripts of all shards, up to a point.
-struct Scripts(Vec<Writer>, Point);
+struct ScriptWriters(Vec<ScriptWriter>, Point);
 
-impl Visitor for Scripts {
+impl CommandVisitor for ScriptWriters {
     fn bytes(&mut self, shard: usize, bytes: &[u8]) -> Result<()> {
         self.0[shard].bytes(bytes).map_err(no_room)
     }
@@ -129,8 +129,11 @@ impl Recording {
         let directory = tempfile::tempdir_in(workshop.scratch).map_err(no_room)?;
         let scripts = self.scripts(control, point, directory.path())?;
         let (host, working_directory) = match choices.sandbox {
-            Some(socket) => (Host::Sandbox(socket), None),
-            None => (Host::Program(workshop.program), Some(directory.path())),
+            Some(socket) => (ServerHost::Sandbox(socket), None),
+            None => (
+                ServerHost::Program(workshop.program),
+                Some(directory.path()),
+            ),
         };
         let destination = Destination {
             store: Store::directory(directory.path())?.child("result"),
@@ -138,12 +141,12 @@ impl Recording {
             installation: String::new(),
             trigger: usage::REPLAYED,
         };
-        let failures = std::cell::RefCell::new(Failures::default());
+        let failures = std::cell::RefCell::new(FailedCommands::default());
         let manifest = destination.create(control, &|draft| {
             let (mut objects, failures) = (Vec::new(), &mut *failures.borrow_mut());
             for (index, (object, script)) in source.objects.iter().zip(&scripts).enumerate() {
                 let settings = &settings(workshop, working_directory, object);
-                let shard = Shard {
+                let shard = BaseShard {
                     source: &source,
                     object,
                     script,
@@ -153,8 +156,9 @@ impl Recording {
                 let replica = Replica::replay(control, shard, failures)?;
                 script.file.set_len(0).map_err(no_room)?;
                 let saved = save(control, &replica.server, draft, index, object);
-                objects
-                    .push(saved.map_err(|problem| explained(control, &replica.server, problem))?);
+                objects.push(
+                    saved.map_err(|problem| with_exit_reason(control, &replica.server, problem))?,
+                );
             }
             match failures.refusal() {
                 Some(refusal) if !choices.skip_failed_commands => Err(refusal),
@@ -171,18 +175,24 @@ impl Recording {
         })
     }
 
-    fn scripts(&self, control: &Control, point: Point, directory: &Path) -> Result<Vec<Script>> {
+    fn scripts(
+        &self,
+        control: &Control,
+        point: Point,
+        directory: &Path,
+    ) -> Result<Vec<ReplayScript>> {
         let (chain, base) = self.origin(point)?;
         let version = &base.manifest.contents.version;
         let writer = |object| {
-            Writer::new(
+            ScriptWriter::new(
                 directory,
                 version,
                 detail(object, "streamDatabase").unwrap_or(0),
             )
         };
         let writers = base.manifest.contents.objects.iter().map(writer);
-        let mut scripts = Scripts(writers.collect::<io::Result<_>>().map_err(no_room)?, point);
+        let mut scripts =
+            ScriptWriters(writers.collect::<io::Result<_>>().map_err(no_room)?, point);
         control.begin(
             &format!(
                 "reading the log of window {} up to {}",
@@ -198,7 +208,7 @@ impl Recording {
             point.time,
             &mut scripts,
         )?;
-        let finished = scripts.0.into_iter().map(Writer::finish);
+        let finished = scripts.0.into_iter().map(ScriptWriter::finish);
         finished.collect::<io::Result<_>>().map_err(no_room)
     }
 }
@@ -206,7 +216,7 @@ impl Recording {
 /// Stores a snapshot of the temporary server, with the slots and memory limit of the shard in `base`.
 fn save(
     control: &Control,
-    server: &Temporary,
+    server: &TemporaryServer,
     draft: &Draft,
     index: usize,
     base: &Object,
@@ -219,7 +229,7 @@ fn save(
         .map(|slots| slots.parse())
         .transpose();
     shard.slots = slots.map_err(|error| damaged(&base.file, error))?;
-    let snapshot = Request::prepare(&server.servers, &shard.head)?.start(control)?;
+    let snapshot = SnapshotRequest::prepare(&server.servers, &shard.head)?.start(control)?;
     let mut object = backup::store(control, draft, index, &shard, snapshot)?;
     usage::inherit_limit(&mut object, base);
     Ok(object)

@@ -24,8 +24,8 @@ use midships_backup::continuous::{now, shown};
 use midships_engine::task::Control;
 use midships_model::redis::cluster_standby::{Record, Status};
 
-use self::observation::{Observation, Server};
-use self::shared::{Plan, Shared};
+use self::observation::{Observation, ObservedServer};
+use self::shared::{LinkInstructions, SharedState};
 pub use self::site::{Link, Member, Settings, Site};
 use crate::threads::locked;
 
@@ -34,7 +34,7 @@ const POLL: Duration = Duration::from_millis(50);
 /// Feeds the servers that connect to `listener`, until [`Site::is_stopping`] returns true. Every failure is reported in the status
 /// and retried.
 pub fn run(control: &Control, site: &dyn Site, listener: &TcpListener) {
-    let shared = &Shared::new(site);
+    let shared = &SharedState::new(site);
     thread::scope(|scope| {
         scope.spawn(|| source::watch(shared));
         scope.spawn(move || {
@@ -71,7 +71,7 @@ pub fn run(control: &Control, site: &dyn Site, listener: &TcpListener) {
 }
 
 struct Coordinator<'a> {
-    shared: &'a Shared<'a>,
+    shared: &'a SharedState<'a>,
     status: Status,
     /// The ID of the current stop request, and when it was first seen.
     requested: Option<(u64, Instant)>,
@@ -79,7 +79,7 @@ struct Coordinator<'a> {
 
 impl<'a> Coordinator<'a> {
     /// Starts from the previous process's status, so that a promotion in progress keeps its stop time across a restart.
-    fn new(shared: &'a Shared<'a>, record: &Record) -> Self {
+    fn new(shared: &'a SharedState<'a>, record: &Record) -> Self {
         Self {
             shared,
             status: record.status.clone().unwrap_or_default(),
@@ -95,7 +95,7 @@ impl<'a> Coordinator<'a> {
             self.shared.request_listing();
         }
         self.status.stop.take_if(|stopped| Some(stopped.id) != id);
-        let servers = Server::observe_all(self.shared);
+        let servers = ObservedServer::observe_all(self.shared);
         let recording = locked(&self.shared.recording).clone();
         let Some(recording) = recording.or_else(|| id.map(|_| Arc::default())) else {
             return;
@@ -115,7 +115,7 @@ impl<'a> Coordinator<'a> {
             .as_ref()
             .is_some_and(|it| it.is_final && it.refusal.is_none());
         let plan = choice.chain.map(|chain| {
-            let mut plan = Plan::new(chain.clone(), choice.goal);
+            let mut plan = LinkInstructions::new(chain.clone(), choice.goal);
             if !is_frozen {
                 loads::assign(&seen, &mut plan);
             }

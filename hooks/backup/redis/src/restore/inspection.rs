@@ -18,11 +18,11 @@ use midships_rdb::{Format, Item, Key, MAX_STRING, Payload, Reader, Shape, Value}
 
 use super::aof;
 use super::dry_run::{DryRun, conversion_format};
-use super::large::{self, DROPS_PRODUCERS, LARGE, Large, LargeValues, unconvertible};
-use super::tally::{Overhead, Tally};
+use super::large::{self, DROPS_PRODUCERS, LARGE, LargeValue, LargeValues, unconvertible};
+use super::tally::{MemoryOverhead, RestoreTotals};
 use super::target::{Target, library_name};
 use crate::backup::{check_count, unreadable};
-use crate::pattern::{matches_any, shown};
+use crate::pattern::{matches_any, quoted_key_name};
 use crate::threads::{self, STREAMS, locked};
 use crate::usage::{self, REPLAYED};
 
@@ -36,7 +36,7 @@ const EXPIRING_HASHES: std::ops::RangeInclusive<u8> = 22..=25;
 const COMPRESSED_STRING: u8 = 0xc3;
 
 /// The results of the first pass that the second pass needs for one file.
-pub(super) struct File {
+pub(super) struct InspectedFile {
     pub object: Object,
     pub slots: Option<Slots>,
     pub keys: u64,
@@ -50,7 +50,7 @@ pub(super) struct File {
     began: i64,
 }
 
-impl File {
+impl InspectedFile {
     pub fn has_expired(&self, key: &Key) -> bool {
         key.expiry.is_some_and(|expiry| expiry <= self.began)
     }
@@ -74,9 +74,9 @@ impl File {
 }
 
 pub(super) struct Inspection {
-    pub files: Vec<File>,
+    pub files: Vec<InspectedFile>,
     pub functions: Vec<Vec<u8>>,
-    pub tally: Tally,
+    pub tally: RestoreTotals,
     /// Identifies the content of the files.
     pub digest: String,
     /// When the oldest file was saved.
@@ -84,8 +84,8 @@ pub(super) struct Inspection {
 }
 
 /// The findings of all files.
-struct Shared {
-    tally: Tally,
+struct SharedFindings {
+    tally: RestoreTotals,
     functions: BTreeSet<Vec<u8>>,
     function_bytes: usize,
     names: HashSet<u64>,
@@ -109,8 +109,8 @@ impl Inspection {
             source.name()
         };
         control.begin(&format!("checking {name}"), passes * source.size_bytes());
-        let empty = Tally::new(target.shards.len());
-        let shared = Mutex::new(Shared {
+        let empty = RestoreTotals::new(target.shards.len());
+        let shared = Mutex::new(SharedFindings {
             tally: empty.clone(),
             functions: BTreeSet::new(),
             function_bytes: 0,
@@ -119,9 +119,12 @@ impl Inspection {
             unmatched: target.patterns.clone(),
         });
         let conversion = conversion_format(control, target)?;
-        let writer = source.manifest.as_ref().map_or(target.overhead, |it| {
-            Overhead::of((&it.contents.product, &it.contents.version))
-        });
+        let writer = source
+            .manifest
+            .as_ref()
+            .map_or(target.overhead, |manifest| {
+                MemoryOverhead::of((&manifest.contents.product, &manifest.contents.version))
+            });
         let mut files = threads::map(&source.objects, STREAMS, |_, object| {
             let slots = object
                 .details
@@ -133,7 +136,7 @@ impl Inspection {
                 control,
                 target,
                 shared: &shared,
-                file: File {
+                file: InspectedFile {
                     object: object.clone(),
                     slots,
                     keys: 0,
@@ -146,7 +149,7 @@ impl Inspection {
                 },
                 tally: empty.clone(),
                 database: 0,
-                value: Prefix::default(),
+                value: BoundedBuffer::default(),
                 samples: BTreeMap::new(),
                 dry_run: None,
                 writer,
@@ -210,15 +213,15 @@ fn plan_large_values(
     control: &Control,
     source: &Source,
     target: &Target,
-    files: &mut [File],
-    tally: &mut Tally,
+    files: &mut [InspectedFile],
+    tally: &mut RestoreTotals,
 ) -> Result<()> {
     if files.iter().all(|file| file.large.is_empty()) {
         return Ok(());
     }
     control.begin("checking large values", source.size_bytes());
     threads::map(&mut *files, STREAMS, |_, file| {
-        large::rehearse(control, source, target, &file.object, &mut file.large)
+        large::check_large_values(control, source, target, &file.object, &mut file.large)
     })?;
     for large in files
         .iter()
@@ -247,9 +250,9 @@ fn one_version_each(control: &Control, functions: &BTreeSet<Vec<u8>>) -> Vec<Vec
 
 /// Buffers a value up to the `LARGE` limit, and discards the rest.
 #[derive(Default)]
-struct Prefix(Vec<u8>);
+struct BoundedBuffer(Vec<u8>);
 
-impl Write for Prefix {
+impl Write for BoundedBuffer {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.0.len() as u64 <= LARGE {
             self.0.extend_from_slice(bytes);
@@ -265,18 +268,18 @@ impl Write for Prefix {
 struct Inspector<'a> {
     control: &'a Control,
     target: &'a Target<'a>,
-    shared: &'a Mutex<Shared>,
-    file: File,
-    tally: Tally,
+    shared: &'a Mutex<SharedFindings>,
+    file: InspectedFile,
+    tally: RestoreTotals,
     /// The highest database that is known to exist.
     database: u64,
-    value: Prefix,
+    value: BoundedBuffer,
     /// The smallest value of each module type.
     samples: BTreeMap<String, Vec<u8>>,
     /// Set for plain files, whose values the target must validate because their origin is unknown.
     dry_run: Option<DryRun<'a>>,
     /// The memory overhead of the server that wrote the file. `estimate` sums the memory of all keys on that server.
-    writer: Overhead,
+    writer: MemoryOverhead,
     estimate: u64,
     warnings: BTreeSet<&'static str>,
     unmatched: Vec<String>,
@@ -392,7 +395,7 @@ impl Inspector<'_> {
                     SET_TABLE | HASH_TABLE => value.memory <= self.target.max_payload,
                     _ => false,
                 };
-            let large = Large {
+            let large = LargeValue {
                 bytes: value.bytes,
                 master,
                 shape: Shape::of(key.kind),
@@ -467,7 +470,10 @@ impl Inspector<'_> {
         let mut shared = locked(self.shared);
         let digest = shared.hasher.hash_one((database, name));
         if shared.names.contains(&digest) {
-            let why = format!("duplicate key {} in database {database}", shown(name));
+            let why = format!(
+                "duplicate key {} in database {database}",
+                quoted_key_name(name)
+            );
             return Err(self.refuse(
                 why,
                 "list exactly one file per shard, not those of its replicas",
@@ -496,7 +502,7 @@ impl Inspector<'_> {
     }
 
     /// The checks that must wait until the file's checksums are verified.
-    fn finish(mut self, format: Format) -> Result<File> {
+    fn finish(mut self, format: Format) -> Result<InspectedFile> {
         check_count(&self.file.object, self.file.keys)?;
         self.dry_run.as_mut().map_or(Ok(()), DryRun::finish)?;
         for (module, value) in &self.samples {

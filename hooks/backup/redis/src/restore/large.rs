@@ -13,7 +13,7 @@ use midships_rdb::{Element, Error, Item, Payload, Reader, Shape, Skeleton};
 use super::dry_run::DryRun;
 use super::target::Target;
 use crate::backup::unreadable;
-use crate::pattern::shown;
+use crate::pattern::quoted_key_name;
 
 /// Larger values are not buffered.
 pub(super) const LARGE: u64 = 1 << 20;
@@ -22,7 +22,7 @@ const SKELETON_BYTES: usize = 32 << 20;
 pub(super) const DROPS_PRODUCERS: &str =
     "the target has no idempotent stream producers, so their duplicate detection is not restored";
 
-pub(super) struct Large {
+pub(super) struct LargeValue {
     /// Its serialized length.
     pub bytes: u64,
     pub master: usize,
@@ -34,7 +34,7 @@ pub(super) struct Large {
 }
 
 /// The large values of a file, by the key's position in it, from 1.
-pub(super) type LargeValues = BTreeMap<u64, Large>;
+pub(super) type LargeValues = BTreeMap<u64, LargeValue>;
 
 /// The refusal of a value that cannot be decoded or converted for the target.
 pub(super) fn unconvertible(
@@ -50,7 +50,7 @@ pub(super) fn unconvertible(
         &object.file,
         format!(
             "key {} uses {what}, which the target's {} lacks",
-            shown(name),
+            quoted_key_name(name),
             target.format
         ),
         "restore into the same product, in the same or a later version",
@@ -58,7 +58,7 @@ pub(super) fn unconvertible(
 }
 
 /// Reads a verified file again, and decodes its unchecked large values without writing them.
-pub(super) fn rehearse(
+pub(super) fn check_large_values(
     control: &Control,
     source: &Source,
     target: &Target,
@@ -69,7 +69,7 @@ pub(super) fn rehearse(
     if unchecked == 0 {
         return control.advance(object.size_bytes);
     }
-    let mut rehearsal = Rehearsal {
+    let mut rehearsal = LargeValueChecker {
         target,
         object,
         room: SKELETON_BYTES / source.objects.len(),
@@ -99,15 +99,15 @@ pub(super) fn rehearse(
     dry_run.finish()
 }
 
-struct Rehearsal<'a> {
+struct LargeValueChecker<'a> {
     target: &'a Target<'a>,
     object: &'a Object,
     /// The bytes left for skeletons.
     room: usize,
 }
 
-impl Rehearsal<'_> {
-    fn check(&mut self, reader: &mut Reader, kind: u8, large: &mut Large) -> Result<()> {
+impl LargeValueChecker<'_> {
+    fn check(&mut self, reader: &mut Reader, kind: u8, large: &mut LargeValue) -> Result<()> {
         let Self { target, object, .. } = *self;
         let (mut longest, mut lacking) = (0, None);
         if large.shape.is_some() {
@@ -152,7 +152,7 @@ impl Rehearsal<'_> {
                 &object.file,
                 format!(
                     "key {} has a value of {longest} bytes, more than the target accepts in one command",
-                    shown(reader.name())
+                    quoted_key_name(reader.name())
                 ),
                 "raise proto-max-bulk-len and client-query-buffer-limit in tuning.configuration",
             ));

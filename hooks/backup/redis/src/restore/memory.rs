@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::inspection::Inspection;
 use super::target::{MORE_MEMORY, Target};
 use crate::connection::Connection;
-use crate::usage::Usage;
+use crate::usage::MemoryUsage;
 use crate::{Servers, backlog, threads};
 
 /// The allowance for client buffers during the restore.
@@ -28,14 +28,14 @@ fn with_headroom(bytes: u64) -> u64 {
 
 /// A temporary `maxmemory`. It is saved before it is set, so that the next run can reset it after a crash.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub(super) struct Raise {
+pub(super) struct MaxmemoryOverride {
     from: u64,
     to: u64,
 }
 
 /// The memory limit of one master, and how much the restore needs there.
-struct Room {
-    limit: Raise,
+struct MasterCapacity {
+    limit: MaxmemoryOverride,
     needed: u64,
     /// The largest value that the server has to buffer in addition.
     buffered: u64,
@@ -43,23 +43,23 @@ struct Room {
     is_proven: bool,
 }
 
-pub(super) struct Budget {
-    rooms: Vec<Room>,
+pub(super) struct MemoryBudget {
+    rooms: Vec<MasterCapacity>,
     is_measured: bool,
 }
 
-impl Budget {
+impl MemoryBudget {
     /// `merged` is `None` if the source will be all that the target holds. Otherwise it is the number of keys already written.
     pub fn of(
         target: &Target,
         inspection: &Inspection,
         merged: Option<u64>,
-        raised: &[Raise],
+        raised: &[MaxmemoryOverride],
     ) -> Self {
         let (tally, files) = (&inspection.tally, &inspection.files);
         let usages: Vec<_> = files
             .iter()
-            .filter_map(|file| Usage::recorded(&file.object))
+            .filter_map(|file| MemoryUsage::recorded(&file.object))
             .collect();
         let rooms = target
             .shards
@@ -95,8 +95,8 @@ impl Budget {
                     (true, false) => backlog::mark_as_raised(with_headroom(from)),
                     (true, true) => backlog::mark_as_raised(with_headroom(from.max(needed))),
                 };
-                Room {
-                    limit: Raise { from, to },
+                MasterCapacity {
+                    limit: MaxmemoryOverride { from, to },
                     needed,
                     buffered: share.buffered,
                     is_proven,
@@ -140,7 +140,7 @@ impl Budget {
         Ok(())
     }
 
-    pub fn raises(&self) -> impl Iterator<Item = Raise> {
+    pub fn raises(&self) -> impl Iterator<Item = MaxmemoryOverride> {
         self.rooms
             .iter()
             .map(|room| room.limit)
@@ -150,7 +150,7 @@ impl Budget {
     /// Raises `maxmemory` where needed. Also resets a limit that an interrupted run raised and this run does not need.
     pub fn raise(&self, control: &Control, target: &Target) -> Result<()> {
         for (master, (room, shard)) in self.rooms.iter().zip(&target.shards).enumerate() {
-            let Raise { from, to } = room.limit;
+            let MaxmemoryOverride { from, to } = room.limit;
             if to != shard.head.number("maxmemory") {
                 control.permit()?;
                 control.log(&format!(
@@ -169,7 +169,7 @@ impl Budget {
         Ok(())
     }
 
-    fn raised_rooms(&self) -> impl Iterator<Item = (usize, &Room)> {
+    fn raised_rooms(&self) -> impl Iterator<Item = (usize, &MasterCapacity)> {
         let rooms = self.rooms.iter().enumerate();
         rooms.filter(|(_, room)| room.limit.to > room.limit.from)
     }
@@ -178,11 +178,11 @@ impl Budget {
     pub fn confirm(&self, control: &Control, target: &Target) -> Result<()> {
         for (master, room) in self.raised_rooms().filter(|(_, room)| !room.is_proven) {
             let (mut connection, from) = (target.connect(master)?, room.limit.from);
-            let info = settled(control, &mut connection, from - SLACK.min(from))?;
-            if info.text("maxmemory_policy") != Some("noeviction") && counted(&info) > from {
+            let info = wait_for_memory(control, &mut connection, from - SLACK.min(from))?;
+            if info.text("maxmemory_policy") != Some("noeviction") && counted_memory(&info) > from {
                 let why = format!(
                     "not enough memory: the keys take {} MiB, but maxmemory is {} MiB",
-                    counted(&info).div_ceil(1 << 20),
+                    counted_memory(&info).div_ceil(1 << 20),
                     from >> 20
                 );
                 return Err(Problem::new(
@@ -197,7 +197,7 @@ impl Budget {
 
     /// Resets the limits of all masters, even if one fails. Returns the number of keys that they evict as a result.
     pub fn reset(&self, control: &Control, target: &Target) -> Result<u64> {
-        let reset = |(master, room): (usize, &Room)| {
+        let reset = |(master, room): (usize, &MasterCapacity)| {
             room.limit
                 .reset(control, target.servers, &target.shards[master].head.address)
         };
@@ -207,7 +207,11 @@ impl Budget {
 }
 
 /// Resets these limits wherever they still apply. A master may have become a replica since.
-pub(super) fn reset_all(control: &Control, servers: &Servers, raised: &[Raise]) -> Result<()> {
+pub(super) fn reset_all(
+    control: &Control,
+    servers: &Servers,
+    raised: &[MaxmemoryOverride],
+) -> Result<()> {
     if raised.is_empty() {
         return Ok(());
     }
@@ -222,32 +226,36 @@ pub(super) fn reset_all(control: &Control, servers: &Servers, raised: &[Raise]) 
 }
 
 /// The memory that counts towards `maxmemory`.
-fn counted(info: &Information) -> u64 {
+fn counted_memory(info: &Information) -> u64 {
     let number = |name| info.value::<u64>(name).unwrap_or(0);
     number("used_memory").saturating_sub(number("mem_not_counted_for_evict"))
 }
 
 /// Waits briefly for the used memory to fall to `limit`, and returns the server's `INFO`. A cancelled restore does not wait.
-fn settled(control: &Control, connection: &mut Connection, limit: u64) -> Result<Information> {
+fn wait_for_memory(
+    control: &Control,
+    connection: &mut Connection,
+    limit: u64,
+) -> Result<Information> {
     let _ = threads::poll(control, Instant::now() + SETTLING, &mut || {
-        Ok(counted(&connection.info()?) <= limit)
+        Ok(counted_memory(&connection.info()?) <= limit)
     });
     connection.info()
 }
 
-impl Raise {
+impl MaxmemoryOverride {
     /// Returns the number of keys that the server evicts to get below its original limit.
     fn reset(self, control: &Control, servers: &Servers, address: &str) -> Result<u64> {
         let Self { from, to } = self;
         let reset = Connection::open(&servers.client, address).and_then(|mut connection| {
-            let before = settled(control, &mut connection, from - SLACK.min(from))?;
+            let before = wait_for_memory(control, &mut connection, from - SLACK.min(from))?;
             if before.value("maxmemory") != Some(to) {
                 return Ok(0);
             }
             connection.call(&["CONFIG", "SET", "maxmemory", &from.to_string()])?;
             control.log(&format!("{address}: maxmemory is {from} again"));
             if before.text("maxmemory_policy") == Some("noeviction") {
-                if counted(&before) + SLACK > from {
+                if counted_memory(&before) + SLACK > from {
                     control.log(&format!(
                         "WARNING: {address} is full, and may reject writes"
                     ));
@@ -255,8 +263,8 @@ impl Raise {
                 return Ok(0);
             }
             let total = |info: &Information| info.value::<u64>("evicted_keys").unwrap_or(0);
-            let evicted =
-                total(&settled(control, &mut connection, from)?).saturating_sub(total(&before));
+            let evicted = total(&wait_for_memory(control, &mut connection, from)?)
+                .saturating_sub(total(&before));
             if evicted > 0 {
                 control.log(&format!(
                     "WARNING: {address} is full, and has evicted {evicted} keys by its policy"

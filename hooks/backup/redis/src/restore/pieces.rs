@@ -12,7 +12,7 @@ use midships_client_redis::{SLOTS, slot_of};
 use midships_rdb::{Element, Key, Reader, Shape, Skeleton};
 
 use super::dry_run::frame;
-use super::inspection::File;
+use super::inspection::InspectedFile;
 use super::pipeline::Pipeline;
 use super::target::Target;
 use crate::backup::unreadable;
@@ -42,9 +42,9 @@ pub(super) fn temporary_name(checksum: u64, slot: u16) -> Vec<u8> {
     .into_bytes()
 }
 
-pub(super) struct Pieces<'p, 'a> {
+pub(super) struct PiecewiseWriter<'p, 'a> {
     pipeline: &'p mut Pipeline<'a>,
-    file: &'p File,
+    file: &'p InspectedFile,
     shape: Shape,
     temporary: Vec<u8>,
     /// The encoded words of the next command. `count` also includes the words of the current record that have yet to be decoded.
@@ -59,8 +59,13 @@ pub(super) struct Pieces<'p, 'a> {
     expiring: u64,
 }
 
-impl<'p, 'a> Pieces<'p, 'a> {
-    pub fn new(pipeline: &'p mut Pipeline<'a>, file: &'p File, shape: Shape, slot: u16) -> Self {
+impl<'p, 'a> PiecewiseWriter<'p, 'a> {
+    pub fn new(
+        pipeline: &'p mut Pipeline<'a>,
+        file: &'p InspectedFile,
+        shape: Shape,
+        slot: u16,
+    ) -> Self {
         Self {
             pipeline,
             file,

@@ -11,9 +11,9 @@ use midships_engine::task::Control;
 use midships_rdb::{Error, Format, Item, Key, Payload, Reader, Value};
 
 use super::dry_run::frame;
-use super::inspection::File;
-use super::large::{LARGE, Large};
-use super::pieces::{Pieces, temporary_name};
+use super::inspection::InspectedFile;
+use super::large::{LARGE, LargeValue};
+use super::pieces::{PiecewiseWriter, temporary_name};
 use super::pipeline::Pipeline;
 use super::tally::now;
 use super::target::Target;
@@ -27,7 +27,7 @@ pub(super) fn file(
     control: &Control,
     source: &Source,
     target: &Target,
-    file: &File,
+    file: &InspectedFile,
     skipped: u64,
     checkpoint: &dyn Fn(u64) -> Result<()>,
 ) -> Result<()> {
@@ -78,7 +78,7 @@ pub(super) fn file(
 pub(super) fn discard_pieces(
     control: &Control,
     target: &Target,
-    file: &File,
+    file: &InspectedFile,
     checksum: u64,
 ) -> Result<()> {
     let mut places = file.large_places.iter().peekable();
@@ -94,7 +94,7 @@ pub(super) fn discard_pieces(
 
 struct Replay<'a> {
     target: &'a Target<'a>,
-    file: &'a File,
+    file: &'a InspectedFile,
     pipelines: Vec<Pipeline<'a>>,
     value: Vec<u8>,
 }
@@ -104,7 +104,7 @@ impl Replay<'_> {
         self.pipelines.iter_mut().try_for_each(Pipeline::settle)
     }
 
-    fn key(&mut self, reader: &mut Reader, key: &Key, large: Option<&Large>) -> Result<()> {
+    fn key(&mut self, reader: &mut Reader, key: &Key, large: Option<&LargeValue>) -> Result<()> {
         let file = self.file;
         let route = self.target.route(reader.name(), file.slots.as_ref());
         let Some((master, slot)) = route.filter(|_| !file.has_expired(key)) else {
@@ -114,23 +114,23 @@ impl Replay<'_> {
         let pipeline = &mut self.pipelines[master];
         pipeline.select(key.database)?;
         let footer = self.target.footer(reader.format());
-        if let Some(Large {
+        if let Some(LargeValue {
             shape: Some(shape),
             skeleton,
             ..
         }) = large
         {
-            return Pieces::new(pipeline, file, *shape, slot).write(
+            return PiecewiseWriter::new(pipeline, file, *shape, slot).write(
                 self.target,
                 reader,
                 key,
                 skeleton.as_ref(),
             );
         }
-        if let Some(&Large { bytes: length, .. }) = large {
+        if let Some(&LargeValue { bytes: length, .. }) = large {
             let name = reader.name().to_vec();
             return pipeline.restore(&name, key, length + Payload::OVERHEAD, |output| {
-                let mut output = Limited {
+                let mut output = LengthLimitedWriter {
                     output,
                     room: length + Payload::OVERHEAD,
                 };
@@ -148,7 +148,7 @@ impl Replay<'_> {
             return pipeline.set(slot, reader.name(), &self.value);
         }
         self.value.clear();
-        let mut output = Limited {
+        let mut output = LengthLimitedWriter {
             output: &mut self.value,
             room: LARGE + Payload::OVERHEAD,
         };
@@ -190,12 +190,12 @@ fn payload(
 }
 
 /// Enforces the length that the first pass measured. The server would run any excess bytes as commands.
-struct Limited<'a> {
+struct LengthLimitedWriter<'a> {
     output: &'a mut dyn Write,
     room: u64,
 }
 
-impl Write for Limited<'_> {
+impl Write for LengthLimitedWriter<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.room = self
             .room

@@ -14,12 +14,12 @@ pub(super) fn now() -> i64 {
 
 /// The bytes that a server needs in addition to names and values.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Overhead {
+pub(crate) struct MemoryOverhead {
     key: u64,
     entry: u64,
 }
 
-impl Overhead {
+impl MemoryOverhead {
     pub fn of((product, version): (&str, &str)) -> Self {
         let mut numbers = version
             .split('.')
@@ -45,7 +45,7 @@ impl Overhead {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Share {
+pub(super) struct MasterTotals {
     /// Estimated bytes.
     pub memory: u64,
     /// The length of the largest value that is sent in one piece.
@@ -54,7 +54,7 @@ pub(super) struct Share {
     counts: BTreeMap<(u64, i64), u64>,
 }
 
-impl Share {
+impl MasterTotals {
     /// The number of keys that each database must have now.
     pub fn expected(&self) -> BTreeMap<u64, u64> {
         let (mut expected, horizon) = (BTreeMap::new(), now() + CLOCK_SKEW_MILLISECONDS);
@@ -66,22 +66,22 @@ impl Share {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Tally {
+pub(super) struct RestoreTotals {
     /// Keys that expired before this time are skipped.
     pub began: i64,
     pub live: u64,
     pub expired: u64,
     /// One per master.
-    pub shares: Vec<Share>,
+    pub shares: Vec<MasterTotals>,
 }
 
-impl Tally {
+impl RestoreTotals {
     pub fn new(masters: usize) -> Self {
         Self {
             began: now(),
             live: 0,
             expired: 0,
-            shares: vec![Share::default(); masters],
+            shares: vec![MasterTotals::default(); masters],
         }
     }
 

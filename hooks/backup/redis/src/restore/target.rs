@@ -9,7 +9,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_rdb::Format;
 
-use super::tally::{Overhead, Tally};
+use super::tally::{MemoryOverhead, RestoreTotals};
 use crate::connection::{Connection, put_command, unavailable};
 use crate::topology::{Server, Servers, Shard, key_counts};
 use crate::{gate, pattern, threads};
@@ -34,7 +34,7 @@ pub(super) struct Target<'a> {
     pub is_configurable: bool,
     /// Whether the source nearly fills a master.
     pub is_tight: bool,
-    pub overhead: Overhead,
+    pub overhead: MemoryOverhead,
     /// Whether existing keys are kept instead of being replaced by those of the source.
     pub keeps_keys: bool,
     /// The patterns of the keys to restore; empty for all keys.
@@ -71,7 +71,7 @@ impl<'a> Target<'a> {
         }
         let first = &shards[0].head;
         let modules = fields(&mut servers.connect(first)?, &["MODULE", "LIST"], "name")?;
-        let overhead = Overhead::of(first.product());
+        let overhead = MemoryOverhead::of(first.product());
         Ok(Self {
             control,
             servers,
@@ -276,7 +276,7 @@ impl<'a> Target<'a> {
     }
 
     /// Checks that the same masters hold at least the expected keys, and returns their total.
-    pub fn confirm(&self, tally: &Tally) -> Result<u64> {
+    pub fn confirm(&self, tally: &RestoreTotals) -> Result<u64> {
         let shards = self.servers.shards(self.control)?;
         if digest(&shards) != self.digest() {
             return Err(unavailable(

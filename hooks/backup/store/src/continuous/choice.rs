@@ -17,7 +17,7 @@ const LONGEST_WAIT: Duration = Duration::from_mins(2);
 
 impl Head {
     /// How long a recorder that is running may take to store the next head.
-    fn patience(&self) -> Duration {
+    fn head_timeout(&self) -> Duration {
         STORED_WITHIN + Duration::from_millis(self.pause_milliseconds.into())
     }
 }
@@ -26,7 +26,7 @@ impl Chain {
     /// Whether the recorder seems to have stopped, because it would have extended the chain by now.
     #[must_use]
     pub fn is_stale(&self) -> bool {
-        Duration::from_micros(now().abs_diff(self.head.until)) >= self.head.patience()
+        Duration::from_micros(now().abs_diff(self.head.until)) >= self.head.head_timeout()
     }
 
     /// The period in which the recorder was lagging, if `time` falls into one.
@@ -69,7 +69,7 @@ impl Timeline {
             };
             let has_arrived = head.through >= goal
                 && (head.is_idle || head.until >= *arrival.get_or_insert(head.last_frame));
-            Ok(has_arrived || began.elapsed() >= head.patience())
+            Ok(has_arrived || began.elapsed() >= head.head_timeout())
         })?;
         Ok(true)
     }
@@ -79,7 +79,7 @@ impl Timeline {
     pub fn end_of_latest(&self, control: &Control, release: &Store) -> Result<i64> {
         let newest = self
             .latest(release)?
-            .ok_or_else(|| self.outside(release, 0))?;
+            .ok_or_else(|| self.outside_windows_problem(release, 0))?;
         let why = match newest.head.ended.as_str() {
             "" if newest.is_stale() => "the recorder has stored nothing since",
             ended => ended,
@@ -112,7 +112,7 @@ impl Timeline {
             .any(|(_, (from, to))| (from..=to).contains(&time));
         is_inside
             .then_some(time)
-            .ok_or_else(|| self.outside(release, time))
+            .ok_or_else(|| self.outside_windows_problem(release, time))
     }
 
     /// Finds the chain and the newest base from which `time` can be restored. A base is usable only
@@ -125,10 +125,12 @@ impl Timeline {
                 let limit = time.min(chain.head.through);
                 Some((chain, chain.bases.iter().rfind(|base| base.ready <= limit)?))
             });
-        origins.next().ok_or_else(|| self.outside(release, time))
+        origins
+            .next()
+            .ok_or_else(|| self.outside_windows_problem(release, time))
     }
 
-    fn outside(&self, release: &Store, time: i64) -> Problem {
+    fn outside_windows_problem(&self, release: &Store, time: i64) -> Problem {
         let ends = || self.windows().flat_map(|(_, (from, to))| [from, to]);
         let nearest = [
             ends().filter(|end| *end < time).max(),

@@ -2,11 +2,11 @@
 
 use midships_engine::step::Problem;
 
-use super::losses::{Loss, Part, losses};
+use super::losses::{DataLoss, ReleasePart, losses};
 use super::{Chain, Timeline};
 use crate::Result;
 use crate::catalog::Catalog;
-use crate::latest::{Kind, State};
+use crate::latest::{RestorePoint, RestorePointKind};
 use crate::store::Store;
 
 /// A window also records every daily peak of the key count. A drop from that peak therefore counts
@@ -14,9 +14,9 @@ use crate::store::Store;
 const PEAK_FACTOR: u64 = 10;
 
 impl Chain {
-    fn end(&self) -> State {
-        State {
-            kind: Kind::Window,
+    fn end(&self) -> RestorePoint {
+        RestorePoint {
+            kind: RestorePointKind::Window,
             id: self.id.clone(),
             time: self.head.through,
             items: Some(self.head.keys),
@@ -38,16 +38,16 @@ impl Chain {
 
 /// Finds the release or shard whose final key count is more than `PEAK_FACTOR` times below its peak
 /// in any window.
-fn fall_from_peak<'a>(windows: &[&'a Chain], newest: &'a Chain) -> Option<Loss<'a>> {
+fn fall_from_peak<'a>(windows: &[&'a Chain], newest: &'a Chain) -> Option<DataLoss<'a>> {
     let now = newest.shards();
     let compare = |&earlier: &&'a Chain| {
         let shards = earlier.shards().into_iter().filter_map(|then| {
             let same = now.iter().find(|it| it.slots == then.slots)?;
-            Some((Part::Shard(then.slots), then.peak, same.keys))
+            Some((ReleasePart::Shard(then.slots), then.peak, same.keys))
         });
         shards
-            .chain([(Part::Whole, earlier.peak(), newest.head.keys)])
-            .map(move |(part, had, left)| Loss {
+            .chain([(ReleasePart::Whole, earlier.peak(), newest.head.keys)])
+            .map(move |(part, had, left)| DataLoss {
                 part,
                 earlier,
                 had,
@@ -61,23 +61,23 @@ fn fall_from_peak<'a>(windows: &[&'a Chain], newest: &'a Chain) -> Option<Loss<'
         .max_by_key(|loss| loss.had)
 }
 
-fn describe(loss: &Loss, newest: &Chain) -> String {
+fn describe(loss: &DataLoss, newest: &Chain) -> String {
     let (id, earlier, had, left) = (&newest.id, &loss.earlier.id, loss.had, loss.left);
     match loss.part {
-        Part::Group(group) => format!(
+        ReleasePart::Group(group) => format!(
             "the commit log of broker group {group} ends at {left} bytes in the newest window, {id}, but at {had} in window {earlier}"
         ),
-        Part::Whole if !newest.head.logs.is_empty() => format!(
+        ReleasePart::Whole if !newest.head.logs.is_empty() => format!(
             "the commit logs of the newest window, {id}, end at {left} bytes, but those of window {earlier} at {had}"
         ),
-        Part::Whole | Part::Shard(_) => describe_keys(loss, newest),
+        ReleasePart::Whole | ReleasePart::Shard(_) => describe_keys(loss, newest),
     }
 }
 
-fn describe_keys(loss: &Loss, newest: &Chain) -> String {
+fn describe_keys(loss: &DataLoss, newest: &Chain) -> String {
     let place = match loss.part {
-        Part::Shard(slots) => format!(" in the shard with the slots {slots}"),
-        Part::Whole | Part::Group(_) => String::new(),
+        ReleasePart::Shard(slots) => format!(" in the shard with the slots {slots}"),
+        ReleasePart::Whole | ReleasePart::Group(_) => String::new(),
     };
     format!(
         "the newest window, {}, ends with only {} of the {} keys that window {} had{place}",
@@ -86,7 +86,7 @@ fn describe_keys(loss: &Loss, newest: &Chain) -> String {
 }
 
 impl Timeline {
-    fn ends(&self) -> impl Iterator<Item = State> {
+    fn ends(&self) -> impl Iterator<Item = RestorePoint> {
         let chains = self.windows().rev().map(|(chain, _)| chain);
         // The size of a commit log cannot be compared with the definitions in a metadata backup.
         chains

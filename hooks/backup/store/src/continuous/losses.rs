@@ -11,7 +11,7 @@ const MIN_SHARD_KEYS: u64 = 10;
 
 /// The part of a release whose size is compared between windows.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Part<'a> {
+pub(super) enum ReleasePart<'a> {
     Whole,
     /// A RocketMQ broker group, by number.
     Group(usize),
@@ -21,15 +21,15 @@ pub(super) enum Part<'a> {
 
 /// A part that ends with less than half of the bytes or keys that it had at the end of an earlier window.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Loss<'a> {
-    pub part: Part<'a>,
+pub(super) struct DataLoss<'a> {
+    pub part: ReleasePart<'a>,
     pub earlier: &'a Chain,
     pub had: u64,
     pub left: u64,
 }
 
 /// A shard at the end of a window.
-pub(super) struct Shard<'a> {
+pub(super) struct ShardSize<'a> {
     pub slots: &'a str,
     pub keys: u64,
     /// The portion of `keys` that was counted in this shard, as opposed to estimated.
@@ -41,7 +41,7 @@ pub(super) struct Shard<'a> {
 impl Chain {
     /// The shards of a Redis Cluster at the end of the chain. Up to version 0.5.0 a head has only
     /// the total key count, so the change since the last base is distributed over the shards.
-    pub(super) fn shards(&self) -> Vec<Shard<'_>> {
+    pub(super) fn shards(&self) -> Vec<ShardSize<'_>> {
         let (head, count) = (&self.head, self.head.cursors.len() as u64);
         let base = self.bases.iter().rfind(|base| base.ready <= head.through);
         let shard = |index: usize| {
@@ -59,7 +59,7 @@ impl Chain {
             };
             let peaks = self.bases.iter().filter_map(in_base);
             let peak = peaks.chain(recorded.and_then(|it| Some(it.peak?.1))).max();
-            Some(Shard {
+            Some(ShardSize {
                 slots: head.cursors[index].slots.as_deref()?,
                 keys,
                 counted,
@@ -90,7 +90,7 @@ impl Chain {
 
 /// Compares the last of `windows`, which are ordered oldest first, with each earlier one. Losses
 /// relative to the most recent window come first.
-pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<Loss<'a>> {
+pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<DataLoss<'a>> {
     let Some((newest, others)) = windows.split_last() else {
         return Vec::new();
     };
@@ -108,13 +108,14 @@ pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<Loss<'a>> {
                 let removal =
                     removal.filter(|it| it.ends_without(group) && !earlier.ends_without(group));
                 parts.extend(
-                    removal.and_then(|it| Some((Part::Group(group), had, it.log_end(group)?))),
+                    removal
+                        .and_then(|it| Some((ReleasePart::Group(group), had, it.log_end(group)?))),
                 );
             } else if let Some(left) = newest.log_end(group) {
-                parts.push((Part::Group(group), had, left));
+                parts.push((ReleasePart::Group(group), had, left));
             }
         }
-        parts.insert(0, (Part::Whole, whole, newest.head.keys));
+        parts.insert(0, (ReleasePart::Whole, whole, newest.head.keys));
         let (now, fall) = (newest.shards(), whole.saturating_sub(newest.head.keys));
         for then in earlier.shards() {
             // An estimate is too high for a shard that hash tags leave empty, so use it only if the
@@ -127,10 +128,10 @@ pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<Loss<'a>> {
             };
             let same = now.iter().find(|it| it.slots == then.slots);
             let same = same.filter(|_| had >= MIN_SHARD_KEYS);
-            parts.extend(same.map(|now| (Part::Shard(then.slots), had, now.keys)));
+            parts.extend(same.map(|now| (ReleasePart::Shard(then.slots), had, now.keys)));
         }
         parts.retain(|(_, had, left)| has_collapsed(*left, *had));
-        losses.extend(parts.into_iter().map(|(part, had, left)| Loss {
+        losses.extend(parts.into_iter().map(|(part, had, left)| DataLoss {
             part,
             earlier,
             had,
@@ -143,9 +144,10 @@ pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<Loss<'a>> {
 /// For each part that the last of `windows` has lost, the newest window that still had it. If that
 /// window had itself lost data, the earlier, larger window is returned as well.
 pub(super) fn last_good<'a>(windows: &[&'a Chain]) -> Vec<&'a Chain> {
-    let mut kept: Vec<Loss> = Vec::new();
+    let mut kept: Vec<DataLoss> = Vec::new();
     for loss in losses(windows) {
-        let covers = |newer: &Loss| newer.part == loss.part && !has_collapsed(newer.had, loss.had);
+        let covers =
+            |newer: &DataLoss| newer.part == loss.part && !has_collapsed(newer.had, loss.had);
         if !kept.iter().any(covers) {
             kept.push(loss);
         }

@@ -100,9 +100,9 @@ fn digest(number: u64) -> Context {
 }
 
 /// Hashes what is read through it.
-struct Hashed<R>(R, Context);
+struct HashingReader<R>(R, Context);
 
-impl<R: Read> Read for Hashed<R> {
+impl<R: Read> Read for HashingReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.0.read(buffer)?;
         self.1.update(&buffer[..count]);
@@ -144,7 +144,7 @@ impl Chain {
             let mut upload = Upload::new(&self.store, &file, buffer.bytes);
             upload.write_all(prefix)?;
             let mut stage = encoding.encoder(upload)?;
-            let mut content = Hashed(
+            let mut content = HashingReader(
                 MAGIC.chain(buffer.content()?).chain(&END[..]),
                 digest(number),
             );
@@ -283,7 +283,7 @@ mod tests {
                 })
                 .unwrap();
         }
-        let mut content = Hashed(
+        let mut content = HashingReader(
             MAGIC.chain(buffer.content().unwrap()).chain(&END[..]),
             digest(3),
         );

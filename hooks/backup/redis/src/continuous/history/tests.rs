@@ -6,7 +6,7 @@ const SECOND: i64 = 1_000_000;
 
 /// Searches a log of three shards. Each entry has its second, its shard and its command. Returns each event's second and shards.
 fn events(search: &Search, log: &[(i64, usize, &str)]) -> Vec<(i64, Vec<usize>)> {
-    let mut finder = Finder {
+    let mut finder = EventFinder {
         search,
         after: 0,
         limit: search.limit,

@@ -42,7 +42,7 @@ pub(in crate::continuous) fn encoded(commands: &[Words]) -> Vec<u8> {
 pub(in crate::continuous) fn parsed(
     mut bytes: &[u8],
     random: &mut Rng,
-) -> Result<Vec<Words>, Invalid> {
+) -> Result<Vec<Words>, InvalidStream> {
     let (mut parser, mut commands, mut words) = (Parser::default(), Vec::new(), Vec::new());
     while !bytes.is_empty() {
         let most = random.choice([1, 9, 300_000]).unwrap().min(bytes.len());

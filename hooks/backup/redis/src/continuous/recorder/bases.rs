@@ -21,12 +21,12 @@ const STREAMS: usize = 1;
 /// A new base is taken when the log exceeds this size and four times the data's size. That bounds the duration of a replay.
 const LONG_LOG: u64 = 1 << 30;
 
-pub(super) struct Bases<'a> {
+pub(super) struct BaseBackupTaker<'a> {
     pub reporter: &'a Reporter<'a>,
     pub writer: &'a Writer<'a>,
 }
 
-impl Bases<'_> {
+impl BaseBackupTaker<'_> {
     /// Returns when the chain ends or is closed.
     pub fn run(&self, pacing: &mut Pacing) {
         let settings = self.reporter.site.settings();

@@ -18,7 +18,7 @@ pub(super) const BECAME_STANDBY: &str = "the release became a standby";
 const POLL: Duration = Duration::from_secs(1);
 
 /// Waits while the servers are a standby, and returns whether they were one.
-pub(super) fn rest(control: &Control, reporter: &Reporter) -> bool {
+pub(super) fn wait_while_standby(control: &Control, reporter: &Reporter) -> bool {
     let (mut has_rested, mut is_marked) = (false, false);
     let mut published = None;
     while !reporter.site.is_stopping()
@@ -51,7 +51,7 @@ pub(super) fn rest(control: &Control, reporter: &Reporter) -> bool {
                     reporter.update(|status| status.handover_mut().announced = record.intent);
                 }
                 if is_standby && !is_marked && !presence.is_promoted {
-                    mark(control, reporter)?;
+                    mark_chain_demoted(control, reporter)?;
                     is_marked = true;
                 }
                 Ok(())
@@ -89,7 +89,7 @@ fn publish(reporter: &Reporter, presence: &Presence, last: &mut Option<Presence>
 }
 
 /// Marks this installation's newest chain as ended by a demotion.
-fn mark(control: &Control, reporter: &Reporter) -> Result<()> {
+fn mark_chain_demoted(control: &Control, reporter: &Reporter) -> Result<()> {
     let destination = reporter.destination()?;
     let newest = Archive::beside(&destination.store)?
         .timeline()?

@@ -10,10 +10,10 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use super::backlogs;
-use super::bases::Bases;
+use super::bases::BaseBackupTaker;
 use super::handover::BECAME_STANDBY;
 use super::site::Reporter;
-use super::tap::{self, PATIENCE, Tap};
+use super::tap::{self, PATIENCE, ShardRecorder};
 use crate::connection::unavailable;
 use crate::threads;
 use crate::topology::{Server, Shard};
@@ -21,7 +21,7 @@ use crate::topology::{Server, Shard};
 /// How long the taps may take to reach the offsets that the masters had at the start of a tick.
 const CATCH_UP: Duration = Duration::from_secs(1);
 
-pub(super) struct Session<'a> {
+pub(super) struct ReplicationSession<'a> {
     pub reporter: &'a Reporter<'a>,
     pub writer: Writer<'a>,
 }
@@ -43,7 +43,7 @@ fn has_replicas(server: &Server) -> bool {
     ports.any(|port| !matches!(port, "-1" | "0"))
 }
 
-impl<'a> Session<'a> {
+impl<'a> ReplicationSession<'a> {
     /// Starts a chain at the servers' current offsets.
     pub fn begin(reporter: &'a Reporter, installation: String) -> Result<Self> {
         let servers = reporter.site.servers()?;
@@ -92,21 +92,21 @@ impl<'a> Session<'a> {
         let Self { reporter, writer } = self;
         let shards = writer.queue.state().head.cursors.len();
         let taps: Vec<_> = (0..shards)
-            .map(|shard| Tap::new(reporter, &writer.queue, shard))
+            .map(|shard| ShardRecorder::new(reporter, &writer.queue, shard))
             .collect();
         thread::scope(|scope| {
             for tap in &taps {
                 scope.spawn(|| tap.run());
             }
             scope.spawn(|| writer.upload(control));
-            scope.spawn(|| Bases { reporter, writer }.run(pacing));
+            scope.spawn(|| BaseBackupTaker { reporter, writer }.run(pacing));
             writer.run(control, &mut || self.confirm(control, &taps));
         });
         writer.finish();
     }
 
     /// Returns whether the log has every write from before this call.
-    fn confirm(&self, control: &Control, taps: &[Tap]) -> Result<bool> {
+    fn confirm(&self, control: &Control, taps: &[ShardRecorder]) -> Result<bool> {
         let (time, before) = (now(), self.writer.queue.state().head.cursors.clone());
         let servers = self.reporter.site.servers()?;
         let (found, shards) = servers.survey(Some(PATIENCE));

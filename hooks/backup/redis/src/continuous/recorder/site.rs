@@ -48,9 +48,9 @@ pub trait Site: Sync {
     fn report(&self, status: &Status);
 }
 
-struct Surroundings<'a>(&'a dyn Site);
+struct HostAdapter<'a>(&'a dyn Site);
 
-impl Host for Surroundings<'_> {
+impl Host for HostAdapter<'_> {
     fn settings(&self) -> &Settings {
         self.0.settings()
     }
@@ -78,7 +78,7 @@ impl<'a> Reporter<'a> {
     pub fn new(site: &'a dyn Site) -> Self {
         Self {
             site,
-            shared: recorder::Reporter::new(Surroundings(site)),
+            shared: recorder::Reporter::new(HostAdapter(site)),
         }
     }
 }

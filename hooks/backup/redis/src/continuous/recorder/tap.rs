@@ -71,7 +71,7 @@ pub(super) fn create_backlog(servers: &Servers, master: &Server) -> Result<()> {
 }
 
 #[derive(Default)]
-struct Link {
+struct SourceSelection {
     /// The addresses to try, replicas first.
     candidates: Vec<String>,
     /// The run ID of the current source. Clearing it makes the tap reconnect.
@@ -80,14 +80,14 @@ struct Link {
     is_alone: bool,
 }
 
-pub(super) struct Tap<'a> {
+pub(super) struct ShardRecorder<'a> {
     reporter: &'a Reporter<'a>,
     queue: &'a Queue,
     shard: usize,
-    link: Mutex<Link>,
+    link: Mutex<SourceSelection>,
 }
 
-impl<'a> Tap<'a> {
+impl<'a> ShardRecorder<'a> {
     pub fn new(reporter: &'a Reporter, queue: &'a Queue, shard: usize) -> Self {
         Self {
             reporter,
@@ -106,8 +106,8 @@ impl<'a> Tap<'a> {
         let id = self.cursor().id;
         let mut related: Vec<_> = servers
             .iter()
-            .filter(|it| {
-                [it.text("master_replid"), it.text("master_replid2")].contains(&id.as_str())
+            .filter(|server| {
+                [server.text("master_replid"), server.text("master_replid2")].contains(&id.as_str())
             })
             .collect();
         related.sort_by_key(|server| server.is_master());
@@ -139,12 +139,12 @@ impl<'a> Tap<'a> {
         let mut members = shard.replicas.iter().chain([&shard.head]);
         let is_right = members
             .find(|it| it.text("run_id") == source)
-            .is_some_and(|it| {
-                let is_far_behind = it.offset().saturating_sub(cursor.offset)
+            .is_some_and(|server| {
+                let is_far_behind = server.offset().saturating_sub(cursor.offset)
                     > MAX_LAG
-                        .max(it.number("maxmemory") / 10)
-                        .max(it.number("repl_backlog_size"));
-                !(is_far_behind || would_count(&it.info) || (it.is_master() && has_replica))
+                        .max(server.number("maxmemory") / 10)
+                        .max(server.number("repl_backlog_size"));
+                !(is_far_behind || would_count(&server.info) || (server.is_master() && has_replica))
             });
         if !is_right {
             link.source = None;

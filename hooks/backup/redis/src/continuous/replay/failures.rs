@@ -5,20 +5,20 @@ use std::collections::BTreeSet;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use crate::pattern::shown;
+use crate::pattern::quoted_key_name;
 
 /// How many keys are logged, and how many of them a summary repeats.
 pub(super) const MAX_KEYS: usize = 1_000;
 const SUMMARIZED: usize = 10;
 
 #[derive(Debug, Default)]
-pub(super) struct Failures {
+pub(super) struct FailedCommands {
     pub count: u64,
     commands: BTreeSet<String>,
     keys: BTreeSet<String>,
 }
 
-impl Failures {
+impl FailedCommands {
     /// Whether the list of failed keys has reached its limit.
     pub fn is_full(&self) -> bool {
         self.keys.len() >= MAX_KEYS
@@ -26,8 +26,8 @@ impl Failures {
 
     pub fn name_key(database: u64, key: &[u8]) -> String {
         match database {
-            0 => shown(key),
-            _ => format!("{} in database {database}", shown(key)),
+            0 => quoted_key_name(key),
+            _ => format!("{} in database {database}", quoted_key_name(key)),
         }
     }
 

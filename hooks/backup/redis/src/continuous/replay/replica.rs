@@ -17,13 +17,13 @@ use midships_client_redis::Information;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::failures::{Failures, MAX_KEYS};
-use super::script::{Batch, Script};
+use super::failures::{FailedCommands, MAX_KEYS};
+use super::script::{CommandBatch, ReplayScript};
 use crate::connection::{Connection, put_command, random_word};
 use crate::continuous::feeder::{Feeder, REPLICA};
 use crate::continuous::keys;
 use crate::continuous::parser::Parser;
-use crate::temporary::{Host, Temporary};
+use crate::temporary::{ServerHost, TemporaryServer};
 use crate::threads;
 
 const POLL: Duration = Duration::from_millis(250);
@@ -39,18 +39,18 @@ fn unusable(error: io::Error) -> Problem {
 
 /// One shard of a base.
 #[derive(Clone, Copy)]
-pub(super) struct Shard<'a> {
+pub(super) struct BaseShard<'a> {
     pub source: &'a Source,
     pub object: &'a Object,
-    pub script: &'a Script,
-    pub host: Host<'a>,
+    pub script: &'a ReplayScript,
+    pub host: ServerHost<'a>,
     pub settings: &'a [String],
 }
 
 /// A temporary server and its replication link. The server provides a snapshot only while the link is up.
 pub(super) struct Replica<'a> {
     control: &'a Control,
-    pub server: Temporary,
+    pub server: TemporaryServer,
     feeder: Feeder<'a, TcpStream>,
     admin: Connection,
     errors: u64,
@@ -58,7 +58,11 @@ pub(super) struct Replica<'a> {
 
 impl<'a> Replica<'a> {
     /// Returns a server that has applied the whole script.
-    pub fn replay(control: &'a Control, shard: Shard, failures: &mut Failures) -> Result<Self> {
+    pub fn replay(
+        control: &'a Control,
+        shard: BaseShard,
+        failures: &mut FailedCommands,
+    ) -> Result<Self> {
         let mut suspects = BTreeSet::new();
         loop {
             let (mut replica, known) = (Self::load(control, shard)?, suspects.len());
@@ -73,7 +77,7 @@ impl<'a> Replica<'a> {
             );
             replica
                 .feed(shard.script, &mut suspects, failures)
-                .map_err(|problem| explained(control, &replica.server, problem))?;
+                .map_err(|problem| with_exit_reason(control, &replica.server, problem))?;
             if suspects.len() == known || failures.is_full() {
                 failures.count += replica.errors;
                 return Ok(replica);
@@ -81,7 +85,7 @@ impl<'a> Replica<'a> {
         }
     }
 
-    fn load(control: &'a Control, shard: Shard) -> Result<Self> {
+    fn load(control: &'a Control, shard: BaseShard) -> Result<Self> {
         let (listener, password) = (
             TcpListener::bind("127.0.0.1:0").map_err(unusable)?,
             random_word().map_err(unusable)?,
@@ -97,7 +101,7 @@ impl<'a> Replica<'a> {
             &format!("loading {}", shard.object.name),
             shard.object.size_bytes,
         );
-        let server = Temporary::start(control, shard.host, &settings)?;
+        let server = TemporaryServer::start(control, shard.host, &settings)?;
         let mut admin = Connection::open(&server.servers.client, &server.servers.addresses[0])?;
         admin.call(&["REPLICAOF", "127.0.0.1", &port])?;
         let loaded = accept(control, &listener).and_then(|link| {
@@ -109,7 +113,7 @@ impl<'a> Replica<'a> {
         });
         Ok(Self {
             control,
-            feeder: loaded.map_err(|problem| explained(control, &server, problem))?,
+            feeder: loaded.map_err(|problem| with_exit_reason(control, &server, problem))?,
             server,
             admin,
             errors: 0,
@@ -119,13 +123,13 @@ impl<'a> Replica<'a> {
     /// Sends the script, and adds the batches that cause errors to `suspects`. Known suspects are checked command by command.
     fn feed(
         &mut self,
-        script: &Script,
+        script: &ReplayScript,
         suspects: &mut BTreeSet<u64>,
-        failures: &mut Failures,
+        failures: &mut FailedCommands,
     ) -> Result<()> {
         let ends = script.batches.iter().skip(1).map(|batch| batch.start);
         let mut buffer = vec![0; 64 << 10];
-        for (&Batch { start, database }, end) in
+        for (&CommandBatch { start, database }, end) in
             script.batches.iter().zip(ends.chain([script.length]))
         {
             let is_suspect = suspects.contains(&start) && !failures.is_full();
@@ -158,7 +162,7 @@ impl<'a> Replica<'a> {
         mut bytes: &[u8],
         parser: &mut Parser,
         keys: &mut Vec<String>,
-        failures: &mut Failures,
+        failures: &mut FailedCommands,
     ) -> Result<()> {
         let mut unsent = bytes;
         while parser
@@ -167,7 +171,7 @@ impl<'a> Replica<'a> {
         {
             let command = &parser.command;
             if keys.len() < MAX_KEYS && keys::effect(command).is_some() {
-                keys.push(Failures::name_key(command.database, command.latest()));
+                keys.push(FailedCommands::name_key(command.database, command.latest()));
             }
             if command.is_complete() {
                 self.feeder.send(&unsent[..unsent.len() - bytes.len()])?;
@@ -215,7 +219,11 @@ fn accept(control: &Control, listener: &TcpListener) -> Result<TcpStream> {
 }
 
 /// Replaces a connection error with the reason why the server stopped. Storage errors are returned unchanged.
-pub(super) fn explained(control: &Control, server: &Temporary, problem: Problem) -> Problem {
+pub(super) fn with_exit_reason(
+    control: &Control,
+    server: &TemporaryServer,
+    problem: Problem,
+) -> Problem {
     if problem.object == REPLICA || server.servers.addresses.contains(&problem.object) {
         server.explain(control, &problem)
     } else {

@@ -17,49 +17,51 @@ const READ_IF_NEXT: &[u8] = b"for _, g in ipairs(redis.call('XINFO', 'GROUPS', K
 const MAX_SCRIPT_WORDS: u64 = 7_000;
 
 #[derive(Debug, Eq, PartialEq)]
-pub(super) enum Part {
+pub(super) enum CommandPart {
     New(Vec<u8>),
     /// Bytes of the recorded command.
     Recorded(Range<u64>),
 }
 
 /// The commands to send in place of one.
-pub(super) type Rewritten = Vec<Vec<Part>>;
+pub(super) type ReplacementCommands = Vec<Vec<CommandPart>>;
 
-fn new(words: &[&[u8]]) -> Part {
+fn new(words: &[&[u8]]) -> CommandPart {
     let mut bytes = Vec::new();
     for word in words {
         put_bulk(&mut bytes, word);
     }
-    Part::New(bytes)
+    CommandPart::New(bytes)
 }
 
-fn header(words: u64) -> Part {
+fn header(words: u64) -> CommandPart {
     let mut bytes = Vec::new();
     put_header(&mut bytes, b'*', words);
-    Part::New(bytes)
+    CommandPart::New(bytes)
 }
 
 /// The recorded bytes of a range of words. `None` if the range extends beyond the words that the parser keeps.
-fn words(command: &Command, range: Range<usize>) -> Option<Part> {
-    Some(Part::Recorded(
+fn words(command: &Command, range: Range<usize>) -> Option<CommandPart> {
+    Some(CommandPart::Recorded(
         command.start_of(range.start)?..command.start_of(range.end)?,
     ))
 }
 
 /// The recorded bytes from the word at index `first` to the end of the command.
-fn rest(command: &Command, first: usize) -> Option<Part> {
-    Some(Part::Recorded(command.start_of(first)?..command.length))
+fn rest(command: &Command, first: usize) -> Option<CommandPart> {
+    Some(CommandPart::Recorded(
+        command.start_of(first)?..command.length,
+    ))
 }
 
-fn unchanged(command: &Command) -> Vec<Part> {
-    vec![Part::Recorded(0..command.length)]
+fn unchanged(command: &Command) -> Vec<CommandPart> {
+    vec![CommandPart::Recorded(0..command.length)]
 }
 
 /// Returns the replacement for a command, or `None` to send it unchanged.
 ///
 /// `time` is the command's arrival in Unix microseconds, and `version` is the version of the recorded server.
-pub(super) fn rewrite(command: &Command, time: i64, version: &str) -> Option<Rewritten> {
+pub(super) fn rewrite(command: &Command, time: i64, version: &str) -> Option<ReplacementCommands> {
     match command.name() {
         // These change no key. The temporary server has no cluster support, and a restore skips the keys of trimmed slots.
         b"PING" | b"REPLCONF" | b"PUBLISH" | b"SPUBLISH" | b"CLUSTER" | b"TRIMSLOTS" => {
@@ -79,7 +81,7 @@ pub(super) fn rewrite(command: &Command, time: i64, version: &str) -> Option<Rew
 ///
 /// Even on a replica, Redis ignores `HPERSIST` for a field whose expiry time has passed, but still lets `HPEXPIREAT` change that
 /// time.
-fn persist_fields(command: &Command) -> Option<Rewritten> {
+fn persist_fields(command: &Command) -> Option<ReplacementCommands> {
     let postpone = vec![
         header(command.words.checked_add(1)?),
         new(&[b"HPEXPIREAT"]),
@@ -91,7 +93,7 @@ fn persist_fields(command: &Command) -> Option<Rewritten> {
 }
 
 /// Rewrites the `XADD` of an idempotent producer, because a replica would repeat the duplicate detection by its own clock.
-fn add_entry(command: &Command) -> Option<Rewritten> {
+fn add_entry(command: &Command) -> Option<ReplacementCommands> {
     let (mut index, mut producer) = (2, None);
     loop {
         let length = match command.word(index) {
@@ -135,7 +137,7 @@ fn add_entry(command: &Command) -> Option<Rewritten> {
 
 /// Advances the consumer group's read counter, from which its lag is calculated. Versions 7.0 and 7.2 replicate a first delivery
 /// without that counter.
-fn count_read(command: &Command) -> Option<Rewritten> {
+fn count_read(command: &Command) -> Option<ReplacementCommands> {
     // XCLAIM key group consumer 0 id TIME time RETRYCOUNT 1 FORCE JUSTID LASTID id
     if command.words != 14 || command.word(9) != b"1" || command.word(5) != command.word(13) {
         return None;
@@ -150,7 +152,7 @@ fn count_read(command: &Command) -> Option<Rewritten> {
 }
 
 /// Before Redis 8.10, these commands are replicated without the timestamp that the master chose.
-fn add_sample(command: &Command, time: i64) -> Option<Rewritten> {
+fn add_sample(command: &Command, time: i64) -> Option<ReplacementCommands> {
     let mut options =
         (3..HEAD_WORDS).take_while(|index| !matches!(command.word(*index), b"" | b"LABELS"));
     let replaced = match options.find(|index| command.word(*index) == b"TIMESTAMP") {
@@ -188,7 +190,7 @@ pub(super) fn items(command: &Command) -> Option<(usize, u64)> {
 }
 
 /// Splits a large command at `cuts`, given as word and byte counts. A replica needs about four times a command's size to apply it.
-pub(super) fn split(command: &Command, cuts: &[(u64, u64)]) -> Option<Rewritten> {
+pub(super) fn split(command: &Command, cuts: &[(u64, u64)]) -> Option<ReplacementCommands> {
     let (repeated, _) = items(command).filter(|_| !cuts.is_empty())?;
     let mut from = (repeated as u64, command.start_of(repeated)?);
     let ends = cuts
@@ -200,7 +202,7 @@ pub(super) fn split(command: &Command, cuts: &[(u64, u64)]) -> Option<Rewritten>
         Some(vec![
             header(repeated as u64 + to.0 - first),
             words(command, 0..repeated)?,
-            Part::Recorded(start..to.1),
+            CommandPart::Recorded(start..to.1),
         ])
     })
     .collect()

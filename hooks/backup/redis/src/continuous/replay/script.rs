@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use midships_client_redis::slot_of;
 use tempfile::SpooledTempFile;
 
-use super::rewrite::{self, Part};
+use super::rewrite::{self, CommandPart};
 use crate::connection::put_command;
 use crate::continuous::keys;
 use crate::continuous::parser::{Command, MAX_WORD};
@@ -23,7 +23,7 @@ const FLUSH_SLOTS: &str = include_str!("flush_slots.lua");
 
 /// A run of complete commands, after which the server is checked for errors.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Batch {
+pub(super) struct CommandBatch {
     /// The batch's start offset in the file.
     pub start: u64,
     /// The database that is selected at that offset.
@@ -31,19 +31,19 @@ pub(super) struct Batch {
 }
 
 /// The commands to feed, without `MULTI` and `EXEC`, so that each error belongs to one command.
-pub(super) struct Script {
+pub(super) struct ReplayScript {
     pub file: File,
     pub length: u64,
-    pub batches: Vec<Batch>,
+    pub batches: Vec<CommandBatch>,
 }
 
-pub(super) struct Writer {
+pub(super) struct ScriptWriter {
     directory: PathBuf,
     version: String,
     file: BufWriter<File>,
     buffer: Vec<u8>,
     length: u64,
-    batches: Vec<Batch>,
+    batches: Vec<CommandBatch>,
     /// The recorded bytes of the current command. `cuts` has the word and byte counts at which it is split.
     current: SpooledTempFile,
     cuts: Vec<(u64, u64)>,
@@ -54,7 +54,7 @@ pub(super) struct Writer {
     transaction: Option<(u64, BTreeSet<u16>)>,
 }
 
-impl Writer {
+impl ScriptWriter {
     /// Starts the script of a stream that comes from a server of this version, and has selected this database.
     pub fn new(directory: &Path, version: &str, database: u64) -> io::Result<Self> {
         let mut writer = Self {
@@ -63,7 +63,7 @@ impl Writer {
             file: BufWriter::with_capacity(BUFFER, tempfile::tempfile_in(directory)?),
             buffer: vec![0; BUFFER],
             length: 0,
-            batches: vec![Batch { start: 0, database }],
+            batches: vec![CommandBatch { start: 0, database }],
             current: SpooledTempFile::new_in(BATCH, directory),
             cuts: Vec::new(),
             flushed: BTreeSet::new(),
@@ -113,7 +113,10 @@ impl Writer {
                 Some(commands) => commands
                     .iter()
                     .try_for_each(|parts| self.copy(parts, command.database))?,
-                None => self.copy(&[Part::Recorded(0..command.length)], command.database)?,
+                None => self.copy(
+                    &[CommandPart::Recorded(0..command.length)],
+                    command.database,
+                )?,
             },
         }
         self.cuts.clear();
@@ -126,14 +129,14 @@ impl Writer {
 
     /// Completes the script. An unfinished command or transaction is dropped, because applying part of it would break its
     /// atomicity.
-    pub fn finish(mut self) -> io::Result<Script> {
+    pub fn finish(mut self) -> io::Result<ReplayScript> {
         if let Some((length, flushed)) = self.transaction.take() {
             self.file.seek(SeekFrom::Start(length))?;
             self.batches.retain(|batch| batch.start <= length);
             (self.length, self.flushed) = (length, flushed);
         }
         self.flush_slots()?;
-        Ok(Script {
+        Ok(ReplayScript {
             file: self.file.into_inner()?,
             length: self.length,
             batches: self.batches,
@@ -163,11 +166,11 @@ impl Writer {
     }
 
     /// Writes one command, after which `database` is selected.
-    fn copy(&mut self, parts: &[Part], database: u64) -> io::Result<()> {
+    fn copy(&mut self, parts: &[CommandPart], database: u64) -> io::Result<()> {
         for part in parts {
             match part {
-                Part::New(bytes) => self.write(bytes)?,
-                Part::Recorded(range) => {
+                CommandPart::New(bytes) => self.write(bytes)?,
+                CommandPart::Recorded(range) => {
                     self.current.seek(SeekFrom::Start(range.start))?;
                     let mut recorded = (&mut self.current).take(range.end - range.start);
                     // For a small command, `io::copy` would clear or flush the whole buffer.
@@ -183,7 +186,7 @@ impl Writer {
             .last()
             .is_some_and(|batch| self.length - batch.start > BATCH as u64)
         {
-            self.batches.push(Batch {
+            self.batches.push(CommandBatch {
                 start: self.length,
                 database,
             });

@@ -7,15 +7,15 @@ use midships_backup::manifest::Object;
 use midships_client_redis::size::Size;
 use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, Trouble};
 
-use super::observation::{Data, Observation};
+use super::observation::{DatasetState, Observation};
 use crate::backup::PERMANENT_KEYS;
-use crate::usage::{Usage, detail};
+use crate::usage::{MemoryUsage, detail};
 
 /// A chain that has grown within this many microseconds belongs to a running primary.
 const LIVE: i64 = 60_000_000;
 
 #[derive(Default)]
-pub(super) struct Choice<'a> {
+pub(super) struct ChainChoice<'a> {
     pub chain: Option<&'a Arc<Chain>>,
     /// The time that the shards must reach.
     pub goal: i64,
@@ -47,9 +47,9 @@ pub(super) fn base_at(chain: &Chain, time: i64) -> Option<&Base> {
 }
 
 /// Chooses the newest acceptable chain that has started by `limit`, or else the chain that the servers already hold.
-pub(super) fn choose<'a>(seen: &Observation<'a>, limit: i64) -> Choice<'a> {
+pub(super) fn choose<'a>(seen: &Observation<'a>, limit: i64) -> ChainChoice<'a> {
     let held = seen.held().map(|stream| stream.chain.as_str());
-    let mut choice = Choice::default();
+    let mut choice = ChainChoice::default();
     for chain in seen.recording.chains.iter().rev() {
         let Some((start, _)) = chain.window().filter(|_| held <= Some(&chain.id)) else {
             continue;
@@ -62,15 +62,15 @@ pub(super) fn choose<'a>(seen: &Observation<'a>, limit: i64) -> Choice<'a> {
             }
             if seen.approved != Some(&chain.id) {
                 match base_at(chain, goal)
-                    .map_or(Check::Irrelevant, |base| check(seen, chain, base))
+                    .map_or(BaseVerdict::Irrelevant, |base| check(seen, chain, base))
                 {
-                    Check::Passed => {}
-                    Check::Irrelevant => continue,
-                    Check::Undecided => {
+                    BaseVerdict::Passed => {}
+                    BaseVerdict::Irrelevant => continue,
+                    BaseVerdict::Undecided => {
                         choice.is_undecided = true;
                         continue;
                     }
-                    Check::Failed(trouble) => {
+                    BaseVerdict::Failed(trouble) => {
                         choice.declined.get_or_insert(trouble);
                         if held.is_none() {
                             break;
@@ -86,7 +86,7 @@ pub(super) fn choose<'a>(seen: &Observation<'a>, limit: i64) -> Choice<'a> {
     choice
 }
 
-enum Check {
+enum BaseVerdict {
     Passed,
     Irrelevant,
     Undecided,
@@ -97,7 +97,7 @@ enum Check {
 ///
 /// Data is discarded without the user's consent only if the primary has not lost data, and the servers have no writes of their own
 /// or the chain continues from those writes.
-fn check(seen: &Observation, chain: &Chain, base: &Base) -> Check {
+fn check(seen: &Observation, chain: &Chain, base: &Base) -> BaseVerdict {
     let held = seen.held();
     let best = |shard| {
         let all = seen
@@ -110,14 +110,15 @@ fn check(seen: &Observation, chain: &Chain, base: &Base) -> Check {
             )
         })
     };
-    let copy: Option<Vec<&Data>> = (0..held.map_or(seen.settings().shards(), |it| it.shards))
+    let copy: Option<Vec<&DatasetState>> = (0..held
+        .map_or(seen.settings().shards(), |it| it.shards))
         .map(best)
         .collect();
     // Before the first sync, any server may have data of its own.
     let Some(copy) =
         copy.filter(|_| held.is_some() || seen.servers.iter().all(|it| it.data.is_some()))
     else {
-        return Check::Undecided;
+        return BaseVerdict::Undecided;
     };
     let has_local_data = held.is_none()
         && seen
@@ -133,17 +134,17 @@ fn check(seen: &Observation, chain: &Chain, base: &Base) -> Check {
     // An inactive chain that does not continue this site's data predates this site's time as the primary, so it must not replace
     // it.
     if (has_local_data || handover.is_some()) && !continues && !is_live(seen, chain) {
-        return Check::Irrelevant;
+        return BaseVerdict::Irrelevant;
     }
     let is_first_sync = held.is_none() && !has_local_data && handover.is_none();
-    if let Some(trouble) = misfit(seen, base, is_first_sync) {
-        return Check::Failed(trouble);
+    if let Some(trouble) = base_incompatibility(seen, base, is_first_sync) {
+        return BaseVerdict::Failed(trouble);
     }
     let accepted = seen.record.accepted.as_deref();
     let (why, keep) =
         if accepted == Some(&chain.id) || (accepted == Some(ANY_CHAIN) && held.is_none()) {
             // The user has agreed to the loss with `replication.discardLocalData`.
-            return Check::Passed;
+            return BaseVerdict::Passed;
         } else if has_local_data && !continues {
             (
                 "the servers may have writes that the primary lacks, so the sync was declined"
@@ -156,7 +157,7 @@ fn check(seen: &Observation, chain: &Chain, base: &Base) -> Check {
                 "To keep this copy",
             )
         } else {
-            return Check::Passed;
+            return BaseVerdict::Passed;
         };
     let again = if seen.record.accepted.is_some() {
         "false, and in a second upgrade to "
@@ -169,11 +170,11 @@ fn check(seen: &Observation, chain: &Chain, base: &Base) -> Check {
     );
     let mut trouble = Trouble::new(Cause::Declined, "replication", why, remedy);
     trouble.chain.clone_from(&chain.id);
-    Check::Failed(trouble)
+    BaseVerdict::Failed(trouble)
 }
 
 /// Returns the reason why the servers cannot load a base, if any: its mode, its shard count or its version.
-fn misfit(seen: &Observation, base: &Base, is_first_sync: bool) -> Option<Trouble> {
+fn base_incompatibility(seen: &Observation, base: &Base, is_first_sync: bool) -> Option<Trouble> {
     let (contents, own) = (&base.manifest.contents, seen.settings().shards());
     let misconfigured = |field, why: String, remedy: String| {
         Some(Trouble::new(Cause::Misconfigured, field, why, remedy))
@@ -213,14 +214,14 @@ fn size_of(object: &Object) -> Size {
     Size::new(
         keys,
         detail(object, PERMANENT_KEYS),
-        Usage::recorded(object).map(|usage| usage.data),
+        MemoryUsage::recorded(object).map(|usage| usage.data),
     )
 }
 
 /// Returns evidence that a base lacks data that the standby has.
 ///
 /// The totals can hide one empty shard among many, so single shards are compared too, unless their slots have moved.
-fn loss(seen: &Observation, copy: &[&Data], base: &Base) -> Option<String> {
+fn loss(seen: &Observation, copy: &[&DatasetState], base: &Base) -> Option<String> {
     let objects = &base.manifest.contents.objects;
     let total: Size = copy.iter().map(|data| data.size).sum();
     total

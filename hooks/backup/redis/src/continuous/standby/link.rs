@@ -13,7 +13,7 @@ use midships_engine::task::Control;
 use midships_model::redis::cluster_standby::Stream;
 use secrecy::ExposeSecret;
 
-use super::shared::{Applied, Plan, Progress, Shared, offset_in};
+use super::shared::{AppliedPosition, LinkInstructions, LinkProgress, SharedState, offset_in};
 use super::site::{Link, Member};
 use crate::connection::Connection;
 use crate::continuous::feeder::{Feeder, REPLICA};
@@ -32,9 +32,9 @@ fn closed(why: impl std::fmt::Display) -> Problem {
 }
 
 /// Serves a connection until it fails, or the server needs a different stream. The server then reconnects.
-pub(super) fn serve(control: &Control, shared: &Shared, socket: TcpStream) {
+pub(super) fn serve(control: &Control, shared: &SharedState, socket: TcpStream) {
     let settings = shared.site.settings();
-    let mut session = match Session::accept(control, shared, socket) {
+    let mut session = match LinkSession::accept(control, shared, socket) {
         Ok(session) => session,
         Err(problem) => return (settings.log)(&format!("rejected a connection: {}", problem.why)),
     };
@@ -49,9 +49,9 @@ pub(super) fn serve(control: &Control, shared: &Shared, socket: TcpStream) {
     });
 }
 
-struct Session<'a> {
+struct LinkSession<'a> {
     control: &'a Control,
-    shared: &'a Shared<'a>,
+    shared: &'a SharedState<'a>,
     feeder: Feeder<'a, Box<dyn Link>>,
     socket: Arc<TcpStream>,
     index: usize,
@@ -60,7 +60,7 @@ struct Session<'a> {
 
 /// A link's position in the log.
 #[derive(Default)]
-struct Cursor {
+struct LogCursor {
     /// The next segment; `None` until the server's offset has been found.
     segment: Option<u64>,
     /// The server has been sent every frame up to this time.
@@ -71,9 +71,9 @@ struct Cursor {
     settled: u64,
 }
 
-impl Cursor {
+impl LogCursor {
     /// Parses sent bytes that end at the offset `end`, to advance `settled`. `None` if they are invalid.
-    fn pass(&mut self, mut bytes: &[u8], end: u64) -> Option<()> {
+    fn advance_settled(&mut self, mut bytes: &[u8], end: u64) -> Option<()> {
         while self.parser.advance(&mut bytes).ok()? {
             let command = &self.parser.command;
             if command.is_complete() {
@@ -88,8 +88,12 @@ impl Cursor {
     }
 }
 
-impl<'a> Session<'a> {
-    fn accept(control: &'a Control, shared: &'a Shared<'a>, socket: TcpStream) -> Result<Self> {
+impl<'a> LinkSession<'a> {
+    fn accept(
+        control: &'a Control,
+        shared: &'a SharedState<'a>,
+        socket: TcpStream,
+    ) -> Result<Self> {
         let configured = socket.set_nonblocking(false).and_then(|()| {
             socket.set_nodelay(true)?;
             socket.set_read_timeout(Some(POLL))?;
@@ -129,7 +133,7 @@ impl<'a> Session<'a> {
     }
 
     /// Accesses the link's state, unless a newer connection of the server has replaced this one.
-    fn update<T>(&self, change: impl FnOnce(&mut Progress) -> T) -> Option<T> {
+    fn update<T>(&self, change: impl FnOnce(&mut LinkProgress) -> T) -> Option<T> {
         let link = &mut locked(&self.shared.links)[self.index];
         let is_current = link
             .socket
@@ -139,7 +143,7 @@ impl<'a> Session<'a> {
     }
 
     /// The current plan, if it covers this server's shard.
-    fn plan(&self) -> Result<Option<Arc<Plan>>> {
+    fn plan(&self) -> Result<Option<Arc<LinkInstructions>>> {
         self.update(|_| ())
             .ok_or_else(|| closed("it was replaced"))?;
         Ok(self
@@ -148,7 +152,7 @@ impl<'a> Session<'a> {
             .filter(|plan| self.member.shard < plan.shards()))
     }
 
-    fn stream(&self, plan: &Plan) -> String {
+    fn stream(&self, plan: &LinkInstructions) -> String {
         let source = &self.shared.site.settings().source;
         Stream::new(source, &plan.chain.id, self.member.shard, plan.shards()).id()
     }
@@ -159,7 +163,7 @@ impl<'a> Session<'a> {
     }
 
     /// Stores or clears the link's failure to read the recording. Only errors on the replica's connection are propagated.
-    fn note<T>(&self, result: Result<T>) -> Result<Option<T>> {
+    fn track_read_failure<T>(&self, result: Result<T>) -> Result<Option<T>> {
         match result {
             Err(problem) if problem.object == REPLICA => Err(problem),
             Err(problem) => {
@@ -190,7 +194,7 @@ impl<'a> Session<'a> {
                     .filter(|base| !self.feeder.follows(&id) || self.is_new(base))
                 {
                     let loaded = self.load(&plan.chain, &id, base);
-                    if self.note(loaded)?.is_none() {
+                    if self.track_read_failure(loaded)?.is_none() {
                         self.control.pause(tick * BASE_RETRY)?;
                         return Err(closed("the base is unreadable"));
                     }
@@ -260,9 +264,9 @@ impl<'a> Session<'a> {
 
     fn follow(&mut self, chain: &str) -> Result<std::convert::Infallible> {
         let settings = self.shared.site.settings();
-        let mut cursor = Cursor {
+        let mut cursor = LogCursor {
             settled: self.feeder.offset(),
-            ..Cursor::default()
+            ..LogCursor::default()
         };
         (settings.log)(&format!(
             "{}: following chain {chain} from offset {}",
@@ -283,9 +287,9 @@ impl<'a> Session<'a> {
                 return Err(closed("the server needs a new base"));
             }
             let sent = self.send(&plan, &mut cursor);
-            let is_caught_up = self.note(sent)?;
+            let is_caught_up = self.track_read_failure(sent)?;
             self.feeder.await_applied(cursor.settled)?;
-            let applied = Applied {
+            let applied = AppliedPosition {
                 chain: chain.to_owned(),
                 time: cursor.time,
                 offset: cursor.settled,
@@ -300,7 +304,7 @@ impl<'a> Session<'a> {
     }
 
     /// Sends frames for a few ticks at most, and returns whether it has reached the goal.
-    fn send(&mut self, plan: &Plan, cursor: &mut Cursor) -> Result<bool> {
+    fn send(&mut self, plan: &LinkInstructions, cursor: &mut LogCursor) -> Result<bool> {
         let (chain, shard, log) = (&plan.chain, self.member.shard, &self.shared.log);
         let (identities, began, mut bytes) = (self.shared.identities(), Instant::now(), Vec::new());
         let broken = |why: &str| {
@@ -344,7 +348,7 @@ impl<'a> Session<'a> {
                     let known = known.ok_or_else(|| broken("has a hole"))?;
                     segment.read(frame, &mut bytes)?;
                     cursor
-                        .pass(&bytes[known..], end)
+                        .advance_settled(&bytes[known..], end)
                         .ok_or_else(|| broken("has an invalid command"))?;
                     self.feeder.send(&bytes[known..])?;
                 }

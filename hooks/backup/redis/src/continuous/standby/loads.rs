@@ -6,15 +6,20 @@
 use midships_backup::continuous::Base;
 
 use super::choice::base_at;
-use super::observation::{Observation, Server};
-use super::shared::{Plan, offset_in};
+use super::observation::{Observation, ObservedServer};
+use super::shared::{LinkInstructions, offset_in};
 
 /// How many ticks a segment must stay unreadable before the server skips it by loading a later base.
 const STUCK: u32 = 10;
 
 /// Whether a server must replace its data with `base`: it lacks the chain, is stuck at an unreadable part of the log before the
 /// base, or has diverged from the primary by rejecting a command.
-fn needs(seen: &Observation, plan: &Plan, base: &Base, server: &Server) -> bool {
+fn needs(
+    seen: &Observation,
+    plan: &LinkInstructions,
+    base: &Base,
+    server: &ObservedServer,
+) -> bool {
     let Some(data) = server.holding(&plan.chain.id) else {
         return true;
     };
@@ -28,7 +33,7 @@ fn needs(seen: &Observation, plan: &Plan, base: &Base, server: &Server) -> bool 
 }
 
 /// Fills in the loads and the commits of a plan.
-pub(super) fn assign(seen: &Observation, plan: &mut Plan) {
+pub(super) fn assign(seen: &Observation, plan: &mut LinkInstructions) {
     let chain = plan.chain.clone();
     let Some(base) = base_at(&chain, plan.goal).filter(|_| seen.recording.problem.is_none()) else {
         return;

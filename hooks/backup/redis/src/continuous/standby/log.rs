@@ -16,14 +16,14 @@ const MAX_BYTES: u64 = 64 << 20;
 /// A search skips up to this many unreadable segments, because the offset may be in a later one.
 const MAX_SKIPPED: usize = 3;
 
-pub(super) struct Log {
+pub(super) struct SegmentCache {
     directory: PathBuf,
     cache: Mutex<VecDeque<(String, u64, Arc<VerifiedSegment>)>>,
     /// One download at a time bounds the memory.
     download: Mutex<()>,
 }
 
-impl Log {
+impl SegmentCache {
     pub fn new(directory: PathBuf) -> Self {
         Self {
             directory,

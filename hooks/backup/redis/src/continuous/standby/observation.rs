@@ -8,19 +8,19 @@ use midships_client_redis::size::Size;
 use midships_client_redis::{Client, Information};
 use midships_model::redis::cluster_standby::{Record, Status, Stream};
 
-use super::shared::{Applied, Progress, Recording, Shared};
+use super::shared::{AppliedPosition, LinkProgress, RecordingState, SharedState};
 use super::site::{Member, Settings, Site};
 use crate::connection::Connection;
 use crate::threads::{self, locked};
 use crate::topology::PROBES;
-use crate::usage::Usage;
+use crate::usage::MemoryUsage;
 
 const PATIENCE: Duration = Duration::from_millis(1_500);
 /// How many ticks a server may be without a link before `REPLICAOF` forces it to reconnect.
 const RECONNECT: u32 = 5;
 
 /// The data of a standby server that is not loading.
-pub(super) struct Data {
+pub(super) struct DatasetState {
     pub info: Information,
     /// `None` for data that no feeder has sent.
     pub stream: Option<Stream>,
@@ -28,16 +28,16 @@ pub(super) struct Data {
     pub size: Size,
 }
 
-pub(super) struct Server<'a> {
+pub(super) struct ObservedServer<'a> {
     pub member: &'a Member,
     /// `None` while it is down, loading, or a cluster node.
-    pub data: Option<Data>,
-    pub link: Progress,
+    pub data: Option<DatasetState>,
+    pub link: LinkProgress,
 }
 
-impl<'a> Server<'a> {
+impl<'a> ObservedServer<'a> {
     /// Queries all servers, and forces those that have lost their link to reconnect.
-    pub fn observe_all(shared: &Shared<'a>) -> Vec<Self> {
+    pub fn observe_all(shared: &SharedState<'a>) -> Vec<Self> {
         let (settings, client) = (shared.site.settings(), shared.site.client().ok());
         let observe = |index: usize, member: &'a Member| {
             let data = client
@@ -60,18 +60,18 @@ impl<'a> Server<'a> {
     }
 
     /// The server's data, if it is the server's own shard of `chain`.
-    pub fn holding(&self, chain: &str) -> Option<&Data> {
+    pub fn holding(&self, chain: &str) -> Option<&DatasetState> {
         self.data
             .as_ref()
             .filter(|data| data.stream.as_ref().is_some_and(|it| it.chain == chain))
     }
 
-    pub fn applied(&self, chain: &str) -> Option<&Applied> {
+    pub fn applied(&self, chain: &str) -> Option<&AppliedPosition> {
         self.link.applied.as_ref().filter(|it| it.chain == chain)
     }
 }
 
-fn query(shared: &Shared, client: &Client, index: usize) -> Result<Option<Data>> {
+fn query(shared: &SharedState, client: &Client, index: usize) -> Result<Option<DatasetState>> {
     let settings = shared.site.settings();
     let member = &settings.members[index];
     let mut connection = Connection::open_within(client, &member.address, Some(PATIENCE))?;
@@ -100,8 +100,8 @@ fn query(shared: &Shared, client: &Client, index: usize) -> Result<Option<Data>>
         }
     }
     let mut size = Size::of(&info);
-    size.bytes = Some(Usage::of(&info).data);
-    Ok(is_settled.then(|| Data {
+    size.bytes = Some(MemoryUsage::of(&info).data);
+    Ok(is_settled.then(|| DatasetState {
         stream: info
             .text("master_replid")
             .and_then(Stream::parse)
@@ -115,8 +115,8 @@ fn query(shared: &Shared, client: &Client, index: usize) -> Result<Option<Data>>
 pub(super) struct Observation<'a> {
     pub site: &'a dyn Site,
     pub now: i64,
-    pub recording: &'a Recording,
-    pub servers: &'a [Server<'a>],
+    pub recording: &'a RecordingState,
+    pub servers: &'a [ObservedServer<'a>],
     pub record: &'a Record,
     /// The chain of the previous plan, which has passed the checks.
     pub approved: Option<&'a str>,
@@ -130,7 +130,7 @@ impl<'a> Observation<'a> {
     }
 
     /// The servers of a shard, with their indexes.
-    pub fn shard(&self, shard: usize) -> impl Iterator<Item = (usize, &'a Server<'a>)> {
+    pub fn shard(&self, shard: usize) -> impl Iterator<Item = (usize, &'a ObservedServer<'a>)> {
         self.servers
             .iter()
             .enumerate()
@@ -160,7 +160,7 @@ impl<'a> Observation<'a> {
     }
 
     /// The progress of the most advanced server of each shard. `None` if a shard has no link with confirmed progress.
-    pub fn applied(&self, chain: &str, shards: usize) -> Option<Vec<&'a Applied>> {
+    pub fn applied(&self, chain: &str, shards: usize) -> Option<Vec<&'a AppliedPosition>> {
         let best = |shard| {
             self.shard(shard)
                 .filter_map(|(_, it)| it.applied(chain))

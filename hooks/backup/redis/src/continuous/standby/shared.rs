@@ -11,14 +11,14 @@ use midships_backup::continuous::{Base, Chain};
 use midships_engine::step::Problem;
 use midships_model::redis::other_site::Presence;
 
-use super::log::Log;
+use super::log::SegmentCache;
 use super::site::Site;
 use crate::threads::locked;
 use crate::usage::detail;
 
 /// The last known state of the primary's recording.
 #[derive(Clone, Default)]
-pub(super) struct Recording {
+pub(super) struct RecordingState {
     /// Oldest first.
     pub chains: Vec<Arc<Chain>>,
     pub presence: Option<Presence>,
@@ -40,7 +40,7 @@ pub(super) fn offset_in(base: &Base, shard: usize) -> u64 {
 }
 
 /// The coordinator's instructions to the links for one tick.
-pub(super) struct Plan {
+pub(super) struct LinkInstructions {
     pub chain: Arc<Chain>,
     /// The links send the frames up to this time.
     pub goal: i64,
@@ -50,7 +50,7 @@ pub(super) struct Plan {
     pub commits: BTreeSet<usize>,
 }
 
-impl Plan {
+impl LinkInstructions {
     pub fn new(chain: Arc<Chain>, goal: i64) -> Self {
         Self {
             chain,
@@ -67,7 +67,7 @@ impl Plan {
 
 /// The position that a server has acknowledged on its current link.
 #[derive(Clone, Debug)]
-pub(super) struct Applied {
+pub(super) struct AppliedPosition {
     pub chain: String,
     pub time: i64,
     pub offset: u64,
@@ -75,7 +75,7 @@ pub(super) struct Applied {
 
 /// The state of one server's link.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Progress {
+pub(super) struct LinkProgress {
     /// `None` while the server is not connected.
     pub socket: Option<Arc<TcpStream>>,
     /// Since when the server has been disconnected.
@@ -86,43 +86,43 @@ pub(super) struct Progress {
     pub is_committed: bool,
     /// The ID of the base that the server loaded last.
     pub loaded: Option<String>,
-    pub applied: Option<Applied>,
+    pub applied: Option<AppliedPosition>,
     /// Why the recording cannot be sent, and since when.
     pub failure: Option<(Problem, Instant)>,
     /// When the server was first found to have rejected a command, in Unix microseconds.
     pub diverged: Option<i64>,
 }
 
-pub(super) struct Shared<'a> {
+pub(super) struct SharedState<'a> {
     pub site: &'a dyn Site,
-    pub log: Log,
+    pub log: SegmentCache,
     /// `None` until the first attempt to read it has ended.
-    pub recording: Mutex<Option<Arc<Recording>>>,
+    pub recording: Mutex<Option<Arc<RecordingState>>>,
     /// One per member.
-    pub links: Mutex<Vec<Progress>>,
-    plan: Mutex<Option<Arc<Plan>>>,
+    pub links: Mutex<Vec<LinkProgress>>,
+    plan: Mutex<Option<Arc<LinkInstructions>>>,
     wants_listing: AtomicBool,
 }
 
-impl<'a> Shared<'a> {
+impl<'a> SharedState<'a> {
     pub fn new(site: &'a dyn Site) -> Self {
         let settings = site.settings();
         Self {
             site,
-            log: Log::new(settings.directory.clone()),
+            log: SegmentCache::new(settings.directory.clone()),
             recording: Mutex::default(),
-            links: Mutex::new(vec![Progress::default(); settings.members.len()]),
+            links: Mutex::new(vec![LinkProgress::default(); settings.members.len()]),
             plan: Mutex::default(),
             wants_listing: AtomicBool::new(false),
         }
     }
 
-    pub fn plan(&self) -> Option<Arc<Plan>> {
+    pub fn plan(&self) -> Option<Arc<LinkInstructions>> {
         locked(&self.plan).clone()
     }
 
     /// Publishes a plan. All its commits take effect under one lock, so that a later plan cannot hold back only some of the shards.
-    pub fn publish(&self, plan: Option<Plan>) {
+    pub fn publish(&self, plan: Option<LinkInstructions>) {
         let mut links = locked(&self.links);
         for (&server, base) in plan.iter().flat_map(|plan| {
             plan.loads

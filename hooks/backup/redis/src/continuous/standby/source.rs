@@ -7,19 +7,19 @@ use std::time::Instant;
 use midships_backup::Result;
 use midships_backup::continuous::Archive;
 
-use super::shared::{Recording, Shared};
+use super::shared::{RecordingState, SharedState};
 use crate::threads::locked;
 
 /// The ticks between two listings of all chains and bases, while the newest chain grows and while it does not.
 const LISTING_WHILE_LIVE: u32 = 60;
 const LISTING_OTHERWISE: u32 = 3;
 
-pub(super) fn watch(shared: &Shared) {
-    let (tick, mut recording) = (shared.site.settings().tick, Recording::default());
+pub(super) fn watch(shared: &SharedState) {
+    let (tick, mut recording) = (shared.site.settings().tick, RecordingState::default());
     while !shared.site.is_stopping() {
         let is_live = recording.problem.is_none()
-            && recording.chains.last().is_some_and(|it| {
-                it.window().is_some() && it.head.ended.is_empty() && !it.is_stale()
+            && recording.chains.last().is_some_and(|chain| {
+                chain.window().is_some() && chain.head.ended.is_empty() && !chain.is_stale()
             });
         let is_stuck = locked(&shared.links)
             .iter()
@@ -48,7 +48,7 @@ pub(super) fn watch(shared: &Shared) {
     }
 }
 
-fn list(shared: &Shared, recording: &mut Recording) -> Result<()> {
+fn list(shared: &SharedState, recording: &mut RecordingState) -> Result<()> {
     let (began, (store, identities)) = (Instant::now(), shared.site.source()?);
     let archive = Archive::beside(&store)?;
     // Read the presence before the chains. If the other site is promoted and demoted in between, the listing then shows its new
@@ -61,7 +61,7 @@ fn list(shared: &Shared, recording: &mut Recording) -> Result<()> {
     Ok(())
 }
 
-fn refresh(recording: &mut Recording) -> Result<()> {
+fn refresh(recording: &mut RecordingState) -> Result<()> {
     if let Some(chain) = recording.chains.last_mut()
         && let Some(head) = chain.read_head()?
     {

@@ -5,9 +5,9 @@ use midships_engine::step::Problem;
 use midships_model::redis::cluster_standby::{Cause, Status, Trouble};
 use midships_model::redis::other_site::CHECK_SOURCE;
 
-use super::choice::{Choice, end, is_live};
+use super::choice::{ChainChoice, end, is_live};
 use super::observation::Observation;
-use super::shared::{Plan, offset_in};
+use super::shared::{LinkInstructions, offset_in};
 
 /// A recording whose last data is older than this many microseconds has stopped. The margin allows for clock skew between sites.
 const STOPPED: i64 = 30_000_000;
@@ -18,7 +18,11 @@ const FIRST_BASE: i64 = 3_600_000_000;
 const SOURCE: &str = "replication.source";
 const KEEPS: &str = "The standby keeps its data";
 
-pub(super) fn of(seen: &Observation, choice: &Choice, plan: Option<&Plan>) -> Status {
+pub(super) fn of(
+    seen: &Observation,
+    choice: &ChainChoice,
+    plan: Option<&LinkInstructions>,
+) -> Status {
     let mut status = Status::default();
     status
         .configuration
@@ -84,7 +88,7 @@ pub(super) fn applied(seen: &Observation, chain: &str) -> Option<i64> {
     confirmed.or(seen.status.applied.filter(|_| !chain.is_empty()))
 }
 
-fn trouble(seen: &Observation, choice: &Choice) -> Option<Trouble> {
+fn trouble(seen: &Observation, choice: &ChainChoice) -> Option<Trouble> {
     if seen.recording.problem.is_some() {
         return Some(unreadable(seen));
     }

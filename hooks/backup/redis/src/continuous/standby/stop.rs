@@ -8,7 +8,7 @@ use midships_engine::step::Problem;
 use midships_model::redis::cluster_standby::{Cause, Stop, Stopped, Trouble};
 use midships_model::redis::other_site::{self, Following};
 
-use super::choice::{Choice, choose, end};
+use super::choice::{ChainChoice, choose, end};
 use super::observation::Observation;
 use super::status;
 
@@ -17,11 +17,11 @@ const PATIENCE: u32 = 5;
 const FORCE: &str =
     "If the other site is lost, cut it off from clients and set replication.forcePromotion to true";
 
-enum Response<'a> {
+enum StopResponse<'a> {
     /// Nothing changes yet.
     Waiting,
     /// The shards must reach the goal of this choice.
-    Approaching(Choice<'a>),
+    Approaching(ChainChoice<'a>),
     /// The servers are promoted with the data that they have now.
     AsTheyAre,
 }
@@ -34,7 +34,7 @@ fn refusal(field: &str, why: String, remedy: &str) -> Trouble {
 pub(super) fn decide<'a>(
     seen: &Observation<'a>,
     since: Option<Instant>,
-) -> (Choice<'a>, Option<Stopped>) {
+) -> (ChainChoice<'a>, Option<Stopped>) {
     let Some((stop, since)) = seen.record.stop.as_ref().zip(since) else {
         return (choose(seen, seen.delayed()), None);
     };
@@ -42,15 +42,15 @@ pub(super) fn decide<'a>(
     stopped.id = stop.id;
     if !stopped.is_final {
         match respond(seen, stop, stopped.time, since) {
-            Ok(Response::Waiting) => return (Choice::default(), Some(stopped)),
-            Ok(Response::Approaching(choice)) => {
+            Ok(StopResponse::Waiting) => return (ChainChoice::default(), Some(stopped)),
+            Ok(StopResponse::Approaching(choice)) => {
                 stopped.time = Some(choice.goal);
-                arrive(seen, &choice, &mut stopped);
+                complete_at_goal(seen, &choice, &mut stopped);
                 if !stopped.is_final {
                     return (choice, Some(stopped));
                 }
             }
-            Ok(Response::AsTheyAre) => {
+            Ok(StopResponse::AsTheyAre) => {
                 (stopped.is_final, stopped.time) =
                     (true, status::applied(seen, &seen.status.chain));
             }
@@ -60,14 +60,14 @@ pub(super) fn decide<'a>(
     let choice = match (&stopped.refusal, stopped.time) {
         (Some(_), _) => choose(seen, seen.delayed()),
         // The other servers of each shard catch up too, in case the chosen one fails.
-        (None, time) => Choice {
+        (None, time) => ChainChoice {
             chain: seen
                 .recording
                 .chains
                 .iter()
                 .find(|chain| chain.id == stopped.chain),
             goal: time.unwrap_or(0),
-            ..Choice::default()
+            ..ChainChoice::default()
         },
     };
     (choice, Some(stopped))
@@ -79,7 +79,7 @@ fn respond<'a>(
     stop: &Stop,
     pinned: Option<i64>,
     since: Instant,
-) -> Result<Response<'a>, Trouble> {
+) -> Result<StopResponse<'a>, Trouble> {
     let invalid = |error: jiff::Error| {
         refusal(
             "replication.promoteAt",
@@ -96,7 +96,7 @@ fn respond<'a>(
     let unless_forced = |mut trouble: Trouble| {
         // A forced promotion accepts the loss of unreplicated writes, but a requested time must be reached exactly.
         if stop.is_forced && named.is_none() {
-            return Ok(Response::AsTheyAre);
+            return Ok(StopResponse::AsTheyAre);
         }
         if trouble.cause != Cause::Declined {
             let way_out = if stop.is_forced {
@@ -112,7 +112,7 @@ fn respond<'a>(
         return if is_late {
             unless_forced(status::unreadable(seen))
         } else {
-            Ok(Response::Waiting)
+            Ok(StopResponse::Waiting)
         };
     }
     // A delayed standby must not catch up for a request that is then refused.
@@ -124,12 +124,12 @@ fn respond<'a>(
         }
     }
     if choice.is_undecided && !(is_late && stop.is_forced) {
-        return Ok(Response::Waiting);
+        return Ok(StopResponse::Waiting);
     }
     let Some(chain) = choice.chain else {
         let is_demoted = seen.record.handover.is_some() && seen.held().is_none();
         return if is_demoted && named.is_none() {
-            Ok(Response::AsTheyAre)
+            Ok(StopResponse::AsTheyAre)
         } else {
             unless_forced(status::without_chain(seen))
         };
@@ -153,12 +153,12 @@ fn respond<'a>(
                 "check its pods",
             )
         })),
-        None => Ok(Response::Approaching(choice)),
+        None => Ok(StopResponse::Approaching(choice)),
     }
 }
 
 /// Refuses the promotion unless the other site is a standby, and the chosen chain has all of its writes.
-fn check_demoted(seen: &Observation, choice: &Choice) -> Result<(), Trouble> {
+fn check_demoted(seen: &Observation, choice: &ChainChoice) -> Result<(), Trouble> {
     let recording = seen.recording;
     let newest = recording.chains.last();
     let is_whole = |chain: &Chain| {
@@ -202,7 +202,7 @@ fn check_time(
     seen: &Observation,
     chain: &Chain,
     time: i64,
-    choice: &Choice,
+    choice: &ChainChoice,
 ) -> Result<(), Trouble> {
     let reached = seen
         .servers
@@ -230,7 +230,7 @@ fn check_time(
 }
 
 /// Completes the response once each shard has a server at the goal.
-fn arrive(seen: &Observation, choice: &Choice, stopped: &mut Stopped) {
+fn complete_at_goal(seen: &Observation, choice: &ChainChoice, stopped: &mut Stopped) {
     let Some(chain) = choice.chain else {
         return;
     };

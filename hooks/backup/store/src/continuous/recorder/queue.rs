@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard};
 use std::time::Instant;
 
 use super::reporter::Settings;
-use super::schedule::Schedule;
+use super::schedule::UploadSchedule;
 use crate::continuous::{Buffer, Frame, Head, now};
 use crate::waiting::locked;
 
@@ -32,7 +32,7 @@ pub struct State {
     pub(super) sealed: VecDeque<(Buffer, Head)>,
     /// The size of the open segment and of those that are not stored yet.
     pub(super) buffered: u64,
-    pub(super) schedule: Schedule,
+    pub(super) schedule: UploadSchedule,
     /// The segment that receives frames, or `None` once the queue is closed.
     open: Option<Buffer>,
 }
@@ -135,7 +135,7 @@ impl Queue {
             bytes_since_base: 0,
             sealed: VecDeque::new(),
             buffered: 0,
-            schedule: Schedule::new(settings),
+            schedule: UploadSchedule::new(settings),
             open: Some(Buffer::new(&settings.directory)?),
         };
         Ok(Self {

@@ -15,24 +15,24 @@ const IDLE_TICKS: u32 = 10;
 const CLUSTER_IDLE_TICKS: u32 = 5;
 
 #[derive(Debug)]
-pub(super) struct Schedule {
+pub(super) struct UploadSchedule {
     tick: Duration,
     interval_ticks: u32,
     /// The time of the last event that a stored head must confirm.
     last_write: i64,
-    last: Option<Upload>,
+    last: Option<SealedSegment>,
 }
 
 /// The most recently sealed segment.
 #[derive(Debug)]
-struct Upload {
+struct SealedSegment {
     time: Instant,
     through: i64,
     site: SiteState,
     ready: Option<i64>,
 }
 
-impl Schedule {
+impl UploadSchedule {
     pub fn new(settings: &Settings) -> Self {
         Self {
             tick: settings.tick,
@@ -84,7 +84,7 @@ impl Schedule {
     /// Records that a segment is sealed, and writes into its head when readers can expect the next
     /// one.
     pub fn note_upload(&mut self, now: Instant, head: &mut Head, ready: Option<i64>) {
-        self.last = Some(Upload {
+        self.last = Some(SealedSegment {
             time: now,
             through: head.through,
             site: head.site().clone(),
@@ -107,8 +107,11 @@ mod tests {
     fn day(seconds: u32, slots: Option<&str>, writes: &dyn Fn(u32) -> bool) -> Vec<(u32, Head)> {
         let mut settings = Settings::new(".".into(), |_| ());
         settings.interval_ticks = seconds / 3;
-        let (mut schedule, start, mut head) =
-            (Schedule::new(&settings), Instant::now(), Head::default());
+        let (mut schedule, start, mut head) = (
+            UploadSchedule::new(&settings),
+            Instant::now(),
+            Head::default(),
+        );
         head.cursors.push(Cursor {
             slots: slots.map(str::to_owned),
             ..Cursor::default()

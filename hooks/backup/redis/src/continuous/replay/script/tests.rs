@@ -9,7 +9,7 @@ const TIME: i64 = 1_700_000_000_123_456;
 /// The commands of the script, without its first `SELECT`. Checks that each batch starts with a command.
 fn script_of(commands: &[Words]) -> Vec<Words> {
     let (mut writer, mut parser) = (
-        Writer::new(&std::env::temp_dir(), "7.0.15", 0).unwrap(),
+        ScriptWriter::new(&std::env::temp_dir(), "7.0.15", 0).unwrap(),
         Parser::default(),
     );
     for words in commands {
