@@ -121,7 +121,7 @@ impl Client {
     ) -> Result<(), CommandFault> {
         let maps = || self.resources::<core::ConfigMap>();
         let found = maps().get(name).await;
-        let mut found = found.map_err(|error| unmet(&error, version))?;
+        let mut found = found.map_err(|error| precondition_fault(&error, version))?;
         let current = found.metadata.resource_version.clone().unwrap_or_default();
         if current != version {
             return Err(CommandFault::Declined(Unanswered {
@@ -138,7 +138,9 @@ impl Client {
         };
         found.metadata.managed_fields = None;
         let replaced = maps().replace(name, &found).await;
-        replaced.map(drop).map_err(|error| unmet(&error, version))
+        replaced
+            .map(drop)
+            .map_err(|error| precondition_fault(&error, version))
     }
 
     async fn grow(
@@ -154,7 +156,7 @@ impl Client {
         });
         let claims = self.resources::<core::PersistentVolumeClaim>();
         let grown = claims.about(format!("PVC {name}")).merge(name, patch).await;
-        grown.map_err(|error| unmet(&error, version))
+        grown.map_err(|error| precondition_fault(&error, version))
     }
 
     async fn orphan(&self, name: &str, uid: &str) -> Result<(), CommandFault> {
@@ -220,7 +222,7 @@ impl Client {
 }
 
 /// The fault of a write that expects an object to have this `resourceVersion`.
-fn unmet(error: &Error, version: &str) -> CommandFault {
+fn precondition_fault(error: &Error, version: &str) -> CommandFault {
     match error {
         Error::Refused { code: 404, .. } => declined(error, "not found".to_owned()),
         Error::Refused { code: 409, .. } => declined(

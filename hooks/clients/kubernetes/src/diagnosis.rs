@@ -130,14 +130,14 @@ impl fmt::Display for Finding {
 
 /// An object whose Events may explain a missing or unready pod.
 #[derive(Debug)]
-struct Suspect<'a> {
+struct SuspectObject<'a> {
     kind: &'static str,
     metadata: &'a ObjectMeta,
     /// The Event reasons that can still apply in the object's present state.
     reasons: &'static [&'static str],
 }
 
-impl Suspect<'_> {
+impl SuspectObject<'_> {
     /// The newest relevant Event among the object's own.
     fn finding(&self, events: &[core::Event]) -> Option<Finding> {
         let relevant = events.iter().filter(|event| {
@@ -177,10 +177,10 @@ impl Workloads {
         })
     }
 
-    fn suspects(&self) -> Vec<Suspect<'_>> {
+    fn suspects(&self) -> Vec<SuspectObject<'_>> {
         let mut suspects = Vec::new();
         let mut suspect = |kind, metadata, reasons| {
-            suspects.push(Suspect {
+            suspects.push(SuspectObject {
                 kind,
                 metadata,
                 reasons,

@@ -62,7 +62,7 @@ impl Client {
         };
         tokio::time::timeout(timeout, Box::pin(run))
             .await
-            .map_err(|_| late(pod, timeout))?
+            .map_err(|_| timeout_error(pod, timeout))?
     }
 
     /// Like [`Self::exec`], with `input` on the program's standard input. That stays open, so the program must know its length.
@@ -91,7 +91,7 @@ impl Client {
         };
         timeout(PIPE_STALL, Box::pin(run))
             .await
-            .map_err(|_| late(pod, PIPE_STALL))?
+            .map_err(|_| timeout_error(pod, PIPE_STALL))?
     }
 
     /// Streams the output of a program in one pod into a program in another, and returns how the sender and the receiver ended.
@@ -111,16 +111,16 @@ impl Client {
                 .max_stdout_buf_size(PIPE_BUFFER)
                 .max_stdin_buf_size(PIPE_BUFFER)
         };
-        let (attached, lingering) = (parameters().stdin(true), lingering(from.1));
+        let (attached, lingering) = (parameters().stdin(true), with_delayed_exit(from.1));
         let mut receiver = timeout(PIPE_STALL, Box::pin(self.start(to.0, to.1, &attached)))
             .await
-            .map_err(|_| late(to.0, PIPE_STALL))??;
+            .map_err(|_| timeout_error(to.0, PIPE_STALL))??;
         let mut sender = timeout(
             PIPE_STALL,
             Box::pin(self.start(from.0, &lingering, &attached)),
         )
         .await
-        .map_err(|_| late(from.0, PIPE_STALL))??;
+        .map_err(|_| timeout_error(from.0, PIPE_STALL))??;
         let (mut input, output) = (receiver.stdin(), sender.stdout());
         let (errors, mut exit) = (sender.stderr(), sender.stdin());
         let mut outcome = Box::pin(finish(to.0, receiver));
@@ -137,7 +137,7 @@ impl Client {
                 sent = &mut sent => (None, sent?),
                 ended = &mut outcome => match ended? {
                     failed @ Output { failure: Some(_), .. } => return Err(Error::Unreached { object: format!("pod {}", to.0), why: failed.complaint().unwrap_or_default() }),
-                    ended => (Some(ended), timeout(PIPE_STALL, &mut sent).await.map_err(|_| late(from.0, PIPE_STALL))??),
+                    ended => (Some(ended), timeout(PIPE_STALL, &mut sent).await.map_err(|_| timeout_error(from.0, PIPE_STALL))??),
                 },
             }
         };
@@ -154,7 +154,7 @@ impl Client {
             sent,
             timeout(PIPE_STALL, outcome)
                 .await
-                .map_err(|_| late(to.0, PIPE_STALL))?
+                .map_err(|_| timeout_error(to.0, PIPE_STALL))?
                 .ok(),
         ))
     }
@@ -174,14 +174,14 @@ impl Client {
 
 /// Makes a command wait for [`release`] before it exits. If it exits while a slow reader still has its output in transit, Kubernetes
 /// drops that output and reports success.
-fn lingering(command: &[String]) -> Vec<String> {
+fn with_delayed_exit(command: &[String]) -> Vec<String> {
     let script =
         format!(r#""$@" </dev/null; code=$?; echo {OUTPUT_ENDED} >&2; read -r _; exit "$code""#);
     let shell = ["sh", "-c", &script, "sh"].map(str::to_owned);
     [&shell, command].concat()
 }
 
-/// Lets a [`lingering`] command exit once the end of its output has arrived, and returns its standard error.
+/// Lets a command from [`with_delayed_exit`] exit once the end of its output has arrived, and returns its standard error.
 async fn release(
     errors: Option<impl AsyncRead + Unpin>,
     input: Option<impl AsyncWrite + Unpin>,
@@ -198,7 +198,7 @@ async fn release(
     String::from_utf8_lossy(&text).replace(&mark, "")
 }
 
-fn late(pod: &str, limit: Duration) -> Error {
+fn timeout_error(pod: &str, limit: Duration) -> Error {
     Error::Late {
         object: format!("pod {pod}"),
         seconds: limit.as_secs(),
@@ -255,7 +255,7 @@ async fn forward(
         };
         if timeout(PIPE_STALL, chunk)
             .await
-            .map_err(|_| late(pod, PIPE_STALL))?
+            .map_err(|_| timeout_error(pod, PIPE_STALL))?
             == 0
         {
             return Ok(());
@@ -281,7 +281,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_sender_exits_only_after_its_release_with_its_own_code_and_errors() {
-        let command = lingering(&["sh", "-c", "echo broken >&2; exit 3"].map(str::to_owned));
+        let command =
+            with_delayed_exit(&["sh", "-c", "echo broken >&2; exit 3"].map(str::to_owned));
         let mut shell = std::process::Command::new(&command[0]);
         let mut child = shell
             .args(&command[1..])

@@ -14,7 +14,7 @@ use crate::{credentials, transport};
 /// How long before their expiry credentials are renewed. kubectl has the same margin for OIDC, and would not refresh earlier.
 const MARGIN: SignedDuration = SignedDuration::from_secs(10);
 
-struct Login {
+struct AuthenticatedClient {
     api: kube::Client,
     expiry: Option<Timestamp>,
 }
@@ -45,7 +45,7 @@ pub(crate) async fn connect(selection: &Selection, timeout: Duration) -> Result<
     Ok(kube::Client::new(service, namespace))
 }
 
-async fn log_in(selection: &Selection, timeout: Duration) -> Result<Login> {
+async fn log_in(selection: &Selection, timeout: Duration) -> Result<AuthenticatedClient> {
     let load = || async {
         let loaded = kubeconfig::load(selection).await;
         loaded.map_err(|why| Error::NoConfiguration {
@@ -64,7 +64,7 @@ async fn log_in(selection: &Selection, timeout: Duration) -> Result<Login> {
     let expiry = credentials::run_plugin(user).await.map_err(unusable)?;
     let expiry = expiry.or_else(|| credentials::oidc_expiry(user));
     let api = transport::open(configuration, timeout)?;
-    Ok(Login { api, expiry })
+    Ok(AuthenticatedClient { api, expiry })
 }
 
 fn is_due(expiry: Option<Timestamp>) -> bool {

@@ -43,7 +43,7 @@ impl Stranded {
     }
 
     /// A pod whose volume can be used only on `holders`, unless one of them is ready. `label` is the volume's name for them.
-    fn on(pod: &str, claim: &str, label: &str, holders: &[Node]) -> Option<Self> {
+    fn unless_node_ready(pod: &str, claim: &str, label: &str, holders: &[Node]) -> Option<Self> {
         let node = holders
             .first()
             .map_or_else(|| label.to_owned(), ResourceExt::name_any);
@@ -172,7 +172,7 @@ impl Client {
                 holders = nodes().list("").await?;
                 holders.retain(|node| is_named(node, value));
             }
-            found.extend(Stranded::on(
+            found.extend(Stranded::unless_node_ready(
                 &pod,
                 &claim.uid().unwrap_or_default(),
                 value,

@@ -61,7 +61,7 @@ impl<K, E> fmt::Debug for Resources<'_, K, E> {
     }
 }
 
-type Built = Result<Request<Vec<u8>>, request::Error>;
+type BuiltRequest = Result<Request<Vec<u8>>, request::Error>;
 
 #[derive(Deserialize)]
 struct Page<K> {
@@ -205,8 +205,11 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
     /// Sends a strategic merge patch.
     pub async fn patch(self, name: &str, patch: Value) -> Result<(), E> {
         let patch = Patch::Strategic(patch);
-        self.write(name, self.requests.patch(name, &self.patching(), &patch))
-            .await
+        self.write(
+            name,
+            self.requests.patch(name, &self.patch_params(), &patch),
+        )
+        .await
     }
 
     /// Like [`Self::patch`], but a missing object is not an error.
@@ -221,7 +224,7 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
         subresource: &str,
         patch: Value,
     ) -> Result<(), E> {
-        let (options, patch) = (self.patching(), Patch::Strategic(patch));
+        let (options, patch) = (self.patch_params(), Patch::Strategic(patch));
         let request = self
             .requests
             .patch_subresource(subresource, name, &options, &patch);
@@ -231,8 +234,11 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
     /// Sends a JSON merge patch.
     pub async fn merge(self, name: &str, patch: Value) -> Result<(), E> {
         let patch = Patch::Merge(patch);
-        self.write(name, self.requests.patch(name, &self.patching(), &patch))
-            .await
+        self.write(
+            name,
+            self.requests.patch(name, &self.patch_params(), &patch),
+        )
+        .await
     }
 
     /// Creates or updates an object with server-side apply. Unlike a plain create, a Role can limit that to one name.
@@ -244,7 +250,7 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
         let options = PatchParams {
             dry_run: mode == Apply::DryRun,
             force: mode == Apply::Force,
-            ..self.patching()
+            ..self.patch_params()
         };
         let request = self.requests.patch(name, &options, &Patch::Apply(&object));
         read(self.transport, &self.object(name), request).await
@@ -262,7 +268,7 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
         self.delete(name, &options).await.map(drop)
     }
 
-    async fn write(&self, name: &str, request: Built) -> Result<(), E> {
+    async fn write(&self, name: &str, request: BuiltRequest) -> Result<(), E> {
         send(self.transport, &self.object(name), request)
             .await
             .map(drop)
@@ -284,7 +290,7 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
         }
     }
 
-    fn patching(&self) -> PatchParams {
+    fn patch_params(&self) -> PatchParams {
         PatchParams {
             field_manager: self.field_manager.map(str::to_owned),
             ..PatchParams::default()
@@ -356,7 +362,7 @@ pub(crate) fn preconditions(uid: Option<&str>, version: Option<&str>) -> Precond
 pub async fn read<T: DeserializeOwned, E: TransportError>(
     transport: &dyn Transport<E>,
     object: &str,
-    request: Built,
+    request: BuiltRequest,
 ) -> Result<T, E> {
     let body = send(transport, object, request).await?;
     Ok(
@@ -370,7 +376,7 @@ pub async fn read<T: DeserializeOwned, E: TransportError>(
 async fn send<E: TransportError>(
     transport: &dyn Transport<E>,
     object: &str,
-    request: Built,
+    request: BuiltRequest,
 ) -> Result<Vec<u8>, E> {
     let request = request.map_err(|error| Error::Unreadable {
         object: object.to_owned(),

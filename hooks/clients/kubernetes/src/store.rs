@@ -30,7 +30,7 @@ mod key {
     pub(super) const RENEWAL: &str = "renewTime";
 }
 
-type Data = BTreeMap<String, String>;
+type ConfigMapData = BTreeMap<String, String>;
 
 /// Access to the journal and the lease of one release.
 ///
@@ -39,29 +39,29 @@ type Data = BTreeMap<String, String>;
 #[derive(Debug)]
 pub struct Store {
     client: Client,
-    journal: Kept,
-    lease: Kept,
+    journal: CachedConfigMap,
+    lease: CachedConfigMap,
     /// Extra keys that every write of the lease sets.
-    marks: Data,
+    marks: ConfigMapData,
     /// The prefix of the journal's keys; empty for the main journal.
     section: &'static str,
 }
 
 /// The name of a ConfigMap, and its last observed content.
 #[derive(Debug)]
-struct Kept {
+struct CachedConfigMap {
     name: String,
     seen: Option<core::ConfigMap>,
 }
 
 /// The reference from an Event to the journal's ConfigMap.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) struct Reference {
+pub(crate) struct JournalReference {
     pub(crate) name: String,
     pub(crate) uid: Option<String>,
 }
 
-impl Kept {
+impl CachedConfigMap {
     fn new(name: String) -> Self {
         Self { name, seen: None }
     }
@@ -86,7 +86,7 @@ impl Kept {
         &mut self,
         client: &Client,
         version: &str,
-        data: impl FnOnce(&Data) -> Result<Data>,
+        data: impl FnOnce(&ConfigMapData) -> Result<ConfigMapData>,
     ) -> Result<Stored, StoreFault> {
         if self
             .seen
@@ -140,9 +140,9 @@ impl Store {
     pub fn new(client: Client, full_name: &str) -> Self {
         Self {
             client,
-            journal: Kept::new(format!("{full_name}-journal")),
-            lease: Kept::new(format!("{full_name}-operations")),
-            marks: Data::new(),
+            journal: CachedConfigMap::new(format!("{full_name}-journal")),
+            lease: CachedConfigMap::new(format!("{full_name}-operations")),
+            marks: ConfigMapData::new(),
             section: "",
         }
     }
@@ -161,9 +161,9 @@ impl Store {
         &self.client
     }
 
-    pub(crate) fn journal_reference(&self) -> Reference {
+    pub(crate) fn journal_reference(&self) -> JournalReference {
         let seen = self.journal.seen.as_ref();
-        Reference {
+        JournalReference {
             name: self.journal.name.clone(),
             uid: seen.and_then(|journal| journal.metadata.uid.clone()),
         }
@@ -280,14 +280,14 @@ impl Store {
     }
 }
 
-fn section_of(whole: Data, prefix: &str) -> Data {
+fn section_of(whole: ConfigMapData, prefix: &str) -> ConfigMapData {
     whole
         .into_iter()
         .filter_map(|(key, text)| Some((key.strip_prefix(prefix)?.to_owned(), text)))
         .collect()
 }
 
-fn with_section(whole: &Data, prefix: &str, section: &Data) -> Data {
+fn with_section(whole: &ConfigMapData, prefix: &str, section: &ConfigMapData) -> ConfigMapData {
     let mut next = whole.clone();
     next.retain(|key, _| !key.starts_with(prefix));
     next.extend(
@@ -321,7 +321,7 @@ fn record(name: &str, stored: &Stored) -> Result<LeaseRecord> {
 }
 
 /// A numeric key of the lease, or 0 if it is absent.
-fn number(name: &str, data: &Data, key: &str) -> Result<u64> {
+fn number(name: &str, data: &ConfigMapData, key: &str) -> Result<u64> {
     let Some(text) = data.get(key) else {
         return Ok(0);
     };
@@ -334,7 +334,7 @@ fn number(name: &str, data: &Data, key: &str) -> Result<u64> {
 }
 
 /// The data of the lease after a write. Unknown keys are preserved.
-fn next_data(old: &Data, lease: &LeaseRecord, now: Timestamp) -> Data {
+fn next_data(old: &ConfigMapData, lease: &LeaseRecord, now: Timestamp) -> ConfigMapData {
     let mark = next_mark(old.get(key::RENEWAL), now).to_string();
     let epoch = lease.epoch.to_string();
     let mut data = old.clone();
@@ -382,7 +382,7 @@ mod tests {
         }
     }
 
-    fn read(data: Data) -> Result<LeaseRecord> {
+    fn read(data: ConfigMapData) -> Result<LeaseRecord> {
         let version = "7".to_owned();
         record("a-operations", &Stored { version, data })
     }
@@ -391,9 +391,9 @@ mod tests {
     fn a_section_is_invisible_to_the_main_journal_and_survives_its_writes() {
         use midships_engine::journal::{Journal, Note};
 
-        let section = Data::from([("plan".to_owned(), "of a later version".to_owned())]);
+        let section = ConfigMapData::from([("plan".to_owned(), "of a later version".to_owned())]);
         let data = with_section(
-            &Data::from([("guards.old".to_owned(), String::new())]),
+            &ConfigMapData::from([("guards.old".to_owned(), String::new())]),
             "guards.",
             &section,
         );
@@ -411,7 +411,11 @@ mod tests {
             moment: 1,
             epoch: 1,
         };
-        let written = with_section(&Data::new(), "", &main.with_note(&note).stored().data);
+        let written = with_section(
+            &ConfigMapData::new(),
+            "",
+            &main.with_note(&note).stored().data,
+        );
         assert!(written.contains_key("progress"));
         assert_eq!(section_of(written, "guards."), section);
     }
@@ -431,13 +435,13 @@ mod tests {
 
     #[test]
     fn what_helm_creates_is_a_free_lease_of_epoch_0() {
-        let free = read(Data::new()).unwrap();
+        let free = read(ConfigMapData::new()).unwrap();
         assert_eq!((free.holder, free.epoch, free.duration), (None, 0, 0));
     }
 
     #[test]
     fn what_is_written_reads_back_and_what_others_wrote_stays() {
-        let others = Data::from([("note".to_owned(), "of a person".to_owned())]);
+        let others = ConfigMapData::from([("note".to_owned(), "of a person".to_owned())]);
         let first = next_data(&others, &taken(1), at(1_000_000));
         assert_eq!(first["note"], "of a person");
         let record = read(first.clone()).unwrap();
@@ -468,7 +472,7 @@ mod tests {
 
     #[test]
     fn an_epoch_that_is_no_number_is_refused_with_its_name() {
-        let broken = Data::from([(key::EPOCH.to_owned(), "-1".to_owned())]);
+        let broken = ConfigMapData::from([(key::EPOCH.to_owned(), "-1".to_owned())]);
         let error = read(broken).unwrap_err().to_string();
         assert!(
             error.starts_with("ConfigMap a-operations: epoch is `-1`"),

@@ -23,7 +23,7 @@ pub(crate) fn open(mut configuration: Config, connect_timeout: Duration) -> Resu
     // could outlive the permit that it was sent under.
     configuration.default_retry = false;
     use_module_address(&mut configuration);
-    Keys::install();
+    PrivateKeyLoader::install();
     let client = match kube::Client::try_from(configuration.clone()) {
         // rustls parses a client certificate only to compare it with the key, and cannot parse X.509 v1, which MicroK8s issues.
         // The API server still verifies both.
@@ -64,9 +64,9 @@ thread_local! {
 
 /// Loads private keys for the process's default provider, which is the only part of its TLS setup that kube lets a caller replace.
 #[derive(Debug)]
-struct Keys;
+struct PrivateKeyLoader;
 
-impl Keys {
+impl PrivateKeyLoader {
     fn install() {
         static ONCE: Once = Once::new();
         ONCE.call_once(|| {
@@ -80,14 +80,14 @@ impl Keys {
     }
 }
 
-impl KeyProvider for Keys {
+impl KeyProvider for PrivateKeyLoader {
     fn load_private_key(
         &self,
         der: PrivateKeyDer<'static>,
     ) -> std::result::Result<Arc<dyn SigningKey>, rustls::Error> {
         let key = ring::sign::any_supported_type(&der)?;
         Ok(if SKIPS_COMPARISON.get() {
-            Arc::new(Opaque(key))
+            Arc::new(OpaqueSigningKey(key))
         } else {
             key
         })
@@ -96,9 +96,9 @@ impl KeyProvider for Keys {
 
 /// A key that does not reveal its public half, so rustls has nothing to compare.
 #[derive(Debug)]
-struct Opaque(Arc<dyn SigningKey>);
+struct OpaqueSigningKey(Arc<dyn SigningKey>);
 
-impl SigningKey for Opaque {
+impl SigningKey for OpaqueSigningKey {
     fn choose_scheme(&self, offered: &[SignatureScheme]) -> Option<Box<dyn Signer>> {
         self.0.choose_scheme(offered)
     }

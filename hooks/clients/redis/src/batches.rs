@@ -24,7 +24,7 @@ pub(crate) struct Key {
 
 /// The adaptive batch limit for one source and one target.
 #[derive(Debug)]
-pub(crate) struct Batches {
+pub(crate) struct BatchLimit {
     /// The current limit on the weight of a batch, in bytes.
     most: u64,
     /// The duration of the fastest batch. It approximates the round trip to the target, which
@@ -32,7 +32,7 @@ pub(crate) struct Batches {
     quickest: Duration,
 }
 
-impl Default for Batches {
+impl Default for BatchLimit {
     fn default() -> Self {
         Self {
             most: LEAST_BYTES,
@@ -41,7 +41,7 @@ impl Default for Batches {
     }
 }
 
-impl Batches {
+impl BatchLimit {
     /// Splits `keys` into the next batch, which has at least one key, and the rest.
     pub(crate) fn split<'a>(&self, keys: &'a [Key]) -> (&'a [Key], &'a [Key]) {
         let mut sum = 0;
@@ -60,12 +60,12 @@ impl Batches {
     }
 
     /// Limits the next batch to a single key.
-    pub(crate) fn single_out(&mut self) {
+    pub(crate) fn limit_to_one_key(&mut self) {
         self.most = 0;
     }
 
     /// Adjusts the limit to how long a batch blocked the source.
-    pub(crate) fn learn(&mut self, batch: &[Key], took: Duration) {
+    pub(crate) fn adjust(&mut self, batch: &[Key], took: Duration) {
         self.quickest = self.quickest.min(took);
         let busy = took.saturating_sub(self.quickest);
         if busy > BUSY {
@@ -93,18 +93,18 @@ mod tests {
 
     /// The number of small keys per batch after several batches, each of which took a round trip
     /// plus a fixed time per key.
-    fn settled(batches: &mut Batches, way: Duration, each: Duration) -> usize {
+    fn settled(batches: &mut BatchLimit, way: Duration, each: Duration) -> usize {
         let keys = keys(5_000, 0);
         for _ in 0..20 {
             let (batch, _) = batches.split(&keys);
-            batches.learn(batch, way + each * u32::try_from(batch.len()).unwrap());
+            batches.adjust(batch, way + each * u32::try_from(batch.len()).unwrap());
         }
         batches.split(&keys).0.len()
     }
 
     #[test]
     fn large_keys_go_by_themselves_however_quickly_small_ones_went() {
-        let mut batches = Batches::default();
+        let mut batches = BatchLimit::default();
         assert_eq!(settled(&mut batches, BUSY / 10, Duration::ZERO), 1_024);
         let mixed = [keys(3, 100), keys(100, 5 << 20)].concat();
         let (small, large) = batches.split(&mixed);
@@ -116,7 +116,7 @@ mod tests {
     #[test]
     fn batches_follow_how_busy_the_source_is_and_not_how_far_the_target_is() {
         for way in [BUSY / 10, BUSY * 5] {
-            let mut batches = Batches::default();
+            let mut batches = BatchLimit::default();
             assert_eq!(settled(&mut batches, way, BUSY / 300), 256);
             assert_eq!(settled(&mut batches, way, BUSY / 10), 64);
         }
@@ -124,8 +124,8 @@ mod tests {
 
     #[test]
     fn a_key_that_is_singled_out_goes_by_itself() {
-        let mut batches = Batches::default();
-        batches.single_out();
+        let mut batches = BatchLimit::default();
+        batches.limit_to_one_key();
         assert_eq!(batches.split(&keys(9, 0)).0.len(), 1);
     }
 }

@@ -190,16 +190,16 @@ impl Client {
                 let stream = timeout_at(end, encryption.over(stream)).await;
                 let stream = stream.map_err(late).flatten();
                 let stream = stream.context(UntrustedSnafu { address })?;
-                timeout_at(end, self.begin(address, stream)).await
+                timeout_at(end, self.handshake(address, stream)).await
             }
-            None => timeout_at(end, self.begin(address, stream)).await,
+            None => timeout_at(end, self.handshake(address, stream)).await,
         };
         let late = |elapsed| RedisError::from(late(elapsed));
         begun.map_err(late).context(NoAnswerSnafu { address })?
     }
 
     /// Authenticates and selects the database on a connected stream.
-    async fn begin<S>(&self, address: &str, stream: S) -> Result<Connection, CallError>
+    async fn handshake<S>(&self, address: &str, stream: S) -> Result<Connection, CallError>
     where
         S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     {
@@ -217,7 +217,7 @@ impl Client {
             driver: tokio::spawn(driver),
         };
         if let Some(credentials) = &self.credentials {
-            connection.tell(credentials).await?;
+            connection.authenticate(credentials).await?;
         }
         if self.database > 0 {
             let database = self.database.to_string();
@@ -257,13 +257,13 @@ impl Connection {
 
     /// Authenticates with the current password, then with the previous one. Also succeeds on a
     /// server that requires no password, and on one before version 6, which has no users.
-    async fn tell(&mut self, credentials: &Credentials) -> Result<(), CallError> {
+    async fn authenticate(&mut self, credentials: &Credentials) -> Result<(), CallError> {
         let user = credentials.user.as_deref();
-        let Some(refusal) = self.show(user, &credentials.password).await? else {
+        let Some(refusal) = self.send_auth(user, &credentials.password).await? else {
             return Ok(());
         };
         if let Some(previous) = &credentials.previous
-            && self.show(user, previous).await?.is_none()
+            && self.send_auth(user, previous).await?.is_none()
         {
             return Ok(());
         }
@@ -272,7 +272,7 @@ impl Connection {
     }
 
     /// Sends `AUTH`, and returns the error reply if the server rejects the password.
-    async fn show(
+    async fn send_auth(
         &mut self,
         user: Option<&str>,
         password: &SecretString,

@@ -19,7 +19,7 @@ const FORMER: &str = ":former-copy:";
 
 /// One server's copy of a key.
 #[derive(Debug, PartialEq)]
-pub(crate) struct Copy {
+pub(crate) struct KeyCopy {
     /// The value, as serialized by `DUMP`.
     dump: Vec<u8>,
     /// The TTL in milliseconds, or -1 if the key does not expire.
@@ -32,8 +32,8 @@ pub(crate) async fn differing(
     from: &mut Connection,
     to: &mut Connection,
     names: Vec<Vec<u8>>,
-) -> Result<Vec<(Vec<u8>, Copy)>, CallError> {
-    let on_both = held(to, held(from, names, false).await?, true).await?;
+) -> Result<Vec<(Vec<u8>, KeyCopy)>, CallError> {
+    let on_both = existing_keys(to, existing_keys(from, names, false).await?, true).await?;
     let mut differing = Vec::new();
     for some in on_both.chunks(KEYS_AT_ONCE) {
         let ours = copies(from, some, false).await?;
@@ -50,12 +50,12 @@ pub(crate) async fn differing(
 }
 
 /// Drops the keys that the server reports as absent. Uses one pipeline and reads no values.
-async fn held(
+async fn existing_keys(
     server: &mut Connection,
     names: Vec<Vec<u8>>,
     is_importing: bool,
 ) -> Result<Vec<Vec<u8>>, CallError> {
-    let times = asked(server, &["PTTL"], &names, is_importing).await?;
+    let times = run_for_each_key(server, &["PTTL"], &names, is_importing).await?;
     let left = names.into_iter().zip(times).filter(|(_, time)| match time {
         Ok(time) => *time != Value::Int(NO_KEY),
         Err(refusal) => refusal.code != "ASK",
@@ -65,14 +65,14 @@ async fn held(
 
 /// Restores each copy under another name in the same slot, and returns the keys for which no such
 /// name exists. The slots must be importing on the server.
-pub(crate) async fn keep(
+pub(crate) async fn preserve(
     server: &mut Connection,
-    copies: Vec<(Vec<u8>, Copy)>,
+    copies: Vec<(Vec<u8>, KeyCopy)>,
 ) -> Result<Vec<Vec<u8>>, CallError> {
     let mut commands = Pipeline::new();
     let mut left = Vec::new();
     for (name, copy) in copies {
-        let Some(other) = other_name(&name, &copy.dump) else {
+        let Some(other) = preserved_name(&name, &copy.dump) else {
             left.push(name);
             continue;
         };
@@ -90,7 +90,7 @@ pub(crate) async fn keep(
 /// A name in the same slot for a preserved copy. It includes the 8-byte checksum that ends a `DUMP`
 /// payload, so different copies get different names. Returns `None` for a key that contains a
 /// closing brace but no hash tag. Source: `createDumpPayload` in `cluster.c`.
-fn other_name(name: &[u8], dump: &[u8]) -> Option<Vec<u8>> {
+fn preserved_name(name: &[u8], dump: &[u8]) -> Option<Vec<u8>> {
     let checksum = u64::from_le_bytes(*dump.last_chunk()?);
     let end = format!("{FORMER}{checksum:016x}");
     let as_it_is = [name, end.as_bytes()].concat();
@@ -100,7 +100,7 @@ fn other_name(name: &[u8], dump: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// Appends a command for one key, after `ASKING` if the server is importing the key's slot.
-fn ask(commands: &mut Pipeline, words: &[&str], name: &[u8], is_importing: bool) {
+fn add_key_command(commands: &mut Pipeline, words: &[&str], name: &[u8], is_importing: bool) {
     if is_importing {
         commands.cmd("ASKING");
     }
@@ -115,7 +115,7 @@ fn ask(commands: &mut Pipeline, words: &[&str], name: &[u8], is_importing: bool)
 }
 
 /// Runs the same command for each key, and returns one response per key.
-async fn asked(
+async fn run_for_each_key(
     server: &mut Connection,
     words: &[&str],
     names: &[Vec<u8>],
@@ -123,7 +123,7 @@ async fn asked(
 ) -> Result<Vec<Answer>, CallError> {
     let mut commands = Pipeline::new();
     for name in names {
-        ask(&mut commands, words, name, is_importing);
+        add_key_command(&mut commands, words, name, is_importing);
     }
     let answers = server.send(&commands).await?.into_iter();
     Ok(if is_importing {
@@ -138,13 +138,13 @@ async fn copies(
     server: &mut Connection,
     names: &[Vec<u8>],
     is_importing: bool,
-) -> Result<Vec<Option<Copy>>, CallError> {
-    let times = asked(server, &["PTTL"], names, is_importing).await?;
-    let dumps = asked(server, &["DUMP"], names, is_importing).await?;
+) -> Result<Vec<Option<KeyCopy>>, CallError> {
+    let times = run_for_each_key(server, &["PTTL"], names, is_importing).await?;
+    let dumps = run_for_each_key(server, &["DUMP"], names, is_importing).await?;
     let mut copies = Vec::new();
     for (time, dump) in times.into_iter().zip(dumps) {
         copies.push(match (time, dump) {
-            (Ok(Value::Int(time)), Ok(Value::BulkString(dump))) => Some(Copy { dump, time }),
+            (Ok(Value::Int(time)), Ok(Value::BulkString(dump))) => Some(KeyCopy { dump, time }),
             (_, Ok(Value::Nil)) => None,
             // For a missing key in a migrating slot, the source redirects instead of returning nil.
             (_, Err(refusal)) if refusal.code == "ASK" => None,
@@ -161,10 +161,10 @@ async fn is_same(
     from: &mut Connection,
     to: &mut Connection,
     name: &[u8],
-    ours: &Copy,
-    theirs: &Copy,
+    ours: &KeyCopy,
+    theirs: &KeyCopy,
 ) -> Result<bool, CallError> {
-    let is_mortal = |copy: &Copy| copy.time >= 0;
+    let is_mortal = |copy: &KeyCopy| copy.time >= 0;
     if is_mortal(ours) != is_mortal(theirs) || (ours.time - theirs.time).abs() > SAME_TIME {
         return Ok(false);
     }
@@ -173,7 +173,9 @@ async fn is_same(
     }
     let names = [name.to_vec()];
     let kind = async |server: &mut Connection, is_importing| {
-        let answer = asked(server, &["TYPE"], &names, is_importing).await?.pop();
+        let answer = run_for_each_key(server, &["TYPE"], &names, is_importing)
+            .await?
+            .pop();
         Ok::<_, CallError>(match answer {
             Some(Ok(Value::SimpleString(kind))) => kind,
             _ => String::new(),
@@ -186,8 +188,8 @@ async fn is_same(
         "hash" => (["HGETALL"], 2),
         _ => return Ok(false),
     };
-    let ours = asked(from, &words, &names, false).await?.pop();
-    let theirs = asked(to, &words, &names, true).await?.pop();
+    let ours = run_for_each_key(from, &words, &names, false).await?.pop();
+    let theirs = run_for_each_key(to, &words, &names, true).await?.pop();
     let (Some(ours), Some(theirs)) = (elements(ours, width), elements(theirs, width)) else {
         return Err(to.malformed("the value of a key"));
     };
@@ -218,9 +220,9 @@ mod tests {
             ("a{b", Some("{a{b}:former-copy:0807060504030201")),
             ("a}b", None),
         ] {
-            let other = other_name(name.as_bytes(), dump);
+            let other = preserved_name(name.as_bytes(), dump);
             assert_eq!(other.as_deref(), expected.map(str::as_bytes), "{name}");
         }
-        assert_eq!(other_name(b"cart", b"short"), None);
+        assert_eq!(preserved_name(b"cart", b"short"), None);
     }
 }

@@ -16,7 +16,7 @@ use secrecy::ExposeSecret;
 use snafu::Snafu;
 use tokio::sync::Mutex;
 
-use crate::batches::{Batches, Key};
+use crate::batches::{BatchLimit, Key};
 pub use crate::cluster::counts;
 use crate::cluster::{names, nodes, set};
 use crate::connection::{Answer, CallError, Client, Connection, Credentials, Refusal, add};
@@ -180,7 +180,7 @@ pub async fn carry(
             if let Some(turn) = turns.get(&task.to.id)
                 && Instant::now() < end
             {
-                moved.add(&carry_one(client, task, turn, end, tally).await?);
+                moved.add(&migrate_task(client, task, turn, end, tally).await?);
             }
         }
         Ok::<_, MoveError>(moved)
@@ -192,22 +192,22 @@ pub async fn carry(
     Ok(all)
 }
 
-async fn carry_one(
+async fn migrate_task(
     client: &Client,
     task: &Task,
     turn: &Mutex<()>,
     end: Instant,
     tally: &Tally,
 ) -> Result<Moved, MoveError> {
-    let mut carrier = Carrier::new(client, task, tally).await?;
+    let mut migrator = SlotMigrator::new(client, task, tally).await?;
     let new = task.slots.without(&task.under_way);
     // Include slots that are already migrating: a source that was killed restarts from its disk,
     // and may then have older copies of keys that it had already sent.
-    let kept = filled(&mut carrier.to, &task.slots).await?;
+    let kept = slots_with_keys(&mut migrator.to, &task.slots).await?;
     // Finish half-migrated slots first.
     let mut left = VecDeque::new();
     for slots in [&task.under_way, &new] {
-        left.extend(counts(&mut carrier.from, slots).await?);
+        left.extend(counts(&mut migrator.from, slots).await?);
     }
     let mut moved = Moved::default();
     while !left.is_empty() {
@@ -215,23 +215,27 @@ async fn carry_one(
         if Instant::now() >= end {
             break;
         }
-        let open = first_of(&mut left, carrier.slots, carrier.open_keys);
+        let open = take_group(&mut left, migrator.slots, migrator.open_keys);
         let kept = open.and(&kept);
-        carrier.compare(&kept.without(&task.under_way)).await?;
-        moved.add(&carrier.carry(&open, &kept.and(&task.under_way)).await?);
+        migrator.compare(&kept.without(&task.under_way)).await?;
+        moved.add(
+            &migrator
+                .migrate_group(&open, &kept.and(&task.under_way))
+                .await?,
+        );
         tally.has_moved.store(true, Ordering::Relaxed);
     }
     let told = task.others.iter();
-    join_all(told.map(|other| tell(client, other, &task.to.id, &moved.slots))).await;
+    join_all(told.map(|other| announce_owner(client, other, &task.to.id, &moved.slots))).await;
     Ok(moved)
 }
 
 /// Whether the server must learn a slot's new owner through gossip from that owner, because an
 /// earlier `CLUSTER SETSLOT` is unsafe on its version.
-async fn has_to_hear(server: &mut Connection) -> Result<bool, CallError> {
+async fn needs_gossip(server: &mut Connection) -> Result<bool, CallError> {
     let program = Information::of(&server.text(&["INFO", "server"]).await?);
     let version = program.text("redis_version");
-    Ok(keeps_marks(
+    Ok(has_unclaimed_slot_bug(
         version.ok_or_else(|| server.malformed("a server version"))?,
     ))
 }
@@ -243,7 +247,7 @@ async fn has_to_hear(server: &mut Connection) -> Result<bool, CallError> {
 /// gossip message from the new owner. If those slots are migrated to it at any later time, an
 /// in-flight message from their source takes them back, and the server deletes their keys. Source:
 /// `owner_not_claiming_slot` in `cluster.c`, since 7.0.13; `clusterDelSlot` clears it since 7.2.2.
-fn keeps_marks(version: &str) -> bool {
+fn has_unclaimed_slot_bug(version: &str) -> bool {
     let numbers: Vec<u32> = version
         .split('.')
         .map_while(|part| part.parse().ok())
@@ -254,9 +258,14 @@ fn keeps_marks(version: &str) -> bool {
 /// Notifies another master of the slots' new owner, unless it knows already or must learn it
 /// through gossip. Since version 6.2 the target also broadcasts the change. A master that misses
 /// both learns it through regular gossip.
-async fn tell(client: &Client, address: &str, to: &NodeId, slots: &Slots) -> Result<(), CallError> {
+async fn announce_owner(
+    client: &Client,
+    address: &str,
+    to: &NodeId,
+    slots: &Slots,
+) -> Result<(), CallError> {
     let mut other = client.connect(address).await?;
-    if has_to_hear(&mut other).await? {
+    if needs_gossip(&mut other).await? {
         return Ok(());
     }
     let nodes = nodes(&mut other).await?;
@@ -267,31 +276,31 @@ async fn tell(client: &Client, address: &str, to: &NodeId, slots: &Slots) -> Res
 }
 
 /// Runs one task: holds its connections and the limits that adapt to its keys.
-struct Carrier<'a> {
+struct SlotMigrator<'a> {
     task: &'a Task,
     credentials: Option<&'a Credentials>,
     tally: &'a Tally,
     from: Connection,
     to: Connection,
-    /// Whether the source must learn the new owner through gossip. See `keeps_marks`.
+    /// Whether the source must learn the new owner through gossip. See `has_unclaimed_slot_bug`.
     has_to_hear: bool,
-    batches: Batches,
+    batches: BatchLimit,
     /// The limits on the slots and on the keys in a group. A single slot may exceed the key limit.
     slots: usize,
     open_keys: u64,
 }
 
-impl<'a> Carrier<'a> {
+impl<'a> SlotMigrator<'a> {
     async fn new(client: &'a Client, task: &'a Task, tally: &'a Tally) -> Result<Self, CallError> {
         let mut from = client.connect(&task.from.address).await?;
         Ok(Self {
             task,
             credentials: client.credentials.as_ref(),
             tally,
-            has_to_hear: has_to_hear(&mut from).await?,
+            has_to_hear: needs_gossip(&mut from).await?,
             from,
             to: client.connect(&task.to.address).await?,
-            batches: Batches::default(),
+            batches: BatchLimit::default(),
             slots: FIRST_SLOTS,
             open_keys: FIRST_OPEN_KEYS,
         })
@@ -324,7 +333,7 @@ impl<'a> Carrier<'a> {
     async fn keep_differing(&mut self, names: Vec<Vec<u8>>) -> Result<(), MoveError> {
         let differing = copies::differing(&mut self.from, &mut self.to, names).await?;
         let number = differing.len();
-        let left = copies::keep(&mut self.to, differing).await?;
+        let left = copies::preserve(&mut self.to, differing).await?;
         let saved = u64::try_from(number - left.len()).unwrap_or(u64::MAX);
         self.tally.kept.fetch_add(saved, Ordering::Relaxed);
         if left.is_empty() {
@@ -345,7 +354,11 @@ impl<'a> Carrier<'a> {
     /// Migrates one group of slots, all open at the same time. Keys in `half_moved` slots are
     /// compared just before they are sent: comparing every key on the target in each attempt would
     /// leave no time to migrate a large slot.
-    async fn carry(&mut self, slots: &Slots, half_moved: &Slots) -> Result<Moved, MoveError> {
+    async fn migrate_group(
+        &mut self,
+        slots: &Slots,
+        half_moved: &Slots,
+    ) -> Result<Moved, MoveError> {
         let (from, to) = (self.task.from.id.as_str(), self.task.to.id.as_str());
         let begun = Instant::now();
         // Open the target first, or it would reject the clients that the source redirects to it.
@@ -358,7 +371,7 @@ impl<'a> Carrier<'a> {
             left.retain(|(_, keys)| *keys > 0);
             still = left.iter().map(|(slot, _)| *slot).collect();
             while !left.is_empty() {
-                let next = first_of(&mut left, MOST_SLOTS, KEYS_AT_ONCE);
+                let next = take_group(&mut left, MOST_SLOTS, KEYS_AT_ONCE);
                 let found = self.keys(&next).await?;
                 if !next.and(half_moved).is_empty() {
                     let names = found.iter().flatten().map(|key| key.name.clone());
@@ -373,11 +386,11 @@ impl<'a> Carrier<'a> {
         }
         // Close on the target first: if it fails before any other node is notified, the source
         // still owns the slots.
-        self.to.send_all(&closed(slots, to)).await?;
+        self.to.send_all(&assign_commands(slots, to)).await?;
         // Exclude the wait for gossip, which a smaller group would not shorten.
         let took = begun.elapsed();
         if self.has_to_hear {
-            self.heard(slots).await?;
+            self.wait_for_gossip(slots).await?;
         }
         let told = self.from.send(&set(slots, &["NODE", to])).await?;
         if let Some(refusal) = told.into_iter().filter_map(Answer::err).find(is_refused) {
@@ -398,7 +411,7 @@ impl<'a> Carrier<'a> {
     }
 
     /// Waits until the source has learned through gossip that it no longer owns `slots`.
-    async fn heard(&mut self, slots: &Slots) -> Result<(), MoveError> {
+    async fn wait_for_gossip(&mut self, slots: &Slots) -> Result<(), MoveError> {
         let end = Instant::now() + HEARING;
         while Instant::now() < end {
             if nodes(&mut self.from)
@@ -482,25 +495,25 @@ impl<'a> Carrier<'a> {
                     if refusal.code == "IOERR" && some.len() > 1 =>
                 {
                     // Retry with a single key, which then has the whole timeout to itself.
-                    self.batches.single_out();
+                    self.batches.limit_to_one_key();
                     left.push_front(some);
                     // Wait here until the target responds again, so that the source and its clients
                     // do not have to.
                     self.to.text(&["PING"]).await?;
                     continue;
                 }
-                Err(error) => return Err(self.of_target(error)),
+                Err(error) => return Err(self.with_target_address(error)),
             }
             self.tally.has_moved.store(true, Ordering::Relaxed);
             // The source started on this batch only after it had finished the previous one.
-            self.batches.learn(some, begun.max(last).elapsed());
+            self.batches.adjust(some, begun.max(last).elapsed());
             last = Instant::now();
         }
     }
 
     /// Adds the target's address to a `MIGRATE` error. The cause may be on the target, and the
     /// source's message does not name it.
-    fn of_target(&self, error: CallError) -> CallError {
+    fn with_target_address(&self, error: CallError) -> CallError {
         let CallError::Refused { refusal, .. } = error else {
             return error;
         };
@@ -541,7 +554,7 @@ fn migrate(
 }
 
 /// Removes and returns the leading slots of `left` that fit both limits, but at least one.
-fn first_of(left: &mut VecDeque<(Slot, u64)>, most_slots: usize, most_keys: u64) -> Slots {
+fn take_group(left: &mut VecDeque<(Slot, u64)>, most_slots: usize, most_keys: u64) -> Slots {
     let mut first = Slots::default();
     let mut keys = 0;
     for _ in 0..most_slots {
@@ -568,7 +581,7 @@ fn is_refused(refusal: &Refusal) -> bool {
 /// closed while importing; the others are set to `STABLE` first. The first gives the target a
 /// higher epoch than the source, so that stale claims for the source's former slots are ignored.
 /// The last announces all of them. Source: `clusterCommand` in `cluster.c`.
-fn closed(slots: &Slots, to: &str) -> Pipeline {
+fn assign_commands(slots: &Slots, to: &str) -> Pipeline {
     let mut commands = Pipeline::new();
     let last = usize::from(slots.len()).saturating_sub(1);
     for (place, slot) in slots.iter().enumerate() {
@@ -582,7 +595,7 @@ fn closed(slots: &Slots, to: &str) -> Pipeline {
 }
 
 /// The subset of `slots` in which the server has keys.
-async fn filled(server: &mut Connection, slots: &Slots) -> Result<Slots, CallError> {
+async fn slots_with_keys(server: &mut Connection, slots: &Slots) -> Result<Slots, CallError> {
     let counts = counts(server, slots).await?.into_iter();
     let filled = counts.filter(|(_, keys)| *keys > 0);
     Ok(filled.map(|(slot, _)| slot).collect())
@@ -595,11 +608,11 @@ mod tests {
     #[test]
     fn marks_are_kept_from_7_0_13_to_7_2_1() {
         for version in ["7.0.13", "7.0.15", "7.2.0", "7.2.1"] {
-            assert!(keeps_marks(version), "{version}");
+            assert!(has_unclaimed_slot_bug(version), "{version}");
         }
         // Valkey reports version 7.2.4.
         for version in ["5.0.6", "6.2.14", "7.0.12", "7.2.2", "7.2.4", "8.0.2"] {
-            assert!(!keeps_marks(version), "{version}");
+            assert!(!has_unclaimed_slot_bug(version), "{version}");
         }
     }
 
@@ -615,7 +628,7 @@ mod tests {
                 ],
             ),
         ] {
-            let commands = closed(&slots.parse().unwrap(), "target");
+            let commands = assign_commands(&slots.parse().unwrap(), "target");
             let sent = String::from_utf8(commands.get_packed_pipeline()).unwrap();
             // In RESP, these prefixes mark the length of an array or of a string.
             let words: Vec<&str> = sent

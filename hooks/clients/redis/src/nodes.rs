@@ -218,7 +218,7 @@ impl FromStr for Nodes {
         let mut mine = Vec::new();
         let mut others = BTreeMap::new();
         for line in answer.lines().filter(|line| !line.is_empty()) {
-            let (node, is_myself) = of_line(line)?;
+            let (node, is_myself) = parse_line(line)?;
             if is_myself {
                 mine.push(node);
             } else {
@@ -240,7 +240,7 @@ impl FromStr for Nodes {
 }
 
 /// Parses one line into a node and its `myself` flag. Source: `clusterGenNodeDescription`.
-fn of_line(text: &str) -> Result<(Node, bool), NodesError> {
+fn parse_line(text: &str) -> Result<(Node, bool), NodesError> {
     let parts: Vec<&str> = text.split(' ').collect();
     let [id, address, flags, master, _, _, epoch, link, slots @ ..] = parts.as_slice() else {
         return ShortSnafu {
@@ -249,7 +249,7 @@ fn of_line(text: &str) -> Result<(Node, bool), NodesError> {
         }
         .fail();
     };
-    let (host, port, bus_port, host_name) = place(address)?;
+    let (host, port, bus_port, host_name) = parse_address(address)?;
     let flags: Vec<&str> = flags.split(',').collect();
     let role = if flags.contains(&"master") {
         Role::Master
@@ -303,16 +303,16 @@ fn of_line(text: &str) -> Result<(Node, bool), NodesError> {
             let (slot, migration) = migration(way)?;
             node.migrations.insert(slot, migration);
         } else {
-            node.slots = node.slots.or(&of_slots(part)?);
+            node.slots = node.slots.or(&parse_slots(part)?);
         }
     }
-    node.slots = node.slots.shared();
+    node.slots = node.slots.interned();
     Ok((node, flags.contains(&"myself")))
 }
 
 /// Parses `HOST:PORT@BUS` into host, client port, bus port and announced hostname. Version 7.0
 /// appends `,NAME`, and 7.2 appends further fields.
-fn place(text: &str) -> Result<(String, u16, u16, String), NodesError> {
+fn parse_address(text: &str) -> Result<(String, u16, u16, String), NodesError> {
     let mut parts = text.split(',');
     let address = parts.next().unwrap_or_default();
     let host_name = parts.next().unwrap_or_default();
@@ -333,9 +333,9 @@ fn place(text: &str) -> Result<(String, u16, u16, String), NodesError> {
 /// Parses a migrating slot (`SLOT->-ID`) or an importing slot (`SLOT-<-ID`).
 fn migration(text: &str) -> Result<(Slot, Migration), NodesError> {
     if let Some((slot, id)) = text.split_once("->-") {
-        Ok((of_slot(slot)?, Migration::To(id.parse()?)))
+        Ok((parse_slot(slot)?, Migration::To(id.parse()?)))
     } else if let Some((slot, id)) = text.split_once("-<-") {
-        Ok((of_slot(slot)?, Migration::From(id.parse()?)))
+        Ok((parse_slot(slot)?, Migration::From(id.parse()?)))
     } else {
         UnreadableSnafu {
             what: "a migrating or importing slot",
@@ -345,14 +345,14 @@ fn migration(text: &str) -> Result<(Slot, Migration), NodesError> {
     }
 }
 
-fn of_slot(text: &str) -> Result<Slot, NodesError> {
+fn parse_slot(text: &str) -> Result<Slot, NodesError> {
     text.parse().ok().context(UnreadableSnafu {
         what: "a slot",
         text,
     })
 }
 
-fn of_slots(text: &str) -> Result<Slots, NodesError> {
+fn parse_slots(text: &str) -> Result<Slots, NodesError> {
     text.parse().ok().context(UnreadableSnafu {
         what: "a slot or a range of slots",
         text,

@@ -49,7 +49,7 @@ pub struct Passwords {
 ///
 /// A Sentinel does not report its `auth-pass` for servers. This module and the chart's scripts
 /// always set that before `sentinel-pass`, so a current `sentinel-pass` implies that both are set.
-pub(crate) async fn ask(
+pub(crate) async fn rotation_state(
     server: &mut Connection,
     credentials: &Credentials,
     holder: &Holder,
@@ -70,13 +70,13 @@ pub(crate) async fn ask(
     };
     Ok(Passwords {
         taken: digests.iter().map(known).collect(),
-        shows: shows(&shown, &credentials.password),
+        shows: has_password(&shown, &credentials.password),
     })
 }
 
 /// Makes the server accept the client's current and previous passwords. With `only`, removes all
 /// others. Existing connections stay authenticated.
-pub(crate) async fn take(
+pub(crate) async fn accept(
     server: &mut Connection,
     credentials: &Credentials,
     holder: &Holder,
@@ -92,29 +92,31 @@ pub(crate) async fn take(
     words.extend(digests.map(|digest| format!("#{digest}")));
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     server.ask(&words).await?;
-    written_down(server, holder).await
+    save_configuration(server, holder).await
 }
 
 /// Makes the server authenticate to its peers with the client's current password.
-pub(crate) async fn show(
+pub(crate) async fn use_for_peers(
     server: &mut Connection,
     credentials: &Credentials,
     holder: &Holder,
 ) -> Result<(), CallError> {
     match holder {
-        Holder::Server => tell(server, &["CONFIG", "SET", "masterauth"], credentials).await?,
+        Holder::Server => {
+            set_password(server, &["CONFIG", "SET", "masterauth"], credentials).await?
+        }
         Holder::Sentinel(master) => {
             let of_servers = ["SENTINEL", "SET", master, "auth-pass"];
-            tell(server, &of_servers, credentials).await?;
+            set_password(server, &of_servers, credentials).await?;
             let of_sentinels = ["SENTINEL", "CONFIG", "SET", "sentinel-pass"];
-            tell(server, &of_sentinels, credentials).await?;
+            set_password(server, &of_sentinels, credentials).await?;
         }
     }
-    written_down(server, holder).await
+    save_configuration(server, holder).await
 }
 
 /// Sets `setting` to the client's current password.
-async fn tell(
+async fn set_password(
     server: &mut Connection,
     setting: &[&str],
     credentials: &Credentials,
@@ -140,7 +142,7 @@ async fn tell(
 }
 
 /// Saves the configuration to disk, because an updated Secret may reach the pod only later.
-async fn written_down(server: &mut Connection, holder: &Holder) -> Result<(), CallError> {
+async fn save_configuration(server: &mut Connection, holder: &Holder) -> Result<(), CallError> {
     let command = match holder {
         Holder::Server => ["CONFIG", "REWRITE"],
         Holder::Sentinel(_) => ["SENTINEL", "FLUSHCONFIG"],
@@ -173,7 +175,7 @@ fn digests(user: &Value) -> Option<Vec<Option<String>>> {
 }
 
 /// Whether the response to a `CONFIG GET` has `password` as its value.
-fn shows(setting: &Value, password: &SecretString) -> bool {
+fn has_password(setting: &Value, password: &SecretString) -> bool {
     match setting {
         Value::Array(pair) => {
             pair.get(1).and_then(text).as_deref() == Some(password.expose_secret())
@@ -233,7 +235,7 @@ mod tests {
         assert_eq!(of("nopass", &[]), [None]);
         assert!(digests(&bulk("OK")).is_none());
         let shown = |text| Value::Array(vec![bulk("masterauth"), bulk(text)]);
-        assert!(shows(&shown("s3cret"), &secret));
-        assert!(!shows(&shown("other"), &secret));
+        assert!(has_password(&shown("s3cret"), &secret));
+        assert!(!has_password(&shown("other"), &secret));
     }
 }

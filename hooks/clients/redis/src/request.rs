@@ -239,17 +239,17 @@ impl Client {
             }
             Request::Configuration(names) => configuration(&mut server, names).await,
             Request::Passwords(holder) => {
-                passwords::ask(&mut server, self.secret(address)?, holder)
+                passwords::rotation_state(&mut server, self.secret(address)?, holder)
                     .await
                     .map(Answer::Passwords)
             }
             Request::TakePasswords { holder, only } => {
-                passwords::take(&mut server, self.secret(address)?, holder, *only)
+                passwords::accept(&mut server, self.secret(address)?, holder, *only)
                     .await
                     .map(|()| Answer::Done)
             }
             Request::ShowPassword(holder) => {
-                passwords::show(&mut server, self.secret(address)?, holder)
+                passwords::use_for_peers(&mut server, self.secret(address)?, holder)
                     .await
                     .map(|()| Answer::Done)
             }
@@ -302,7 +302,7 @@ impl Client {
 }
 
 async fn migrations(server: &mut Connection) -> Result<Answer, CallError> {
-    let of_valkey = slot_migrations::ask(server).await?;
+    let of_valkey = slot_migrations::list(server).await?;
     if of_valkey.is_none()
         && let Some(imports) = slot_imports::status(server).await?
     {

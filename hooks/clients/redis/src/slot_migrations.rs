@@ -47,7 +47,7 @@ pub struct SlotMigration {
 
 /// Lists a server's running and recent migrations, newest first. Returns `None` if the server lacks
 /// the command.
-pub(crate) async fn ask(server: &mut Connection) -> Result<Option<Vec<SlotMigration>>, CallError> {
+pub(crate) async fn list(server: &mut Connection) -> Result<Option<Vec<SlotMigration>>, CallError> {
     let mut commands = Pipeline::new();
     add(&mut commands, &["CLUSTER", "GETSLOTMIGRATIONS"]);
     add(&mut commands, &["TIME"]);
@@ -78,10 +78,13 @@ fn read(migrations: &Value, time: &Value) -> Option<Vec<SlotMigration>> {
         return None;
     };
     let now: u64 = str::from_utf8(seconds).ok()?.parse().ok()?;
-    migrations.iter().map(|one| of(one, now)).collect()
+    migrations
+        .iter()
+        .map(|one| parse_migration(one, now))
+        .collect()
 }
 
-fn of(migration: &Value, now: u64) -> Option<SlotMigration> {
+fn parse_migration(migration: &Value, now: u64) -> Option<SlotMigration> {
     let fields = Information::from_iter(pairs(migration)?);
     let since: u64 = fields.value("last_update_time")?;
     Some(SlotMigration {

@@ -97,7 +97,7 @@ fn checksum(bytes: &[u8]) -> u16 {
 }
 
 thread_local! {
-    /// The sets that [`Slots::shared`] has seen recently.
+    /// The sets that [`Slots::interned`] has seen recently.
     static KNOWN: RefCell<BTreeSet<Slots>> = const { RefCell::new(BTreeSet::new()) };
 }
 
@@ -137,13 +137,13 @@ impl Slots {
     /// Whether the set contains `slot`.
     #[must_use]
     pub fn contains(&self, slot: Slot) -> bool {
-        let (word, bit) = place(slot);
+        let (word, bit) = bit_position(slot);
         self.0.get(word).is_some_and(|word| word & bit != 0)
     }
 
     /// Adds a slot. Returns whether it was absent.
     pub fn insert(&mut self, slot: Slot) -> bool {
-        let (word, bit) = place(slot);
+        let (word, bit) = bit_position(slot);
         Arc::make_mut(&mut self.0)
             .get_mut(word)
             .is_some_and(|word| {
@@ -155,7 +155,7 @@ impl Slots {
 
     /// Removes a slot. Returns whether it was present.
     pub fn remove(&mut self, slot: Slot) -> bool {
-        let (word, bit) = place(slot);
+        let (word, bit) = bit_position(slot);
         Arc::make_mut(&mut self.0)
             .get_mut(word)
             .is_some_and(|word| {
@@ -185,7 +185,7 @@ impl Slots {
 
     /// Interns the set, so that equal sets share memory. Every server reports the slots of every
     /// master, so most parsed sets are duplicates.
-    pub(crate) fn shared(self) -> Self {
+    pub(crate) fn interned(self) -> Self {
         const MOST_SETS: usize = 256;
         KNOWN.with_borrow_mut(|known| {
             if let Some(equal) = known.get(&self) {
@@ -254,7 +254,7 @@ impl Slots {
 }
 
 /// The position of a slot in the bitmap: the index of its word, and its bit mask.
-fn place(slot: Slot) -> (usize, u64) {
+fn bit_position(slot: Slot) -> (usize, u64) {
     (usize::from(slot.0 / WORD), 1 << (slot.0 % WORD))
 }
 

@@ -76,13 +76,13 @@ async fn send(server: &Connection, commands: &Pipeline) -> Result<(), CallError>
 }
 
 /// The `masteruser` and `masterauth` settings of a replica.
-struct Login {
+struct ReplicationCredentials {
     has_users: bool,
     user: String,
     password: String,
 }
 
-async fn login(server: &Connection) -> Result<Login, CallError> {
+async fn login(server: &Connection) -> Result<ReplicationCredentials, CallError> {
     let mut queries = Pipeline::new();
     for name in [USER, PASSWORD] {
         add(&mut queries, &["CONFIG", "GET", name]);
@@ -101,7 +101,7 @@ async fn login(server: &Connection) -> Result<Login, CallError> {
             .find_map(|(key, value)| (key == name).then_some(value))
             .unwrap_or_default()
     };
-    Ok(Login {
+    Ok(ReplicationCredentials {
         has_users,
         user: value(USER),
         password: value(PASSWORD),
@@ -115,7 +115,7 @@ pub(crate) async fn add_changes(
     credentials: Option<&Credentials>,
     commands: &mut Pipeline,
 ) -> Result<(), CallError> {
-    let Login {
+    let ReplicationCredentials {
         has_users,
         user,
         password,

@@ -22,7 +22,7 @@ use crate::message;
 pub use crate::message::Message;
 use crate::metadata::topic_configuration;
 pub use crate::metadata::{SubscriptionGroup, TopicConfiguration};
-use crate::node::{Node, WHOLE_BODY};
+use crate::node::{JsonNode, WHOLE_BODY};
 use crate::offsets::{ConsumeStatistics, ConsumerOffsets, DelayOffsets, TopicStatistics};
 use crate::properties;
 use crate::replication::ReplicationStatus;
@@ -229,14 +229,14 @@ pub fn decode(request: &Request, frame: &Frame) -> Result<Answer, DecodeError> {
 /// Parses a JSON body and converts it with `read`.
 fn in_json<T>(
     body: &[u8],
-    read: impl FnOnce(&Node) -> Result<T, DecodeError>,
+    read: impl FnOnce(&JsonNode) -> Result<T, DecodeError>,
 ) -> Result<T, DecodeError> {
-    read(&Node::of(&json(body)?))
+    read(&JsonNode::of(&json(body)?))
 }
 
 fn reply(request: &Request, frame: &Frame) -> Result<Reply, DecodeError> {
     let body = frame.body.as_slice();
-    let texts = |root: &Node| root.field("table").texts();
+    let texts = |root: &JsonNode| root.field("table").texts();
     Ok(match request {
         Request::ClusterInfo => Reply::ClusterInfo(in_json(body, cluster_info)?),
         Request::TopicList => Reply::Topics(in_json(body, |root| {
@@ -312,7 +312,7 @@ fn offset(frame: &Frame, field: &'static str) -> Result<u64, DecodeError> {
     offset.context(HeaderSnafu { field })
 }
 
-fn cluster_info(root: &Node) -> Result<ClusterInfo, DecodeError> {
+fn cluster_info(root: &JsonNode) -> Result<ClusterInfo, DecodeError> {
     let brokers = root
         .field("brokerAddrTable")
         .entries()?
@@ -328,7 +328,7 @@ fn cluster_info(root: &Node) -> Result<ClusterInfo, DecodeError> {
     Ok(ClusterInfo { brokers, clusters })
 }
 
-fn broker_group(node: &Node) -> Result<BrokerGroup, DecodeError> {
+fn broker_group(node: &JsonNode) -> Result<BrokerGroup, DecodeError> {
     let addresses = node
         .field("brokerAddrs")
         .numbered("an integer key (the broker ID)")?
@@ -341,7 +341,7 @@ fn broker_group(node: &Node) -> Result<BrokerGroup, DecodeError> {
     })
 }
 
-fn route(root: &Node) -> Result<TopicRoute, DecodeError> {
+fn route(root: &JsonNode) -> Result<TopicRoute, DecodeError> {
     let mut route = TopicRoute::default();
     for node in root.field("brokerDatas").items()? {
         route
@@ -367,7 +367,7 @@ fn route(root: &Node) -> Result<TopicRoute, DecodeError> {
     Ok(route)
 }
 
-fn data_version(node: &Node) -> Result<DataVersion, DecodeError> {
+fn data_version(node: &JsonNode) -> Result<DataVersion, DecodeError> {
     Ok(DataVersion {
         counter: node.field("counter").integer()?,
         timestamp: node.field("timestamp").integer()?,
@@ -375,7 +375,7 @@ fn data_version(node: &Node) -> Result<DataVersion, DecodeError> {
     })
 }
 
-fn topic_configurations(root: &Node) -> Result<TopicConfigurations, DecodeError> {
+fn topic_configurations(root: &JsonNode) -> Result<TopicConfigurations, DecodeError> {
     let topics = root
         .field("topicConfigTable")
         .entries()?
@@ -389,7 +389,7 @@ fn topic_configurations(root: &Node) -> Result<TopicConfigurations, DecodeError>
     })
 }
 
-fn subscription_groups(root: &Node) -> Result<SubscriptionGroups, DecodeError> {
+fn subscription_groups(root: &JsonNode) -> Result<SubscriptionGroups, DecodeError> {
     let groups = root
         .field("subscriptionGroupTable")
         .entries()?

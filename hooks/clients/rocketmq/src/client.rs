@@ -176,7 +176,7 @@ impl CallError {
 }
 
 /// Idle connections, by server address.
-type Waiting = BTreeMap<String, Vec<Box<dyn Connection>>>;
+type IdleConnections = BTreeMap<String, Vec<Box<dyn Connection>>>;
 
 /// An admin client for any number of name servers, brokers and controllers.
 #[derive(Debug)]
@@ -188,7 +188,7 @@ pub struct Client {
     /// The TLS settings, or `None` for plaintext.
     encryption: Option<Encryption>,
     /// The pool of idle connections, or `None` if each call opens its own connection.
-    waiting: Option<Mutex<Waiting>>,
+    waiting: Option<Mutex<IdleConnections>>,
 }
 
 impl Client {
@@ -233,7 +233,7 @@ impl Client {
     }
 
     /// Takes an idle connection that the server has not closed from the pool.
-    fn waiting(&self, address: &str) -> Option<Box<dyn Connection>> {
+    fn take_idle(&self, address: &str) -> Option<Box<dyn Connection>> {
         let mut waiting = self
             .waiting
             .as_ref()?
@@ -255,7 +255,7 @@ impl Client {
     }
 
     /// Returns a connection to the pool, if there is one.
-    fn wait(&self, address: &str, stream: Box<dyn Connection>) {
+    fn return_to_pool(&self, address: &str, stream: Box<dyn Connection>) {
         if let Some(waiting) = &self.waiting {
             let mut waiting = waiting.lock().unwrap_or_else(PoisonError::into_inner);
             waiting.entry(address.to_owned()).or_default().push(stream);
@@ -263,7 +263,7 @@ impl Client {
     }
 
     /// Encodes a request, and signs it if it goes to a broker and the client has credentials.
-    fn framed(&self, request: &Request) -> Frame {
+    fn request_frame(&self, request: &Request) -> Frame {
         let opaque = self.opaque.fetch_add(1, Ordering::Relaxed);
         let mut frame = request::encode(request, opaque);
         // Sign only for brokers. No other server checks signatures, and any recipient could replay
@@ -281,7 +281,7 @@ impl Client {
     /// # Errors
     /// When no response arrives, or it is not a valid frame.
     pub async fn ask(&self, address: &str, request: &Request) -> Result<Vec<u8>, CallError> {
-        let asked = self.framed(request);
+        let asked = self.request_frame(request);
         self.exchange_frame(address, &asked, &request.to_string())
             .await
     }
@@ -292,7 +292,7 @@ impl Client {
         request: &Request,
     ) -> Result<Answer, CallError> {
         let words = request.to_string();
-        let asked = self.framed(request);
+        let asked = self.request_frame(request);
         let frame = self.exchange(address, &asked, &words).await?;
         answer::decode(request, &frame).map_err(|source| undecodable(address, words, source))
     }
@@ -420,7 +420,7 @@ impl Client {
     ) -> Result<Vec<u8>, CallError> {
         ensure!(is_address(address), BadAddressSnafu { address });
         let end = Instant::now() + self.timeouts.call;
-        let mut stream = match self.waiting(address) {
+        let mut stream = match self.take_idle(address) {
             Some(stream) => stream,
             None => self.connect(address, words, end).await?,
         };
@@ -440,7 +440,7 @@ impl Client {
                 address,
                 request: words,
             })?;
-        self.wait(address, stream);
+        self.return_to_pool(address, stream);
         Ok(received)
     }
 
@@ -452,22 +452,22 @@ impl Client {
         words: &str,
         end: Instant,
     ) -> Result<Box<dyn Connection>, CallError> {
-        let stream = self.reach(address, words, end).await?;
+        let stream = self.connect_tcp(address, words, end).await?;
         let Some(encryption) = &self.encryption else {
             return Ok(Box::new(stream));
         };
         match within(end, encryption.over(stream)).await {
             Ok(stream) => Ok(Box::new(stream)),
             // A timeout does not show that the server lacks TLS, so it never leads to plaintext.
-            Err(source) if encryption.is_required() || is_late(&source) => {
+            Err(source) if encryption.is_required() || is_timeout(&source) => {
                 Err(untrusted(address, words, source))
             }
-            Err(_) => Ok(Box::new(self.reach(address, words, end).await?)),
+            Err(_) => Ok(Box::new(self.connect_tcp(address, words, end).await?)),
         }
     }
 
     /// Opens a TCP connection, trying each resolved address in turn.
-    async fn reach(
+    async fn connect_tcp(
         &self,
         address: &str,
         words: &str,
@@ -490,7 +490,7 @@ impl Client {
         const WORDS: &str = "get certificate";
         ensure!(is_address(address), BadAddressSnafu { address });
         let end = Instant::now() + self.timeouts.call;
-        let stream = self.reach(address, WORDS, end).await?;
+        let stream = self.connect_tcp(address, WORDS, end).await?;
         let presented = async {
             let Some(encryption) = &self.encryption else {
                 return Err(io::Error::other("no trusted CA is configured"));
@@ -513,7 +513,7 @@ impl Client {
         const WORDS: &str = "detect TLS";
         ensure!(is_address(address), BadAddressSnafu { address });
         let end = Instant::now() + self.timeouts.call;
-        let stream = self.reach(address, WORDS, end).await?;
+        let stream = self.connect_tcp(address, WORDS, end).await?;
         let unreachable = UnreachableSnafu {
             address,
             request: WORDS,
@@ -557,7 +557,7 @@ fn undecodable(address: &str, words: String, source: DecodeError) -> CallError {
     }
 }
 
-fn is_late(error: &io::Error) -> bool {
+fn is_timeout(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::TimedOut
 }
 
@@ -565,7 +565,7 @@ fn is_late(error: &io::Error) -> bool {
 /// certificate to reject.
 fn untrusted(address: &str, words: &str, source: io::Error) -> CallError {
     let (address, request) = (address.to_owned(), words.to_owned());
-    if is_late(&source) {
+    if is_timeout(&source) {
         CallError::Unreachable {
             address,
             request,

@@ -5,7 +5,7 @@ use serde_json::Map;
 
 use crate::decoding::{DecodeError, with_other};
 use crate::fastjson::Value;
-use crate::node::Node;
+use crate::node::JsonNode;
 use crate::version::ProductVersion;
 
 /// The response field that lists the clients.
@@ -46,8 +46,8 @@ pub struct ConsumerConnections {
 
 impl ClientConnection {
     /// Decodes the clients in a response body, sorted by ID.
-    pub(crate) fn read_all(root: &Node) -> Result<Vec<Self>, DecodeError> {
-        let client = |node: &Node| {
+    pub(crate) fn read_all(root: &JsonNode) -> Result<Vec<Self>, DecodeError> {
+        let client = |node: &JsonNode| {
             let version = node.field("version").integer()?;
             Ok(Self {
                 id: node.field("clientId").text()?,
@@ -85,7 +85,7 @@ impl ClientConnection {
 }
 
 impl ConsumerConnections {
-    pub(crate) fn read(root: &Node) -> Result<Self, DecodeError> {
+    pub(crate) fn read(root: &JsonNode) -> Result<Self, DecodeError> {
         Ok(Self {
             clients: ClientConnection::read_all(root)?,
             consume_type: root.field("consumeType").text_if_any()?,

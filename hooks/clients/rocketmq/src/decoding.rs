@@ -34,7 +34,7 @@ pub const GOING_AWAY: i32 = 1500;
 #[snafu(visibility(pub(crate)))]
 pub enum DecodeError {
     /// The server rejected the request.
-    #[snafu(display("the server (version {version}) rejected the request with code {code} ({}): {}", meaning(*code), first_line(remark)))]
+    #[snafu(display("the server (version {version}) rejected the request with code {code} ({}): {}", describe_code(*code), first_line(remark)))]
     Declined {
         /// The server's version.
         version: ProductVersion,
@@ -86,7 +86,7 @@ pub enum DecodeError {
 }
 
 /// Describes a response code (`ResponseCode` in RocketMQ).
-fn meaning(code: i32) -> &'static str {
+fn describe_code(code: i32) -> &'static str {
     match code {
         ERROR => "internal server error",
         2 => "busy",

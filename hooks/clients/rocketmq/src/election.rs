@@ -8,7 +8,7 @@ use serde_json::Map;
 
 use crate::decoding::{DecodeError, with_other};
 use crate::fastjson::Value;
-use crate::node::Node;
+use crate::node::JsonNode;
 
 /// The response field that lists the broker groups.
 const GROUPS: &str = "replicasInfoTable";
@@ -50,7 +50,7 @@ pub struct ElectedBroker {
     pub other: Map<String, serde_json::Value>,
 }
 
-pub(crate) fn read(root: &Node) -> Result<Elections, DecodeError> {
+pub(crate) fn read(root: &JsonNode) -> Result<Elections, DecodeError> {
     root.field(GROUPS)
         .entries()?
         .into_iter()
@@ -77,7 +77,7 @@ impl Election {
         self.in_sync.iter().any(|broker| broker.address == address)
     }
 
-    fn read(node: &Node) -> Result<Self, DecodeError> {
+    fn read(node: &JsonNode) -> Result<Self, DecodeError> {
         let brokers = |field: &str| {
             let items = node.field(field).items()?;
             let brokers: Result<Vec<_>, DecodeError> =
@@ -108,7 +108,7 @@ impl Election {
 }
 
 impl ElectedBroker {
-    fn read(node: &Node) -> Result<Self, DecodeError> {
+    fn read(node: &JsonNode) -> Result<Self, DecodeError> {
         Ok(Self {
             id: node.field("brokerId").integer()?,
             address: node.field("brokerAddress").text()?,

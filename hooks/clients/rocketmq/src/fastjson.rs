@@ -116,7 +116,7 @@ impl Value {
     #[must_use]
     pub fn to_fastjson(&self) -> String {
         let mut text = String::new();
-        self.write(&mut text, Keys::AsTheyAre);
+        self.write(&mut text, KeyQuoting::AsTheyAre);
         text
     }
 
@@ -124,11 +124,11 @@ impl Value {
     #[must_use]
     pub fn to_standard(&self) -> String {
         let mut text = String::new();
-        self.write(&mut text, Keys::Quoted);
+        self.write(&mut text, KeyQuoting::Quoted);
         text
     }
 
-    fn write(&self, text: &mut String, keys: Keys) {
+    fn write(&self, text: &mut String, keys: KeyQuoting) {
         match self {
             Self::Null => text.push_str("null"),
             Self::Boolean(true) => text.push_str("true"),
@@ -203,7 +203,7 @@ impl fmt::Display for Key {
             Self::Integer(number) => write!(formatter, "{number}"),
             Self::Object(entries) => {
                 let mut text = String::new();
-                write_object(entries, &mut text, Keys::AsTheyAre);
+                write_object(entries, &mut text, KeyQuoting::AsTheyAre);
                 formatter.write_str(&text)
             }
         }
@@ -212,12 +212,12 @@ impl fmt::Display for Key {
 
 /// Whether integer and object keys are quoted on output.
 #[derive(Clone, Copy, Eq, PartialEq)]
-enum Keys {
+enum KeyQuoting {
     AsTheyAre,
     Quoted,
 }
 
-fn write_object(entries: &[(Key, Value)], text: &mut String, keys: Keys) {
+fn write_object(entries: &[(Key, Value)], text: &mut String, keys: KeyQuoting) {
     text.push('{');
     for (index, (key, value)) in entries.iter().enumerate() {
         if index > 0 {
@@ -225,7 +225,7 @@ fn write_object(entries: &[(Key, Value)], text: &mut String, keys: Keys) {
         }
         match key {
             Key::Text(key) => quote(text, key),
-            _ if keys == Keys::Quoted => quote(text, &key.to_string()),
+            _ if keys == KeyQuoting::Quoted => quote(text, &key.to_string()),
             Key::Integer(number) => text.push_str(&number.to_string()),
             Key::Object(entries) => write_object(entries, text, keys),
         }
@@ -320,7 +320,7 @@ impl<'a> Parser<'a> {
     }
 
     /// Skips whitespace, then consumes `byte` if it is next. Returns whether it was.
-    fn passes(&mut self, byte: u8) -> bool {
+    fn consume_if(&mut self, byte: u8) -> bool {
         self.skip_blank();
         let next = self.peek() == Some(byte);
         if next {
@@ -388,13 +388,13 @@ impl<'a> Parser<'a> {
     fn array(&mut self) -> Result<Value, Error> {
         self.enter()?;
         let mut values = Vec::new();
-        if !self.passes(b']') {
+        if !self.consume_if(b']') {
             loop {
                 values.push(self.value()?);
-                if self.passes(b']') {
+                if self.consume_if(b']') {
                     break;
                 }
-                if !self.passes(b',') {
+                if !self.consume_if(b',') {
                     return self.unexpected("`,` or `]`");
                 }
             }
@@ -406,17 +406,17 @@ impl<'a> Parser<'a> {
     fn object(&mut self) -> Result<Vec<(Key, Value)>, Error> {
         self.enter()?;
         let mut entries = Vec::new();
-        if !self.passes(b'}') {
+        if !self.consume_if(b'}') {
             loop {
                 let key = self.key()?;
-                if !self.passes(b':') {
+                if !self.consume_if(b':') {
                     return self.unexpected("`:`");
                 }
                 entries.push((key, self.value()?));
-                if self.passes(b'}') {
+                if self.consume_if(b'}') {
                     break;
                 }
-                if !self.passes(b',') {
+                if !self.consume_if(b',') {
                     return self.unexpected("`,` or `}`");
                 }
             }

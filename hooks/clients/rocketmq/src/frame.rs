@@ -251,7 +251,7 @@ impl Frame {
     /// # Errors
     /// When the bytes are not one complete frame, or exceed a size limit.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, FrameError> {
-        let mut reader = Reader { bytes };
+        let mut reader = ByteReader { bytes };
         let claimed = reader.number("the frame")?;
         let present = reader.bytes.len();
         ensure!(
@@ -364,7 +364,7 @@ impl Frame {
     }
 
     fn from_binary_header(header: &[u8]) -> Result<Self, FrameError> {
-        let mut reader = Reader { bytes: header };
+        let mut reader = ByteReader { bytes: header };
         let code = i32::from(i16::from_be_bytes(reader.array("the code")?));
         let [language] = reader.array("the language")?;
         let version = i32::from(i16::from_be_bytes(reader.array("the version")?));
@@ -373,7 +373,7 @@ impl Frame {
         let length = reader.number("the remark")?;
         let remark = reader.text("remark", length)?;
         let length = reader.number("the fields")?;
-        let mut rest = Reader {
+        let mut rest = ByteReader {
             bytes: reader.take("the fields", length)?,
         };
         ensure!(
@@ -417,11 +417,11 @@ fn length_of(part: &'static str, bytes: usize, limit: usize) -> Result<i32, Fram
 }
 
 /// Bytes that are still to be read.
-struct Reader<'a> {
+struct ByteReader<'a> {
     bytes: &'a [u8],
 }
 
-impl<'a> Reader<'a> {
+impl<'a> ByteReader<'a> {
     fn take(&mut self, part: &'static str, claimed: i64) -> Result<&'a [u8], FrameError> {
         let present = self.bytes.len();
         let (taken, rest) = usize::try_from(claimed)

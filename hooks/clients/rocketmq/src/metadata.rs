@@ -8,7 +8,7 @@ use serde_json::Map;
 
 use crate::decoding::{DecodeError, json, with_other};
 use crate::fastjson::Value;
-use crate::node::Node;
+use crate::node::JsonNode;
 
 /// A topic's configuration on one broker.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Hash, Serialize, Deserialize)]
@@ -122,7 +122,7 @@ impl TopicConfiguration {
     }
 }
 
-pub(crate) fn topic_configuration(node: &Node) -> Result<TopicConfiguration, DecodeError> {
+pub(crate) fn topic_configuration(node: &JsonNode) -> Result<TopicConfiguration, DecodeError> {
     let known = [
         "topicName",
         "readQueueNums",
@@ -153,7 +153,7 @@ pub struct SubscriptionGroup {
 }
 
 impl SubscriptionGroup {
-    pub(crate) fn read(node: &Node) -> Result<Self, DecodeError> {
+    pub(crate) fn read(node: &JsonNode) -> Result<Self, DecodeError> {
         Ok(Self {
             name: node.field("groupName").text()?,
             consume_enabled: node.field("consumeEnable").boolean()?,
@@ -216,7 +216,7 @@ pub(crate) fn read_topics(body: &[u8]) -> Result<Vec<TopicConfiguration>, Decode
             name.trim_start_matches('+').to_owned()
         }))
     };
-    Node::of(&value)
+    JsonNode::of(&value)
         .field(FIELD)
         .items()?
         .into_iter()

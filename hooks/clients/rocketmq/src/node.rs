@@ -11,12 +11,12 @@ use crate::fastjson::{Key, Value};
 pub(crate) const WHOLE_BODY: &str = "(the whole body)";
 
 /// A possibly absent value in a body, with its path for error messages.
-pub(crate) struct Node<'a> {
+pub(crate) struct JsonNode<'a> {
     pub(crate) path: String,
     value: Option<&'a Value>,
 }
 
-impl<'a> Node<'a> {
+impl<'a> JsonNode<'a> {
     pub(crate) fn of(value: &'a Value) -> Self {
         Self::new(String::new(), Some(value))
     }
@@ -25,7 +25,7 @@ impl<'a> Node<'a> {
         Self { path, value }
     }
 
-    fn below(&self, name: &str, value: Option<&'a Value>) -> Self {
+    fn child(&self, name: &str, value: Option<&'a Value>) -> Self {
         let path = if self.path.is_empty() {
             name.to_owned()
         } else {
@@ -35,14 +35,14 @@ impl<'a> Node<'a> {
     }
 
     pub(crate) fn field(&self, name: &str) -> Self {
-        self.below(name, self.value.and_then(|value| value.get(name)))
+        self.child(name, self.value.and_then(|value| value.get(name)))
     }
 
     pub(crate) fn is_absent(&self) -> bool {
         matches!(self.value, None | Some(Value::Null))
     }
 
-    pub(crate) fn wrong<T>(&self, expected: &'static str) -> Result<T, DecodeError> {
+    pub(crate) fn type_error<T>(&self, expected: &'static str) -> Result<T, DecodeError> {
         let field = if self.path.is_empty() {
             WHOLE_BODY
         } else {
@@ -57,14 +57,14 @@ impl<'a> Node<'a> {
     pub(crate) fn object(&self) -> Result<&'a [(Key, Value)], DecodeError> {
         match self.value {
             Some(Value::Object(entries)) => Ok(entries),
-            _ => self.wrong("an object"),
+            _ => self.type_error("an object"),
         }
     }
 
     pub(crate) fn entries(&self) -> Result<Vec<(String, Self)>, DecodeError> {
         let entry = |(key, value): &'a (Key, Value)| {
             let name = key.to_string();
-            let node = self.below(&name, Some(value));
+            let node = self.child(&name, Some(value));
             (name, node)
         };
         Ok(self.object()?.iter().map(entry).collect())
@@ -72,7 +72,7 @@ impl<'a> Node<'a> {
 
     pub(crate) fn items(&self) -> Result<Vec<Self>, DecodeError> {
         let Some(Value::Array(values)) = self.value else {
-            return self.wrong("an array");
+            return self.type_error("an array");
         };
         let item = |(index, value)| Self::new(format!("{}[{index}]", self.path), Some(value));
         Ok(values.iter().enumerate().map(item).collect())
@@ -81,7 +81,7 @@ impl<'a> Node<'a> {
     pub(crate) fn text(&self) -> Result<String, DecodeError> {
         match self.value {
             Some(Value::Text(text)) => Ok(text.clone()),
-            _ => self.wrong("text"),
+            _ => self.type_error("text"),
         }
     }
 
@@ -95,21 +95,21 @@ impl<'a> Node<'a> {
     pub(crate) fn integer(&self) -> Result<i64, DecodeError> {
         match self.value {
             Some(Value::Integer(number)) => Ok(*number),
-            _ => self.wrong("an integer"),
+            _ => self.type_error("an integer"),
         }
     }
 
     pub(crate) fn count(&self) -> Result<u32, DecodeError> {
         match u32::try_from(self.integer()?) {
             Ok(count) => Ok(count),
-            Err(_) => self.wrong("an integer from 0 to 4294967295"),
+            Err(_) => self.type_error("an integer from 0 to 4294967295"),
         }
     }
 
     pub(crate) fn boolean(&self) -> Result<bool, DecodeError> {
         match self.value {
             Some(Value::Boolean(value)) => Ok(*value),
-            _ => self.wrong("true or false"),
+            _ => self.type_error("true or false"),
         }
     }
 
@@ -133,7 +133,7 @@ impl<'a> Node<'a> {
 
     /// Reads an array of strings as a set.
     pub(crate) fn set_of_texts(&self) -> Result<BTreeSet<String>, DecodeError> {
-        self.items()?.iter().map(Node::text).collect()
+        self.items()?.iter().map(JsonNode::text).collect()
     }
 
     /// Reads the entries of an object with integer keys, quoted or not. `expected` describes the
@@ -143,7 +143,7 @@ impl<'a> Node<'a> {
         expected: &'static str,
     ) -> Result<Vec<(N, Self)>, DecodeError> {
         let entry = |(key, value): &'a (Key, Value)| {
-            let node = self.below(&key.to_string(), Some(value));
+            let node = self.child(&key.to_string(), Some(value));
             let number = match key {
                 Key::Integer(number) => Some(*number),
                 Key::Text(text) => text.parse().ok(),
@@ -151,7 +151,7 @@ impl<'a> Node<'a> {
             };
             match number.and_then(|number| N::try_from(number).ok()) {
                 Some(number) => Ok((number, node)),
-                None => node.wrong(expected),
+                None => node.type_error(expected),
             }
         };
         self.object()?.iter().map(entry).collect()
@@ -161,16 +161,16 @@ impl<'a> Node<'a> {
     /// value.
     pub(crate) fn keyed_by_objects<T>(
         &self,
-        read: impl Fn(&Node, &Node) -> Result<T, DecodeError>,
+        read: impl Fn(&JsonNode, &JsonNode) -> Result<T, DecodeError>,
     ) -> Result<Vec<T>, DecodeError> {
         let entry = |(key, value): &(Key, Value)| {
-            let node = self.below(&key.to_string(), Some(value));
+            let node = self.child(&key.to_string(), Some(value));
             let Key::Object(entries) = key else {
-                return node.wrong("an object as the key");
+                return node.type_error("an object as the key");
             };
             let fields = Value::Object(entries.clone());
             read(
-                &Node::new(format!("{} (key)", node.path), Some(&fields)),
+                &JsonNode::new(format!("{} (key)", node.path), Some(&fields)),
                 &node,
             )
         };
@@ -187,7 +187,7 @@ impl<'a> Node<'a> {
             if !names.contains(&name.as_str()) {
                 match node.value.and_then(Value::to_json) {
                     Some(value) => rest.insert(name, value),
-                    None => return node.wrong("a standard JSON value"),
+                    None => return node.type_error("a standard JSON value"),
                 };
             }
         }

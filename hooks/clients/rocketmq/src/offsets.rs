@@ -8,7 +8,7 @@ use serde_json::Map;
 
 use crate::decoding::{DecodeError, with_other};
 use crate::fastjson::{Key, Value};
-use crate::node::Node;
+use crate::node::JsonNode;
 
 /// Separates topic and group in the keys of a broker's offset table.
 const TOPIC_AND_GROUP: char = '@';
@@ -95,7 +95,7 @@ pub struct DelayOffsets {
 }
 
 impl TopicStatistics {
-    pub(crate) fn read(root: &Node) -> Result<Self, DecodeError> {
+    pub(crate) fn read(root: &JsonNode) -> Result<Self, DecodeError> {
         let queues = by_queue(root, |(broker, topic, queue), value| {
             Ok(QueueExtent {
                 broker,
@@ -127,7 +127,7 @@ impl TopicStatistics {
 }
 
 impl ConsumeStatistics {
-    pub(crate) fn read(root: &Node) -> Result<Self, DecodeError> {
+    pub(crate) fn read(root: &JsonNode) -> Result<Self, DecodeError> {
         let queues = by_queue(root, |(broker, topic, queue), value| {
             Ok(QueueProgress {
                 broker,
@@ -168,8 +168,8 @@ impl ConsumeStatistics {
 /// Decodes and sorts a table that is keyed by message queue. `read` gets the broker name, topic and
 /// queue ID, and the value.
 fn by_queue<T: Ord>(
-    root: &Node,
-    read: impl Fn((String, String, u32), &Node) -> Result<T, DecodeError>,
+    root: &JsonNode,
+    read: impl Fn((String, String, u32), &JsonNode) -> Result<T, DecodeError>,
 ) -> Result<Vec<T>, DecodeError> {
     let mut queues = root.field(TABLE).keyed_by_objects(|key, value| {
         let broker = key.field("brokerName").text()?;
@@ -202,13 +202,13 @@ impl ConsumerOffsets {
         self.groups.get(group)?.get(topic)?.get(&queue).copied()
     }
 
-    pub(crate) fn read(root: &Node) -> Result<Self, DecodeError> {
+    pub(crate) fn read(root: &JsonNode) -> Result<Self, DecodeError> {
         let mut groups: BTreeMap<String, BTreeMap<_, _>> = BTreeMap::new();
         for (key, queues) in root.field(TABLE).entries()? {
             // Split at the first `@`. Topic names cannot contain one, but group names are not
             // validated when only their offsets are set.
             let Some((topic, group)) = key.split_once(TOPIC_AND_GROUP) else {
-                return queues.wrong("`topic@group` as the key");
+                return queues.type_error("`topic@group` as the key");
             };
             let topics = groups.entry(group.to_owned()).or_default();
             topics.insert(topic.to_owned(), numbered_offsets(&queues)?);
@@ -232,7 +232,7 @@ impl ConsumerOffsets {
 }
 
 impl DelayOffsets {
-    pub(crate) fn read(root: &Node) -> Result<Self, DecodeError> {
+    pub(crate) fn read(root: &JsonNode) -> Result<Self, DecodeError> {
         Ok(Self {
             levels: numbered_offsets(&root.field(TABLE))?,
             other: root.without(&[TABLE])?,
@@ -244,7 +244,7 @@ impl DelayOffsets {
     }
 }
 
-fn numbered_offsets(node: &Node) -> Result<BTreeMap<u32, i64>, DecodeError> {
+fn numbered_offsets(node: &JsonNode) -> Result<BTreeMap<u32, i64>, DecodeError> {
     node.numbered("an integer key (a queue ID or a delay level)")?
         .into_iter()
         .map(|(number, offset)| Ok((number, offset.integer()?)))
@@ -266,7 +266,7 @@ mod tests {
     fn offsets_are_found_by_group_topic_and_queue() {
         let body = br#"{"offsetTable":{"a@g":{0:7,1:9},"%RETRY%g@g":{0:1},"a@odd@g":{}},"pullOffsetTable":{}}"#;
         let value = fastjson::parse(body).unwrap();
-        let offsets = ConsumerOffsets::read(&Node::of(&value)).unwrap();
+        let offsets = ConsumerOffsets::read(&JsonNode::of(&value)).unwrap();
         assert_eq!(offsets.offset("g", "a", 1), Some(9));
         assert_eq!(offsets.offset("g", "%RETRY%g", 0), Some(1));
         assert_eq!(offsets.offset("g", "a", 2), None);
@@ -291,13 +291,13 @@ mod tests {
                 assert_eq!(path, "", "{body}");
                 continue;
             };
-            match ConsumerOffsets::read(&Node::of(&value)) {
+            match ConsumerOffsets::read(&JsonNode::of(&value)) {
                 Err(DecodeError::Field { field, .. }) => assert_eq!(field, path, "{body}"),
                 other => panic!("{body}: {other:?}"),
             }
         }
         let value = fastjson::parse(br#"{"offsetTable":{"text":{}}}"#).unwrap();
-        assert!(TopicStatistics::read(&Node::of(&value)).is_err());
-        assert!(ConsumeStatistics::read(&Node::of(&value)).is_err());
+        assert!(TopicStatistics::read(&JsonNode::of(&value)).is_err());
+        assert!(ConsumeStatistics::read(&JsonNode::of(&value)).is_err());
     }
 }

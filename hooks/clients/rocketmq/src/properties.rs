@@ -80,25 +80,25 @@ fn escape(text: &mut String, part: &str, key: bool) {
 /// When a Unicode escape sequence is incomplete.
 pub fn from_java(bytes: &[u8]) -> Result<BTreeMap<String, String>, Error> {
     let mut properties = BTreeMap::new();
-    let mut reader = JavaReader { bytes, position: 0 };
+    let mut reader = JavaPropertiesReader { bytes, position: 0 };
     while let Some((key, value)) = reader.property()? {
         properties.insert(key, value);
     }
     Ok(properties)
 }
 
-struct JavaReader<'a> {
+struct JavaPropertiesReader<'a> {
     bytes: &'a [u8],
     position: usize,
 }
 
 /// An unescaped key or value, and whether a key ended at `=` or `:`.
-struct Part {
+struct KeyOrValue {
     text: String,
     separated: bool,
 }
 
-impl JavaReader<'_> {
+impl JavaPropertiesReader<'_> {
     fn peek(&self) -> Option<u8> {
         self.bytes.get(self.position).copied()
     }
@@ -161,7 +161,7 @@ impl JavaReader<'_> {
         }
     }
 
-    fn part(&mut self, key: bool) -> Result<Part, Error> {
+    fn part(&mut self, key: bool) -> Result<KeyOrValue, Error> {
         let mut units: Vec<u16> = Vec::new();
         let mut separated = false;
         while let Some(byte) = self.peek() {
@@ -187,7 +187,7 @@ impl JavaReader<'_> {
                 }
             }
         }
-        Ok(Part {
+        Ok(KeyOrValue {
             text: String::from_utf16_lossy(&units),
             separated,
         })

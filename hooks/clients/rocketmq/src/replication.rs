@@ -5,7 +5,7 @@ use serde_json::Map;
 
 use crate::decoding::{DecodeError, with_other};
 use crate::fastjson::Value;
-use crate::node::Node;
+use crate::node::JsonNode;
 
 /// The response field that lists the replicas.
 const REPLICAS: &str = "haConnectionInfo";
@@ -55,7 +55,7 @@ impl ReplicationStatus {
         own.get("maxOffset")?.as_i64()
     }
 
-    pub(crate) fn read(root: &Node) -> Result<Self, DecodeError> {
+    pub(crate) fn read(root: &JsonNode) -> Result<Self, DecodeError> {
         let known = [
             "master",
             "masterCommitLogMaxOffset",
@@ -92,7 +92,7 @@ impl ReplicationStatus {
 }
 
 impl ReplicaConnection {
-    fn read(node: &Node) -> Result<Self, DecodeError> {
+    fn read(node: &JsonNode) -> Result<Self, DecodeError> {
         Ok(Self {
             address: node.field("addr").text()?,
             acknowledged_offset: node.field("slaveAckOffset").integer()?,

@@ -12,7 +12,7 @@ use crate::decoding::{self, DecodeError};
 use crate::fastjson::Value;
 use crate::frame::Frame;
 use crate::metadata::{self, SubscriptionGroup, TopicConfiguration};
-use crate::node::Node;
+use crate::node::JsonNode;
 use crate::properties;
 use crate::version::ProductVersion;
 
@@ -434,7 +434,7 @@ impl fmt::Display for Request {
                 write!(
                     formatter,
                     "deregistering brokers {} of `{group}`",
-                    listed(ids)
+                    join_ids(ids)
                 )
             }
             Self::SendMessage { topic, .. } => write!(formatter, "sending to topic `{topic}`"),
@@ -444,7 +444,7 @@ impl fmt::Display for Request {
 }
 
 /// Joins broker IDs in the format that the controller expects.
-fn listed(ids: &BTreeSet<i64>) -> String {
+fn join_ids(ids: &BTreeSet<i64>) -> String {
     let ids: Vec<String> = ids.iter().map(i64::to_string).collect();
     ids.join(";")
 }
@@ -546,7 +546,7 @@ fn fields(request: &Request) -> Vec<(&'static str, String)> {
         } => vec![
             ("clusterName", cluster.clone()),
             ("brokerName", group.clone()),
-            ("brokerControllerIdsToClean", listed(ids)),
+            ("brokerControllerIdsToClean", join_ids(ids)),
             ("isCleanLivingBroker", "false".to_owned()),
         ],
         Request::ClusterInfo
@@ -779,7 +779,7 @@ pub fn requested(frame: &Frame) -> Result<Request, Error> {
         45 => Request::DelayOffsets,
         61 => Request::TimerMetrics,
         907 => Request::ReplicationStatus,
-        14 | 15 | 200 | 202 | 203 | 204 | 207 | 208 | 300 => of_groups(&header)?,
+        14 | 15 | 200 | 202 | 203 | 204 | 207 | 208 | 300 => decode_group_request(&header)?,
         17 => header.put_topic()?,
         18 => Request::PutTopics {
             configurations: metadata::read_topics(&frame.body).context(BodySnafu { code })?,
@@ -791,7 +791,7 @@ pub fn requested(frame: &Frame) -> Result<Request, Error> {
             topic: header.text("topic")?,
             cluster: header.text("clusterName")?,
         },
-        1002 | 1006 | 1011 => header.of_controllers()?,
+        1002 | 1006 | 1011 => header.decode_controller_request()?,
         310 => Request::SendMessage {
             topic: header.text("b")?,
             body: String::from_utf8(frame.body.clone())
@@ -809,7 +809,7 @@ pub fn requested(frame: &Frame) -> Result<Request, Error> {
 }
 
 /// Reads a request about groups, their members and their offsets.
-fn of_groups(header: &Header) -> Result<Request, Error> {
+fn decode_group_request(header: &Header) -> Result<Request, Error> {
     let code = header.frame.code;
     let group = || header.text("consumerGroup");
     let topic = || header.text("topic");
@@ -842,7 +842,7 @@ fn of_groups(header: &Header) -> Result<Request, Error> {
         },
         200 => {
             let body = decoding::json(&header.frame.body)
-                .and_then(|value| SubscriptionGroup::read(&Node::of(&value)));
+                .and_then(|value| SubscriptionGroup::read(&JsonNode::of(&value)));
             Request::PutSubscriptionGroup {
                 group: body.context(BodySnafu { code })?,
             }
@@ -876,11 +876,11 @@ impl Header<'_> {
     }
 
     /// Reads a request to a controller.
-    fn of_controllers(&self) -> Result<Request, Error> {
+    fn decode_controller_request(&self) -> Result<Request, Error> {
         let code = self.frame.code;
         if code == 1006 {
             let groups = decoding::json(&self.frame.body)
-                .and_then(|value| Node::of(&value).set_of_texts())
+                .and_then(|value| JsonNode::of(&value).set_of_texts())
                 .context(BodySnafu { code })?;
             return Ok(Request::Elections { groups });
         }

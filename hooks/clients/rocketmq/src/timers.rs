@@ -7,7 +7,7 @@ use serde_json::Map;
 
 use crate::decoding::{DecodeError, with_other};
 use crate::fastjson::Value;
-use crate::node::Node;
+use crate::node::JsonNode;
 
 /// The response field with the counts.
 const COUNTS: &str = "timingCount";
@@ -33,8 +33,8 @@ pub struct TimedMessages {
 }
 
 impl TimerMetrics {
-    pub(crate) fn read(root: &Node) -> Result<Self, DecodeError> {
-        let topic = |(name, node): (String, Node)| {
+    pub(crate) fn read(root: &JsonNode) -> Result<Self, DecodeError> {
+        let topic = |(name, node): (String, JsonNode)| {
             let messages = TimedMessages {
                 count: node.field("count").integer()?,
                 changed: node.field("timeStamp").integer()?,

@@ -27,7 +27,7 @@ const PER_MINOR: i32 = 20;
 pub struct ProductVersion(pub i32);
 
 /// The version number that an ordinal stands for.
-struct Parts {
+struct VersionNumber {
     major: i32,
     minor: i32,
     patch: i32,
@@ -101,7 +101,7 @@ impl ProductVersion {
         })
     }
 
-    fn parts(self) -> Option<Parts> {
+    fn parts(self) -> Option<VersionNumber> {
         let (major, first) = match self.0 {
             ordinal if (FIRST_OF_FOUR - 1..FIRST_OF_FIVE - 1).contains(&ordinal) => {
                 (4, FIRST_OF_FOUR - 1)
@@ -112,7 +112,7 @@ impl ProductVersion {
             _ => return None,
         };
         let within = self.0 - first;
-        Some(Parts {
+        Some(VersionNumber {
             major,
             minor: within / PER_MINOR,
             patch: within % PER_MINOR / 2,

@@ -64,7 +64,7 @@ pub enum TlsError {
 
 /// The CAs that are trusted to issue server certificates.
 #[derive(Clone, Debug)]
-pub struct Authorities(Arc<Verifier>);
+pub struct Authorities(Arc<CaOnlyVerifier>);
 
 impl Authorities {
     /// Trusts exactly these CA certificates.
@@ -78,7 +78,7 @@ impl Authorities {
         }
         let verifier = WebPkiServerVerifier::builder_with_provider(roots.into(), provider());
         let by = verifier.build().context(NoAuthoritySnafu)?;
-        Ok(Self(Verifier::new(Some(by))))
+        Ok(Self(CaOnlyVerifier::new(Some(by))))
     }
 
     /// Verifies a server's certificate chain, leaf first, at the time `moment`.
@@ -88,9 +88,9 @@ impl Authorities {
     pub fn trust(&self, chain: &[CertificateDer<'_>], moment: UnixTime) -> Result<(), TlsError> {
         let none = rustls::Error::NoCertificatesPresented;
         let (own, above) = chain.split_first().ok_or(none).context(UntrustedSnafu)?;
-        let trusted = self
-            .0
-            .verify_server_cert(own, above, &nobody(), &[], moment);
+        let trusted =
+            self.0
+                .verify_server_cert(own, above, &placeholder_server_name(), &[], moment);
         trusted.map(drop).context(UntrustedSnafu)
     }
 }
@@ -128,7 +128,7 @@ impl Encryption {
         Self::with(Arc::clone(&authorities.0), identity)
     }
 
-    fn with(verifier: Arc<Verifier>, identity: Option<Identity>) -> Result<Self, TlsError> {
+    fn with(verifier: Arc<CaOnlyVerifier>, identity: Option<Identity>) -> Result<Self, TlsError> {
         let building = ClientConfig::builder_with_provider(provider())
             .with_safe_default_protocol_versions()
             .context(SuitesSnafu)?
@@ -151,7 +151,7 @@ impl Encryption {
     /// # Errors
     /// When the server does not use TLS, or its certificate is not trusted.
     pub async fn over(&self, stream: TcpStream) -> io::Result<TlsStream<TcpStream>> {
-        self.0.connect(nobody(), stream).await
+        self.0.connect(placeholder_server_name(), stream).await
     }
 }
 
@@ -160,7 +160,7 @@ impl Encryption {
 /// # Errors
 /// When TLS cannot be initialized in this process.
 pub async fn presents_any(stream: TcpStream) -> io::Result<bool> {
-    let asking = Encryption::with(Verifier::new(None), None).map_err(io::Error::other)?;
+    let asking = Encryption::with(CaOnlyVerifier::new(None), None).map_err(io::Error::other)?;
     let refused = asking.over(stream).await;
     Ok(refused.err().is_some_and(|error| {
         let inner = error.get_ref();
@@ -175,26 +175,26 @@ fn provider() -> Arc<CryptoProvider> {
 
 /// A placeholder server name. Hostnames are not verified, because a server is reached through
 /// Service names, node names and IP addresses. The products' own tools do not verify them either.
-fn nobody() -> ServerName<'static> {
+fn placeholder_server_name() -> ServerName<'static> {
     ServerName::IpAddress(std::net::IpAddr::from([0, 0, 0, 0]).into())
 }
 
 /// Accepts any server certificate that a trusted CA issued, whatever names it contains. Without CAs
 /// it rejects all, which ends the handshake as soon as a certificate arrives.
 #[derive(Debug)]
-struct Verifier {
+struct CaOnlyVerifier {
     by: Option<Arc<WebPkiServerVerifier>>,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
-impl Verifier {
+impl CaOnlyVerifier {
     fn new(by: Option<Arc<WebPkiServerVerifier>>) -> Arc<Self> {
         let algorithms = provider().signature_verification_algorithms;
         Arc::new(Self { by, algorithms })
     }
 }
 
-impl ServerCertVerifier for Verifier {
+impl ServerCertVerifier for CaOnlyVerifier {
     fn verify_server_cert(
         &self,
         own: &CertificateDer<'_>,
