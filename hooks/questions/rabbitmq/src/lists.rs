@@ -9,7 +9,7 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 
 use crate::queues::{failed, require_vhost, responsive};
-use crate::scope::{Scope, short};
+use crate::scope::{Scope, short_name};
 
 /// The type of object that a [`List`] contains.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -26,10 +26,10 @@ pub enum Kind {
 }
 
 /// A column, its key in the JSON output, and its JSON pointer in the server's response. No other part of a response is shown.
-type Field = (Column, &'static str, &'static str);
+type ColumnMapping = (Column, &'static str, &'static str);
 
-const VHOST: Field = (Column::Text("VHOST"), "vhost", "/vhost");
-const CONNECTIONS: [Field; 9] = [
+const VHOST: ColumnMapping = (Column::Text("VHOST"), "vhost", "/vhost");
+const CONNECTIONS: [ColumnMapping; 9] = [
     VHOST,
     (Column::Text("NAME"), "name", "/name"),
     (Column::Text("USER"), "user", "/user"),
@@ -40,7 +40,7 @@ const CONNECTIONS: [Field; 9] = [
     (Column::Number("CHANNELS"), "channels", "/channels"),
     (Column::Text("NODE"), "node", "/node"),
 ];
-const CONSUMERS: [Field; 8] = [
+const CONSUMERS: [ColumnMapping; 8] = [
     VHOST,
     (Column::Text("QUEUE"), "queue", "/queue/name"),
     (
@@ -54,7 +54,7 @@ const CONSUMERS: [Field; 8] = [
     (Column::Text("ACKS"), "acknowledges", "/ack_required"),
     (Column::Text("ACTIVE"), "active", "/active"),
 ];
-const BINDINGS: [Field; 6] = [
+const BINDINGS: [ColumnMapping; 6] = [
     VHOST,
     (Column::Text("EXCHANGE"), "exchange", "/source"),
     (Column::Text("DESTINATION"), "destination", "/destination"),
@@ -62,7 +62,7 @@ const BINDINGS: [Field; 6] = [
     (Column::Text("ROUTING KEY"), "routingKey", "/routing_key"),
     (Column::Text("ARGUMENTS"), "arguments", "/arguments"),
 ];
-const SHOVELS: [Field; 5] = [
+const SHOVELS: [ColumnMapping; 5] = [
     VHOST,
     (Column::Text("NAME"), "name", "/name"),
     (Column::Text("STATE"), "state", "/state"),
@@ -179,7 +179,7 @@ impl Kind {
         }
     }
 
-    fn fields(self) -> &'static [Field] {
+    fn fields(self) -> &'static [ColumnMapping] {
         match self {
             Self::Connections => &CONNECTIONS,
             Self::Consumers => &CONSUMERS,
@@ -201,17 +201,17 @@ impl Kind {
     }
 }
 
-fn tabulate<const N: usize>(fields: [Field; N], entries: &[Map<String, Value>]) -> String {
+fn tabulate<const N: usize>(fields: [ColumnMapping; N], entries: &[Map<String, Value>]) -> String {
     let rows = entries
         .iter()
         .map(|entry| fields.map(|field| cell(entry, &field)));
     table(fields.map(|field| field.0), &rows.collect::<Vec<_>>())
 }
 
-fn cell(entry: &Map<String, Value>, (_, key, _): &Field) -> String {
+fn cell(entry: &Map<String, Value>, (_, key, _): &ColumnMapping) -> String {
     match entry.get(*key).unwrap_or(&Value::Null) {
         Value::Null => NOTHING.to_owned(),
-        Value::String(node) if *key == "node" => printable(short(node)),
+        Value::String(node) if *key == "node" => printable(short_name(node)),
         Value::String(text) => printable(text),
         other => printable(other.to_string()),
     }

@@ -5,7 +5,7 @@ use midships_answers::{Column, Problem, ProblemKind, Told, or_nothing, table, wi
 use midships_client_rabbitmq::{self as client, Client, Node, QueueType};
 use serde::Serialize;
 
-use crate::scope::{Endpoint, Scope, listed, short};
+use crate::scope::{Endpoint, Scope, join_short_names, short_name};
 
 /// Selects queues.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -86,7 +86,7 @@ impl Queue {
     }
 
     fn problem(&self) -> Option<Problem> {
-        let offline = listed(
+        let offline = join_short_names(
             self.members
                 .iter()
                 .filter(|member| !self.online.contains(member)),
@@ -123,7 +123,7 @@ impl Queue {
             or_nothing(self.messages_unacknowledged),
             or_nothing(self.consumers),
             or_nothing((!self.members.is_empty()).then_some(replicas)),
-            short(&self.leader).to_owned(),
+            short_name(&self.leader).to_owned(),
         ]
     }
 }

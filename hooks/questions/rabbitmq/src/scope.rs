@@ -37,7 +37,7 @@ impl Scope {
 }
 
 /// A node name without the DNS suffix of a Kubernetes pod.
-pub(crate) fn short(node: &str) -> &str {
+pub(crate) fn short_name(node: &str) -> &str {
     match node.split_once('.') {
         Some((pod, domain)) if domain.contains(".svc") => pod,
         _ => node,
@@ -45,7 +45,7 @@ pub(crate) fn short(node: &str) -> &str {
 }
 
 /// Joins the short names of nodes with commas.
-pub(crate) fn listed<'a>(nodes: impl IntoIterator<Item = &'a String>) -> String {
-    let names: Vec<_> = nodes.into_iter().map(|node| short(node)).collect();
+pub(crate) fn join_short_names<'a>(nodes: impl IntoIterator<Item = &'a String>) -> String {
+    let names: Vec<_> = nodes.into_iter().map(|node| short_name(node)).collect();
     names.join(", ")
 }

@@ -9,7 +9,7 @@ use midships_answers::{
 use midships_client_rabbitmq::{Client, Node, Overview};
 use serde::Serialize;
 
-use crate::scope::{Endpoint, Scope, listed, short};
+use crate::scope::{Endpoint, Scope, join_short_names, short_name};
 
 /// The members of a cluster and their health.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
@@ -52,20 +52,20 @@ pub struct Member {
 }
 
 /// One node's response.
-struct View {
+struct NodeResponse {
     overview: Overview,
     nodes: Vec<Node>,
 }
 
 /// The responses so far.
 #[derive(Default)]
-struct Poll {
+struct NodeResponses {
     /// By the name of the responding node.
-    views: BTreeMap<String, View>,
+    views: BTreeMap<String, NodeResponse>,
     problems: Vec<Problem>,
 }
 
-impl Poll {
+impl NodeResponses {
     async fn ask(&mut self, client: &Client, endpoints: &[Endpoint]) {
         let requests = endpoints.iter().map(|Endpoint { address, .. }| {
             try_join(client.overview(address), client.nodes(address))
@@ -74,7 +74,7 @@ impl Poll {
             let why = match response {
                 Ok((overview, nodes)) if nodes.iter().any(|node| node.name == overview.node) => {
                     self.views
-                        .insert(overview.node.clone(), View { overview, nodes });
+                        .insert(overview.node.clone(), NodeResponse { overview, nodes });
                     continue;
                 }
                 Ok(_) => "does not list itself as a cluster member".to_owned(),
@@ -109,7 +109,7 @@ impl Poll {
                 let (_, port) = asked.first()?.address.rsplit_once(':')?;
                 let (_, host) = name.split_once('@')?;
                 Some(Endpoint {
-                    name: short(name).to_owned(),
+                    name: short_name(name).to_owned(),
                     address: format!("{host}:{port}"),
                 })
             })
@@ -172,7 +172,7 @@ impl Poll {
             .filter(|members| !members.is_empty())
             .collect();
         if lists.len() > 1 {
-            let lists: Vec<_> = lists.into_iter().map(listed).collect();
+            let lists: Vec<_> = lists.into_iter().map(join_short_names).collect();
             let why = format!(
                 "{}: nodes list different members: [{}]",
                 ProblemKind::Split,
@@ -191,7 +191,7 @@ impl Poll {
             problems.extend(
                 node.faults(&nodes)
                     .into_iter()
-                    .map(|why| Problem::new(short(&node.name), why)),
+                    .map(|why| Problem::new(short_name(&node.name), why)),
             );
         }
         Status {
@@ -234,7 +234,7 @@ impl Member {
             faults.push(format!(
                 "{} from {}",
                 ProblemKind::Partitioned,
-                listed(cut_off)
+                join_short_names(cut_off)
             ));
         }
         faults
@@ -244,7 +244,7 @@ impl Member {
         let mebibytes = |bytes: Option<u64>| or_nothing(bytes.map(|bytes| bytes >> 20));
         let seen = format!("{}/{}", self.running_members.len(), self.members.len());
         [
-            short(&self.name).to_owned(),
+            short_name(&self.name).to_owned(),
             self.state.to_owned(),
             or_nothing(self.version.as_ref()),
             or_nothing((!self.members.is_empty()).then_some(seen)),
@@ -264,7 +264,7 @@ impl Member {
 impl Status {
     /// Queries all nodes concurrently and compares their responses.
     pub async fn ask(client: &Client, scope: &Scope) -> Self {
-        let mut poll = Poll::default();
+        let mut poll = NodeResponses::default();
         poll.ask(client, &scope.endpoints).await;
         if scope.discover {
             let others = poll.discovered(&scope.endpoints);
@@ -301,9 +301,9 @@ mod tests {
     use super::*;
 
     /// Each view is a responding node and its members. An uppercase member is seen as down.
-    fn poll(views: &[(char, &str)]) -> Poll {
+    fn poll(views: &[(char, &str)]) -> NodeResponses {
         let name = |letter: char| format!("r@{}", letter.to_ascii_lowercase());
-        let mut poll = Poll::default();
+        let mut poll = NodeResponses::default();
         for (node, members) in views {
             let nodes = members.chars().map(|member| Node {
                 name: name(member),
@@ -312,7 +312,7 @@ mod tests {
             });
             poll.views.insert(
                 name(*node),
-                View {
+                NodeResponse {
                     overview: Overview::default(),
                     nodes: nodes.collect(),
                 },
@@ -321,7 +321,7 @@ mod tests {
         poll
     }
 
-    fn problems(poll: Poll) -> Vec<String> {
+    fn problems(poll: NodeResponses) -> Vec<String> {
         poll.into_status(Some(3))
             .problems
             .iter()

@@ -102,17 +102,17 @@ impl Servers for Network {
 }
 
 /// A server's address and the queries to send to it.
-pub(crate) type Question = (String, Vec<Query>);
+pub(crate) type AddressedQueries = (String, Vec<Query>);
 
 /// A query session, which remembers the servers that failed to respond.
-pub(crate) struct Asking<'a, S> {
+pub(crate) struct QuerySession<'a, S> {
     servers: &'a S,
     /// The first error of each unresponsive server. These servers are not queried again, because
     /// every attempt would wait for the full timeout.
     silent: RefCell<BTreeMap<String, Problem>>,
 }
 
-impl<'a, S: Servers> Asking<'a, S> {
+impl<'a, S: Servers> QuerySession<'a, S> {
     pub(crate) fn new(servers: &'a S) -> Self {
         Self {
             servers,
@@ -121,7 +121,10 @@ impl<'a, S: Servers> Asking<'a, S> {
     }
 
     /// Queries several servers concurrently. The results are in the order of `questions`.
-    pub(crate) async fn all(&self, questions: &[Question]) -> Vec<Result<Vec<Answer>, Problem>> {
+    pub(crate) async fn all(
+        &self,
+        questions: &[AddressedQueries],
+    ) -> Vec<Result<Vec<Answer>, Problem>> {
         stream::iter(
             questions
                 .iter()
@@ -150,7 +153,7 @@ impl<'a, S: Servers> Asking<'a, S> {
 
     /// Like `one`, but sends `ASKING` before each query, so that the server also responds for keys
     /// in slots that it is importing.
-    pub(crate) async fn on_their_way(
+    pub(crate) async fn one_with_asking(
         &self,
         address: &str,
         queries: &[Query],

@@ -7,13 +7,13 @@ use midships_answers::{Column, Problem, Told, table, with_problems};
 use serde::Serialize;
 
 use crate::Scope;
-use crate::ask::{Asking, Servers};
+use crate::ask::{QuerySession, Servers};
 use crate::bytes::Bytes;
 use crate::figures;
-use crate::landscape::Landscape;
+use crate::landscape::Discovery;
 use crate::query::Query;
 use crate::reading::{count, text};
-use crate::scan::{Looked, Portion, Rate, Walk, Watching};
+use crate::scan::{KeyBatch, KeyspaceScan, Looked, Rate, Watching};
 
 /// The maximum number of distinct prefixes. Further ones are counted together.
 const MOST_PREFIXES: usize = 10_000;
@@ -87,7 +87,7 @@ pub struct OfPrefix {
 
 /// The running totals of a sample.
 #[derive(Default)]
-struct Sums {
+struct SampleTotals {
     types: BTreeMap<String, OfType>,
     prefixes: BTreeMap<Option<Bytes>, (u64, u64)>,
     problems: BTreeSet<Problem>,
@@ -101,12 +101,12 @@ impl BigKeys {
         sample: &Sample,
         watching: Watching<'_>,
     ) -> Self {
-        let asking = Asking::new(servers);
-        let (places, problems) = Landscape::ask(&asking, scope).await.places(scope);
+        let asking = QuerySession::new(servers);
+        let (places, problems) = Discovery::ask(&asking, scope).await.keyspace_servers(scope);
         let quota = Some(sample.keys);
-        let walk = Walk::begin(&asking, places, None, sample.rate, quota, watching);
+        let walk = KeyspaceScan::begin(&asking, places, None, sample.rate, quota, watching);
         let mut walk = walk.await;
-        let mut sums = Sums::default();
+        let mut sums = SampleTotals::default();
         sums.problems.extend(problems);
         while let Some(portion) = walk.next().await {
             if let Err(problem) = sums.add(&asking, portion, sample).await {
@@ -115,18 +115,18 @@ impl BigKeys {
         }
         let (looked, more) = walk.end();
         sums.problems.extend(more);
-        sums.told(looked, sample)
+        sums.into_report(looked, sample)
     }
 }
 
-impl Sums {
+impl SampleTotals {
     async fn add<S: Servers>(
         &mut self,
-        asking: &Asking<'_, S>,
-        portion: Portion,
+        asking: &QuerySession<'_, S>,
+        portion: KeyBatch,
         sample: &Sample,
     ) -> Result<(), Problem> {
-        let Portion { place, keys } = portion;
+        let KeyBatch { place, keys } = portion;
         if keys.is_empty() {
             return Ok(());
         }
@@ -184,7 +184,7 @@ impl Sums {
         }
     }
 
-    fn told(self, looked: Looked, sample: &Sample) -> BigKeys {
+    fn into_report(self, looked: Looked, sample: &Sample) -> BigKeys {
         let types = self.types.into_iter();
         let mut types: Vec<OfType> = types
             .map(|(kind, of_type)| OfType { kind, ..of_type })

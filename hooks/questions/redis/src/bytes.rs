@@ -105,14 +105,14 @@ fn escape(formatter: &mut fmt::Formatter<'_>, letter: char) -> fmt::Result {
 impl Serialize for Bytes {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         #[derive(Serialize)]
-        struct Binary {
+        struct Base64Bytes {
             base64: String,
         }
         if let Ok(text) = std::str::from_utf8(&self.0) {
             serializer.serialize_str(text)
         } else {
             let base64 = BASE64_STANDARD.encode(&self.0);
-            Binary { base64 }.serialize(serializer)
+            Base64Bytes { base64 }.serialize(serializer)
         }
     }
 }

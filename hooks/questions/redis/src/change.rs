@@ -7,7 +7,7 @@ use redis::{Pipeline, Value};
 use serde::Serialize;
 
 use crate::Scope;
-use crate::ask::{Asking, Network, Servers};
+use crate::ask::{Network, QuerySession, Servers};
 use crate::bytes::Bytes;
 use crate::figures;
 use crate::owner::owner;
@@ -88,19 +88,19 @@ impl Changed {
             key: change.key().clone(),
             ..Self::default()
         };
-        if let Err(problem) = changed.carry_out(servers, scope, change).await {
+        if let Err(problem) = changed.execute(servers, scope, change).await {
             changed.problems.push(problem);
         }
         changed
     }
 
-    async fn carry_out<S: Changing>(
+    async fn execute<S: Changing>(
         &mut self,
         servers: &S,
         scope: &Scope,
         change: &Change,
     ) -> Result<(), Problem> {
-        let asking = Asking::new(servers);
+        let asking = QuerySession::new(servers);
         let key = change.key();
         let mut owner = owner(&asking, scope, key).await?;
         let queries = [Query::Type(key.clone()), Query::TimeLeft(key.clone())];

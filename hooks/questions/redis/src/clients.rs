@@ -7,9 +7,9 @@ use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
 use serde::Serialize;
 
 use crate::Scope;
-use crate::ask::{Asking, Question, Servers};
+use crate::ask::{AddressedQueries, QuerySession, Servers};
 use crate::figures;
-use crate::landscape::Landscape;
+use crate::landscape::Discovery;
 use crate::query::Query;
 use crate::reading::{number, read, text};
 
@@ -98,11 +98,11 @@ pub struct Connected {
 impl Clients {
     /// Lists the connections of all servers, and keeps the first `limit`.
     pub async fn ask<S: Servers>(servers: &S, scope: &Scope, limit: usize) -> Self {
-        let asking = Asking::new(servers);
-        let landscape = Landscape::ask(&asking, scope).await;
+        let asking = QuerySession::new(servers);
+        let landscape = Discovery::ask(&asking, scope).await;
         let mut problems: Vec<Problem> = landscape.silent.values().cloned().collect();
         let servers: Vec<_> = landscape.with_keys().collect();
-        let questions: Vec<Question> = servers
+        let questions: Vec<AddressedQueries> = servers
             .iter()
             .map(|found| {
                 (
@@ -140,14 +140,14 @@ impl Clients {
 /// Parses `CLIENT LIST` output, without the connection whose ID is `own`.
 #[must_use]
 pub fn tabulate(server: &str, lines: &str, own: i64) -> Vec<Connected> {
-    let connections = lines.lines().map(|line| of_line(server, line));
+    let connections = lines.lines().map(|line| parse_line(server, line));
     let own = u64::try_from(own).unwrap_or_default();
     connections.filter(|one| one.number != own).collect()
 }
 
 /// Parses a line such as `id=3 addr=127.0.0.1:4711 name=`. Fields that a version lacks are empty or
 /// zero.
-fn of_line(server: &str, line: &str) -> Connected {
+fn parse_line(server: &str, line: &str) -> Connected {
     let pairs = line.split(' ').filter_map(|pair| pair.split_once('='));
     let fields: BTreeMap<&str, &str> = pairs.collect();
     let word = |key: &str| {

@@ -8,13 +8,13 @@ use serde::Serialize;
 use tokio::time::Instant;
 
 use crate::Scope;
-use crate::ask::{Asking, Servers};
+use crate::ask::{QuerySession, Servers};
 use crate::bytes::Bytes;
 use crate::figures;
-use crate::landscape::Landscape;
+use crate::landscape::Discovery;
 use crate::query::Query;
 use crate::reading::{number, read, text};
-use crate::scan::{Looked, Portion, Rate, Walk, Watching};
+use crate::scan::{KeyBatch, KeyspaceScan, Looked, Rate, Watching};
 
 /// The filter and the limits of a key search.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -69,10 +69,10 @@ impl Keys {
         watching: Watching<'_>,
     ) -> Self {
         let begun = Instant::now();
-        let asking = Asking::new(servers);
-        let (places, mut problems) = Landscape::ask(&asking, scope).await.places(scope);
+        let asking = QuerySession::new(servers);
+        let (places, mut problems) = Discovery::ask(&asking, scope).await.keyspace_servers(scope);
         let pattern = wanted.pattern.clone();
-        let walk = Walk::begin(&asking, places, pattern, wanted.rate, None, watching);
+        let walk = KeyspaceScan::begin(&asking, places, pattern, wanted.rate, None, watching);
         let mut walk = walk.await;
         let mut seen = BTreeSet::new();
         let mut keys = Vec::new();
@@ -80,7 +80,7 @@ impl Keys {
         while let Some(mut portion) = walk.next().await {
             // `SCAN` may return a key twice.
             portion.keys.retain(|key| seen.insert(key.clone()));
-            match described(&asking, portion).await {
+            match fetch_metadata(&asking, portion).await {
                 Ok(described) => keys.extend(described.into_iter().filter(|key| {
                     let kind = wanted.kind.as_ref();
                     kind.is_none_or(|kind| *kind == key.kind)
@@ -112,11 +112,11 @@ impl Keys {
 
 /// Fetches the type and TTL of keys. Keys that have been deleted or migrated since the scan are
 /// left out; the new owner reports the migrated ones.
-async fn described<S: Servers>(
-    asking: &Asking<'_, S>,
-    portion: Portion,
+async fn fetch_metadata<S: Servers>(
+    asking: &QuerySession<'_, S>,
+    portion: KeyBatch,
 ) -> Result<Vec<Key>, Problem> {
-    let Portion { place, keys } = portion;
+    let KeyBatch { place, keys } = portion;
     if keys.is_empty() {
         return Ok(Vec::new());
     }

@@ -8,7 +8,7 @@ use midships_client_redis::connection::Answer;
 use midships_client_redis::{Health, Information, Nodes, Role, Slots};
 
 use crate::Scope;
-use crate::ask::{Asking, Question, Servers};
+use crate::ask::{AddressedQueries, QuerySession, Servers};
 use crate::query::Query;
 use crate::reading::{names, read, text};
 
@@ -19,7 +19,7 @@ const MOST_SERVERS: usize = 2_000;
 
 /// A server that responded.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Found {
+pub(crate) struct DiscoveredServer {
     /// The address at which this process reached it.
     pub(crate) reached: String,
     /// Other addresses at which it responded.
@@ -33,12 +33,12 @@ pub(crate) struct Found {
     /// Its `CLUSTER INFO` response, if it is a cluster node.
     pub(crate) cluster: Option<Information>,
     /// The masters that it monitors, by name, if it is a Sentinel.
-    pub(crate) watched: Option<BTreeMap<String, Watched>>,
+    pub(crate) watched: Option<BTreeMap<String, MonitoredMaster>>,
 }
 
 /// One Sentinel's view of a monitored master.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Watched {
+pub(crate) struct MonitoredMaster {
     /// The master's entry in `SENTINEL MASTERS`.
     pub(crate) master: BTreeMap<String, String>,
     /// The entries of `SENTINEL REPLICAS`.
@@ -49,7 +49,7 @@ pub(crate) struct Watched {
     pub(crate) without_quorum: Option<String>,
 }
 
-impl Found {
+impl DiscoveredServer {
     /// The server's mode, which Valkey 9 reports under another field name.
     pub(crate) fn mode(&self) -> Option<&str> {
         let old = self.information.text("redis_mode");
@@ -92,7 +92,7 @@ impl Found {
     }
 
     /// The addresses of the peers that it reports.
-    fn others(&self) -> Vec<String> {
+    fn peer_addresses(&self) -> Vec<String> {
         let mut others: Vec<String> = self.master().into_iter().collect();
         others.extend(self.replicas().map(|(address, _)| address));
         if let Some(view) = &self.view {
@@ -155,7 +155,7 @@ pub enum Kind {
 
 /// A server to read keys from.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) struct Place {
+pub(crate) struct KeyspaceServer {
     /// The address at which this process reaches it.
     pub(crate) reached: String,
     /// The address to show in the output.
@@ -164,15 +164,15 @@ pub(crate) struct Place {
     pub(crate) slots: Option<Slots>,
 }
 
-impl Place {
+impl KeyspaceServer {
     /// Queries keys that it returned in a scan, including keys in slots that it is importing.
     pub(crate) async fn ask<S: Servers>(
         &self,
-        asking: &Asking<'_, S>,
+        asking: &QuerySession<'_, S>,
         queries: &[Query],
     ) -> Result<Vec<Answer>, Problem> {
         if self.slots.is_some() {
-            asking.on_their_way(&self.reached, queries).await
+            asking.one_with_asking(&self.reached, queries).await
         } else {
             asking.one(&self.reached, queries).await
         }
@@ -181,18 +181,18 @@ impl Place {
 
 /// The result of discovery.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Landscape {
+pub(crate) struct Discovery {
     /// The servers that responded.
-    pub(crate) found: Vec<Found>,
+    pub(crate) found: Vec<DiscoveredServer>,
     /// The error of each server that did not respond, by address.
     pub(crate) silent: BTreeMap<String, Problem>,
     /// The error replies and the responses that could not be parsed.
     pub(crate) problems: BTreeSet<Problem>,
 }
 
-impl Landscape {
+impl Discovery {
     /// Discovers all servers, starting from the addresses in `scope`.
-    pub(crate) async fn ask<S: Servers>(asking: &Asking<'_, S>, scope: &Scope) -> Self {
+    pub(crate) async fn ask<S: Servers>(asking: &QuerySession<'_, S>, scope: &Scope) -> Self {
         let mut landscape = Self::default();
         let mut asked = BTreeSet::new();
         let mut due = scope.servers.clone();
@@ -203,22 +203,22 @@ impl Landscape {
             if due.is_empty() {
                 break;
             }
-            let mut new = landscape.first_look(asking, &due).await;
+            let mut new = landscape.probe(asking, &due).await;
             landscape.clusters(asking, &mut new).await;
             landscape.sentinels(asking, &mut new).await;
             landscape.add(new);
-            due = landscape.told_of();
+            due = landscape.unvisited_peers();
         }
         landscape
     }
 
     /// Sends `INFO` to newly discovered addresses.
-    async fn first_look<S: Servers>(
+    async fn probe<S: Servers>(
         &mut self,
-        asking: &Asking<'_, S>,
+        asking: &QuerySession<'_, S>,
         due: &[String],
-    ) -> Vec<Found> {
-        let questions: Vec<Question> = due
+    ) -> Vec<DiscoveredServer> {
+        let questions: Vec<AddressedQueries> = due
             .iter()
             .map(|address| (address.clone(), vec![Query::Information]))
             .collect();
@@ -229,10 +229,10 @@ impl Landscape {
                 read(reached, answers.pop(), expected, text)
             });
             match answer {
-                Ok(text) => new.push(Found {
+                Ok(text) => new.push(DiscoveredServer {
                     reached: reached.clone(),
                     information: Information::of(&text),
-                    ..Found::default()
+                    ..DiscoveredServer::default()
                 }),
                 Err(problem) => {
                     self.silent.insert(reached.clone(), problem);
@@ -243,16 +243,20 @@ impl Landscape {
     }
 
     /// Fetches `CLUSTER NODES` and `CLUSTER INFO` from the cluster nodes among `new`.
-    async fn clusters<S: Servers>(&mut self, asking: &Asking<'_, S>, new: &mut [Found]) {
-        let mut nodes: Vec<&mut Found> = new
+    async fn clusters<S: Servers>(
+        &mut self,
+        asking: &QuerySession<'_, S>,
+        new: &mut [DiscoveredServer],
+    ) {
+        let mut nodes: Vec<&mut DiscoveredServer> = new
             .iter_mut()
             .filter(|found| found.mode() == Some("cluster"))
             .collect();
-        let of = |found: &&mut Found| {
+        let of = |found: &&mut DiscoveredServer| {
             let queries = vec![Query::Nodes, Query::Cluster];
             (found.reached.clone(), queries)
         };
-        let questions: Vec<Question> = nodes.iter().map(of).collect();
+        let questions: Vec<AddressedQueries> = nodes.iter().map(of).collect();
         for (found, answers) in nodes.iter_mut().zip(asking.all(&questions).await) {
             let reached = found.reached.clone();
             let heard = answers.and_then(|answers| {
@@ -276,11 +280,15 @@ impl Landscape {
     }
 
     /// Fetches the monitored masters from the Sentinels among `new`.
-    async fn sentinels<S: Servers>(&mut self, asking: &Asking<'_, S>, new: &mut [Found]) {
-        let mut sentinels: Vec<&mut Found> =
+    async fn sentinels<S: Servers>(
+        &mut self,
+        asking: &QuerySession<'_, S>,
+        new: &mut [DiscoveredServer],
+    ) {
+        let mut sentinels: Vec<&mut DiscoveredServer> =
             new.iter_mut().filter(|found| found.is_sentinel()).collect();
-        let of = |found: &&mut Found| (found.reached.clone(), vec![Query::Masters]);
-        let questions: Vec<Question> = sentinels.iter().map(of).collect();
+        let of = |found: &&mut DiscoveredServer| (found.reached.clone(), vec![Query::Masters]);
+        let questions: Vec<AddressedQueries> = sentinels.iter().map(of).collect();
         let mut sets = Vec::new();
         for (found, answers) in sentinels.iter_mut().zip(asking.all(&questions).await) {
             let masters = answers.and_then(|mut answers| {
@@ -295,17 +303,20 @@ impl Landscape {
                 }
             }
         }
-        let of_sets = |(found, masters): (&&mut Found, &Vec<BTreeMap<String, String>>)| {
-            let names = masters.iter().filter_map(|master| master.get("name"));
-            let each = names.flat_map(|name| {
-                [Query::Replicas, Query::Sentinels, Query::Quorum].map(|query| query(name.clone()))
-            });
-            (found.reached.clone(), each.collect())
-        };
-        let questions: Vec<Question> = sentinels.iter().zip(&sets).map(of_sets).collect();
+        let of_sets =
+            |(found, masters): (&&mut DiscoveredServer, &Vec<BTreeMap<String, String>>)| {
+                let names = masters.iter().filter_map(|master| master.get("name"));
+                let each = names.flat_map(|name| {
+                    [Query::Replicas, Query::Sentinels, Query::Quorum]
+                        .map(|query| query(name.clone()))
+                });
+                (found.reached.clone(), each.collect())
+            };
+        let questions: Vec<AddressedQueries> = sentinels.iter().zip(&sets).map(of_sets).collect();
         let answers = asking.all(&questions).await;
         for ((found, masters), answers) in sentinels.iter_mut().zip(sets).zip(answers) {
-            let watched = answers.and_then(|answers| watched(&found.reached, masters, answers));
+            let watched =
+                answers.and_then(|answers| parse_monitored(&found.reached, masters, answers));
             match watched {
                 Ok(watched) => found.watched = Some(watched),
                 Err(problem) => {
@@ -316,9 +327,9 @@ impl Landscape {
     }
 
     /// Adds servers, merging those that were reached at several addresses.
-    fn add(&mut self, new: Vec<Found>) {
+    fn add(&mut self, new: Vec<DiscoveredServer>) {
         for found in new {
-            let is_same = |known: &&mut Found| {
+            let is_same = |known: &&mut DiscoveredServer| {
                 known.identity().is_some() && known.identity() == found.identity()
             };
             match self.found.iter_mut().find(is_same) {
@@ -331,7 +342,11 @@ impl Landscape {
 
     /// Records the addresses by which each server's peers know it.
     fn name(&mut self) {
-        let told: BTreeSet<String> = self.found.iter().flat_map(Found::others).collect();
+        let told: BTreeSet<String> = self
+            .found
+            .iter()
+            .flat_map(DiscoveredServer::peer_addresses)
+            .collect();
         for found in &mut self.found {
             let own = std::iter::once(&found.reached).chain(&found.aliases);
             found.addresses = own
@@ -347,19 +362,23 @@ impl Landscape {
     }
 
     /// The peer addresses that do not belong to a server that has already responded.
-    fn told_of(&self) -> Vec<String> {
+    fn unvisited_peers(&self) -> Vec<String> {
         let own: BTreeSet<&String> = self
             .found
             .iter()
             .flat_map(|found| &found.addresses)
             .collect();
-        let others: BTreeSet<String> = self.found.iter().flat_map(Found::others).collect();
+        let others: BTreeSet<String> = self
+            .found
+            .iter()
+            .flat_map(DiscoveredServer::peer_addresses)
+            .collect();
         let new = others.into_iter().filter(|address| !own.contains(address));
         new.collect()
     }
 
     /// The responding servers that hold data, which excludes Sentinels.
-    pub(crate) fn with_keys(&self) -> impl Iterator<Item = &Found> {
+    pub(crate) fn with_keys(&self) -> impl Iterator<Item = &DiscoveredServer> {
         self.found.iter().filter(|found| !found.is_sentinel())
     }
 
@@ -369,12 +388,12 @@ impl Landscape {
     }
 
     /// The monitored masters of each Sentinel.
-    pub(crate) fn watching(&self) -> impl Iterator<Item = &BTreeMap<String, Watched>> {
+    pub(crate) fn watching(&self) -> impl Iterator<Item = &BTreeMap<String, MonitoredMaster>> {
         self.found.iter().filter_map(|found| found.watched.as_ref())
     }
 
     /// The cluster node with this node ID.
-    pub(crate) fn of_id(&self, id: &str) -> Option<&Found> {
+    pub(crate) fn by_node_id(&self, id: &str) -> Option<&DiscoveredServer> {
         self.found.iter().find(|found| {
             let view = found.view.as_ref();
             view.is_some_and(|view| view.myself.id.as_str() == id)
@@ -396,8 +415,8 @@ impl Landscape {
     }
 
     /// The server that is known under an address.
-    pub(crate) fn at(&self, address: &str) -> Option<&Found> {
-        let is_at = |found: &&Found| {
+    pub(crate) fn at(&self, address: &str) -> Option<&DiscoveredServer> {
+        let is_at = |found: &&DiscoveredServer| {
             found.reached == address
                 || found.addresses.contains(address)
                 || found.aliases.iter().any(|alias| alias == address)
@@ -422,24 +441,24 @@ impl Landscape {
 
     /// The masters to read keys from, and a problem for each part of the keyspace that is
     /// unavailable.
-    pub(crate) fn places(&self, scope: &Scope) -> (Vec<Place>, Vec<Problem>) {
+    pub(crate) fn keyspace_servers(&self, scope: &Scope) -> (Vec<KeyspaceServer>, Vec<Problem>) {
         match self.reference() {
-            Some(reference) => self.places_of_cluster(reference),
-            None => self.places_of_masters(scope),
+            Some(reference) => self.cluster_keyspace(reference),
+            None => self.replicated_keyspace(scope),
         }
     }
 
-    fn places_of_cluster(&self, reference: &Nodes) -> (Vec<Place>, Vec<Problem>) {
+    fn cluster_keyspace(&self, reference: &Nodes) -> (Vec<KeyspaceServer>, Vec<Problem>) {
         let mut places = Vec::new();
         let mut problems = Vec::new();
         let masters = reference
             .all()
             .filter(|node| node.role == Role::Master && !node.slots.is_empty());
         for node in masters {
-            let found = self.of_id(node.id.as_str());
+            let found = self.by_node_id(node.id.as_str());
             let told = address(&node.host, node.port);
             match found {
-                Some(found) => places.push(Place {
+                Some(found) => places.push(KeyspaceServer {
                     reached: found.reached.clone(),
                     address: found.address().to_owned(),
                     slots: Some(node.slots.clone()),
@@ -474,7 +493,7 @@ impl Landscape {
         (places, problems)
     }
 
-    fn places_of_masters(&self, scope: &Scope) -> (Vec<Place>, Vec<Problem>) {
+    fn replicated_keyspace(&self, scope: &Scope) -> (Vec<KeyspaceServer>, Vec<Problem>) {
         let of_sets: BTreeMap<&String, BTreeSet<String>> = self.watched_masters();
         if self.kind() == Some(Kind::Sentinel) {
             let chosen = match (&scope.set, of_sets.len()) {
@@ -483,9 +502,9 @@ impl Landscape {
                 (None, _) => None,
             };
             let Some(chosen) = chosen else {
-                return (Vec::new(), vec![not_chosen(scope, &of_sets)]);
+                return (Vec::new(), vec![master_choice_problem(scope, &of_sets)]);
             };
-            return self.places_at(chosen);
+            return self.keyspace_at(chosen);
         }
         let masters = self.found.iter().filter(|found| found.is_master());
         let masters: BTreeSet<String> = masters.map(|found| found.address().to_owned()).collect();
@@ -504,7 +523,7 @@ impl Landscape {
             )
         });
         if let Some(found) = newest.filter(|_| masters.is_empty()) {
-            let place = Place {
+            let place = KeyspaceServer {
                 reached: found.reached.clone(),
                 address: found.address().to_owned(),
                 slots: None,
@@ -516,7 +535,7 @@ impl Landscape {
             problems.push(Problem::new("the servers", "have no reachable master"));
             return (Vec::new(), problems);
         }
-        let (places, mut problems) = self.places_at(&masters);
+        let (places, mut problems) = self.keyspace_at(&masters);
         if places.len() > 1 {
             let why = format!(
                 "include unrelated masters: {}; pass only one to --servers",
@@ -539,12 +558,12 @@ impl Landscape {
         masters
     }
 
-    fn places_at(&self, addresses: &BTreeSet<String>) -> (Vec<Place>, Vec<Problem>) {
+    fn keyspace_at(&self, addresses: &BTreeSet<String>) -> (Vec<KeyspaceServer>, Vec<Problem>) {
         let mut places = Vec::new();
         let mut problems = Vec::new();
         for address in addresses {
             match self.at(address) {
-                Some(found) if found.is_master() => places.push(Place {
+                Some(found) if found.is_master() => places.push(KeyspaceServer {
                     reached: found.reached.clone(),
                     address: found.address().to_owned(),
                     slots: None,
@@ -560,7 +579,7 @@ impl Landscape {
     }
 }
 
-fn not_chosen(scope: &Scope, of_sets: &BTreeMap<&String, BTreeSet<String>>) -> Problem {
+fn master_choice_problem(scope: &Scope, of_sets: &BTreeMap<&String, BTreeSet<String>>) -> Problem {
     let known: Vec<&str> = of_sets.keys().map(|set| set.as_str()).collect();
     let known = known.join(", ");
     match &scope.set {
@@ -599,11 +618,11 @@ fn list_of_names(value: &redis::Value) -> Option<Vec<BTreeMap<String, String>>> 
 }
 
 /// Parses a Sentinel's responses, of which there are three per monitored master.
-fn watched(
+fn parse_monitored(
     address: &str,
     masters: Vec<BTreeMap<String, String>>,
     answers: Vec<Answer>,
-) -> Result<BTreeMap<String, Watched>, Problem> {
+) -> Result<BTreeMap<String, MonitoredMaster>, Problem> {
     let mut answers = answers.into_iter();
     let mut sets = BTreeMap::new();
     for master in masters {
@@ -629,7 +648,7 @@ fn watched(
         };
         sets.insert(
             name,
-            Watched {
+            MonitoredMaster {
                 master,
                 replicas,
                 sentinels,
@@ -641,7 +660,7 @@ fn watched(
 }
 
 /// The address that the output uses for a server, given any of its addresses.
-pub(crate) fn told_as(landscape: &Landscape, known: String) -> String {
+pub(crate) fn display_address(landscape: &Discovery, known: String) -> String {
     match landscape.at(&known) {
         Some(found) => found.address().to_owned(),
         None => known,

@@ -5,9 +5,9 @@ use midships_client_redis::connection::Answer;
 use midships_client_redis::{Refusal, slot_of};
 
 use crate::Scope;
-use crate::ask::{Asking, Servers};
+use crate::ask::{QuerySession, Servers};
 use crate::bytes::Bytes;
-use crate::landscape::{Landscape, Place};
+use crate::landscape::{Discovery, KeyspaceServer};
 use crate::query::Query;
 
 /// The redirect limit. Normally there is at most one `MOVED` and one `ASK`.
@@ -15,7 +15,7 @@ const MOST_REDIRECTIONS: usize = 5;
 
 /// The server that is believed to hold a key.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) struct Owner {
+pub(crate) struct KeyOwner {
     /// The address at which this process reaches it.
     pub(crate) reached: String,
     /// Whether it is importing the key's slot, so that each query needs `ASKING`.
@@ -24,19 +24,19 @@ pub(crate) struct Owner {
 
 /// Finds the master that should have a key.
 pub(crate) async fn owner<S: Servers>(
-    asking: &Asking<'_, S>,
+    asking: &QuerySession<'_, S>,
     scope: &Scope,
     key: &Bytes,
-) -> Result<Owner, Problem> {
-    let (places, problems) = Landscape::ask(asking, scope).await.places(scope);
+) -> Result<KeyOwner, Problem> {
+    let (places, problems) = Discovery::ask(asking, scope).await.keyspace_servers(scope);
     let slot = slot_of(&key.0);
-    let has = |place: &&Place| {
+    let has = |place: &&KeyspaceServer| {
         let slots = place.slots.as_ref();
         slots.is_none_or(|slots| slots.contains(slot))
     };
     let mut owners = places.iter().filter(has);
     match (owners.next(), owners.next()) {
-        (Some(place), None) => Ok(Owner {
+        (Some(place), None) => Ok(KeyOwner {
             reached: place.reached.clone(),
             is_asking: false,
         }),
@@ -57,22 +57,22 @@ pub(crate) async fn owner<S: Servers>(
     }
 }
 
-impl Owner {
+impl KeyOwner {
     /// Runs queries for a key and follows redirects. Afterwards, `self` is the server that
     /// responded.
     pub(crate) async fn ask<S: Servers>(
         &mut self,
-        asking: &Asking<'_, S>,
+        asking: &QuerySession<'_, S>,
         queries: &[Query],
     ) -> Result<Vec<Answer>, Problem> {
         for _ in 0..MOST_REDIRECTIONS {
             let answers = if self.is_asking {
-                asking.on_their_way(&self.reached, queries).await?
+                asking.one_with_asking(&self.reached, queries).await?
             } else {
                 asking.one(&self.reached, queries).await?
             };
             let mut refusals = answers.iter().filter_map(|answer| answer.as_ref().err());
-            match refusals.find_map(|refusal| self.sent_by(refusal)) {
+            match refusals.find_map(|refusal| self.redirect_target(refusal)) {
                 Some(other) => *self = other,
                 None => return Ok(answers),
             }
@@ -83,7 +83,7 @@ impl Owner {
 
     /// The target of a `MOVED` or `ASK` redirect, such as `MOVED 3999 127.0.0.1:6381`. A missing
     /// host means the current one.
-    fn sent_by(&self, refusal: &Refusal) -> Option<Self> {
+    fn redirect_target(&self, refusal: &Refusal) -> Option<Self> {
         let is_asking = match refusal.code.as_str() {
             "MOVED" => false,
             "ASK" => true,
@@ -111,7 +111,7 @@ mod tests {
 
     #[test]
     fn who_sends_on_says_where() {
-        let owner = Owner {
+        let owner = KeyOwner {
             reached: "a:7000".to_owned(),
             is_asking: false,
         };
@@ -126,18 +126,18 @@ mod tests {
                 code: code.to_owned(),
                 text: text.to_owned(),
             };
-            let expected = Owner {
+            let expected = KeyOwner {
                 reached: reached.to_owned(),
                 is_asking,
             };
-            assert_eq!(owner.sent_by(&refusal), Some(expected), "{text}");
+            assert_eq!(owner.redirect_target(&refusal), Some(expected), "{text}");
         }
         for (code, text) in [("ERR", "3999 b:1"), ("MOVED", "3999"), ("ASK", "1 b:x")] {
             let refusal = Refusal {
                 code: code.to_owned(),
                 text: text.to_owned(),
             };
-            assert_eq!(owner.sent_by(&refusal), None, "{text}");
+            assert_eq!(owner.redirect_target(&refusal), None, "{text}");
         }
     }
 }

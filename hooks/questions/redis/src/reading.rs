@@ -53,7 +53,7 @@ pub(crate) fn names(value: &Value) -> Option<BTreeMap<String, String>> {
 }
 
 /// The value of a response. An error reply or a missing response becomes a problem.
-pub(crate) fn taken(address: &str, answer: Option<Answer>) -> Result<Value, Problem> {
+pub(crate) fn value_or_problem(address: &str, answer: Option<Answer>) -> Result<Value, Problem> {
     match answer {
         Some(Ok(value)) => Ok(value),
         Some(Err(refusal)) => Err(Problem::new(
@@ -64,14 +64,14 @@ pub(crate) fn taken(address: &str, answer: Option<Answer>) -> Result<Value, Prob
     }
 }
 
-/// Like `taken`, and then parses the value with `read`.
+/// Like `value_or_problem`, and then parses the value with `read`.
 pub(crate) fn read<T>(
     address: &str,
     answer: Option<Answer>,
     expected: &str,
     read: impl FnOnce(&Value) -> Option<T>,
 ) -> Result<T, Problem> {
-    let value = taken(address, answer)?;
+    let value = value_or_problem(address, answer)?;
     read(&value).ok_or_else(|| unreadable(address, expected))
 }
 

@@ -6,9 +6,9 @@ use std::time::Duration;
 use midships_answers::Problem;
 use tokio::time::Instant;
 
-use crate::ask::{Asking, Servers};
+use crate::ask::{QuerySession, Servers};
 use crate::bytes::Bytes;
-use crate::landscape::Place;
+use crate::landscape::KeyspaceServer;
 use crate::query::Query;
 use crate::reading::{bytes, count, list, read};
 
@@ -32,7 +32,7 @@ impl Rate {
     }
 
     /// The number of keys per batch.
-    fn portion(self) -> u32 {
+    fn batch_size(self) -> u32 {
         (self.0 / PORTIONS_PER_SECOND).clamp(1, MOST_AT_ONCE)
     }
 
@@ -64,14 +64,14 @@ impl Looked {
 pub type Watching<'a> = &'a dyn Fn(Looked);
 
 /// One batch of keys from one master.
-pub(crate) struct Portion {
-    pub(crate) place: Place,
+pub(crate) struct KeyBatch {
+    pub(crate) place: KeyspaceServer,
     pub(crate) keys: Vec<Bytes>,
 }
 
 /// The scan state of one master.
-struct Ahead {
-    place: Place,
+struct MasterCursor {
+    place: KeyspaceServer,
     cursor: u64,
     /// Its total number of keys.
     keys: u64,
@@ -83,25 +83,25 @@ struct Ahead {
 }
 
 /// A scan over the keys of all masters.
-pub(crate) struct Walk<'a, S> {
-    asking: &'a Asking<'a, S>,
+pub(crate) struct KeyspaceScan<'a, S> {
+    asking: &'a QuerySession<'a, S>,
     watching: Watching<'a>,
     pattern: Option<Bytes>,
     rate: Rate,
     begun: Instant,
     /// The number of keys that count against the rate limit so far.
     paid: u64,
-    ahead: VecDeque<Ahead>,
+    ahead: VecDeque<MasterCursor>,
     looked: Looked,
     problems: Vec<Problem>,
 }
 
-impl<'a, S: Servers> Walk<'a, S> {
+impl<'a, S: Servers> KeyspaceScan<'a, S> {
     /// Starts a scan by fetching each master's key count. A `quota` limits the approximate total,
     /// and is split in proportion to those counts.
     pub(crate) async fn begin(
-        asking: &'a Asking<'a, S>,
-        places: Vec<Place>,
+        asking: &'a QuerySession<'a, S>,
+        places: Vec<KeyspaceServer>,
         pattern: Option<Bytes>,
         rate: Rate,
         quota: Option<u64>,
@@ -117,13 +117,13 @@ impl<'a, S: Servers> Walk<'a, S> {
             let keys = answers
                 .and_then(|mut answers| read(&place.address, answers.pop(), "a key count", count));
             match keys {
-                Ok(keys) => ahead.push_back(Ahead {
+                Ok(keys) => ahead.push_back(MasterCursor {
                     place,
                     cursor: 0,
                     keys,
                     looked: 0,
                     quota: u64::MAX,
-                    portions_left: keys / u64::from(rate.portion()) * 2 + MORE_PORTIONS,
+                    portions_left: keys / u64::from(rate.batch_size()) * 2 + MORE_PORTIONS,
                 }),
                 Err(problem) => problems.push(problem),
             }
@@ -148,7 +148,7 @@ impl<'a, S: Servers> Walk<'a, S> {
     }
 
     /// The next batch of matching keys, which may be empty. Returns `None` when the scan is over.
-    pub(crate) async fn next(&mut self) -> Option<Portion> {
+    pub(crate) async fn next(&mut self) -> Option<KeyBatch> {
         loop {
             let master = self.ahead.front_mut()?;
             if master.looked >= master.quota || master.portions_left == 0 {
@@ -161,7 +161,7 @@ impl<'a, S: Servers> Walk<'a, S> {
             }
             tokio::time::sleep_until(self.begun + self.rate.time(self.paid)).await;
             let left = u32::try_from(master.quota - master.looked).unwrap_or(u32::MAX);
-            let count = self.rate.portion().min(left);
+            let count = self.rate.batch_size().min(left);
             let (place, before) = (master.place.clone(), master.looked);
             match scan(self.asking, master, self.pattern.clone(), count).await {
                 Ok(keys) => {
@@ -171,7 +171,7 @@ impl<'a, S: Servers> Walk<'a, S> {
                     if master.cursor == 0 {
                         self.ahead.pop_front();
                     }
-                    return Some(Portion { place, keys });
+                    return Some(KeyBatch { place, keys });
                 }
                 Err(problem) => {
                     self.problems.push(problem);
@@ -194,8 +194,8 @@ fn share(quota: u64, keys: u64, of: u64) -> u64 {
 }
 
 async fn scan<S: Servers>(
-    asking: &Asking<'_, S>,
-    master: &mut Ahead,
+    asking: &QuerySession<'_, S>,
+    master: &mut MasterCursor,
     pattern: Option<Bytes>,
     portion: u32,
 ) -> Result<Vec<Bytes>, Problem> {
@@ -237,11 +237,11 @@ mod tests {
 
     #[test]
     fn a_rate_is_kept_in_portions() {
-        assert_eq!(Rate::of(10_000).portion(), 500);
+        assert_eq!(Rate::of(10_000).batch_size(), 500);
         assert_eq!(Rate::of(10_000).time(500), Duration::from_millis(50));
-        assert_eq!(Rate::of(1_000_000).portion(), 1_000);
+        assert_eq!(Rate::of(1_000_000).batch_size(), 1_000);
         assert_eq!(Rate::of(1_000_000).time(1_000), Duration::from_millis(1));
-        assert_eq!(Rate::of(0).portion(), 1);
+        assert_eq!(Rate::of(0).batch_size(), 1);
         assert_eq!(Rate::of(0).time(3), Duration::from_secs(3));
     }
 

@@ -32,7 +32,7 @@ pub(crate) const VERSIONS: [(&str, &str); 7] = [
 
 /// A key in memory.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Kept {
+pub(crate) struct StoredKey {
     pub(crate) kind: &'static str,
     pub(crate) time_left: Option<i64>,
     pub(crate) memory: i64,
@@ -44,7 +44,7 @@ pub(crate) struct Server {
     /// Its recorded responses, by full command line.
     pub(crate) answers: BTreeMap<String, Value>,
     /// Its keys.
-    pub(crate) keys: BTreeMap<Bytes, Kept>,
+    pub(crate) keys: BTreeMap<Bytes, StoredKey>,
     /// The redirect that it returns for each of these keys.
     pub(crate) elsewhere: BTreeMap<Bytes, &'static str>,
     /// The importing keys, which it serves only after `ASKING`.
@@ -110,8 +110,8 @@ impl Simulation {
     }
 
     /// Adds each key to the server that claims its slot.
-    pub(crate) fn fill(&self, keys: impl IntoIterator<Item = (Bytes, Kept)>) {
-        let keys: Vec<(Bytes, Kept)> = keys.into_iter().collect();
+    pub(crate) fn fill(&self, keys: impl IntoIterator<Item = (Bytes, StoredKey)>) {
+        let keys: Vec<(Bytes, StoredKey)> = keys.into_iter().collect();
         for server in self.servers.borrow_mut().values_mut() {
             let nodes = server.answers.get("CLUSTER NODES").map(|nodes| {
                 let text = crate::reading::text(nodes).unwrap();
@@ -169,7 +169,7 @@ impl Servers for Simulation {
         let mut is_asking = false;
         let mut answers = Vec::new();
         for query in queries {
-            answers.push(server.told(query, is_asking));
+            answers.push(server.respond(query, is_asking));
             is_asking = *query == Query::Asking;
         }
         Ok(answers)
@@ -195,7 +195,7 @@ impl Changing for Simulation {
 }
 
 impl Server {
-    fn told(&self, query: &Query, is_asking: bool) -> Answer {
+    fn respond(&self, query: &Query, is_asking: bool) -> Answer {
         let words = query.text();
         if let Some(answer) = self.answers.get(&words) {
             return match crate::reading::text(answer)
@@ -232,7 +232,7 @@ impl Server {
         }
     }
 
-    fn of_key(query: &Query, kept: Option<&Kept>) -> Value {
+    fn of_key(query: &Query, kept: Option<&StoredKey>) -> Value {
         match (query, kept) {
             (Query::Type(_), Some(kept)) => Value::SimpleString(kept.kind.to_owned()),
             (Query::Type(_), None) => Value::SimpleString("none".to_owned()),

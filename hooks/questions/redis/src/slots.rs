@@ -8,9 +8,9 @@ use midships_client_redis::{SLOTS, Slot, Slots};
 use serde::Serialize;
 
 use crate::Scope;
-use crate::ask::{Asking, Servers};
+use crate::ask::{QuerySession, Servers};
 use crate::figures;
-use crate::landscape::{Kind, Landscape, Place, ranges};
+use crate::landscape::{Discovery, KeyspaceServer, Kind, ranges};
 use crate::query::Query;
 use crate::reading::{count, read};
 
@@ -63,9 +63,9 @@ impl Distribution {
     /// Queries the masters of a cluster. If `fullest` is given, it also counts the keys of every
     /// slot, and reports that many of the fullest slots.
     pub async fn ask<S: Servers>(servers: &S, scope: &Scope, fullest: Option<usize>) -> Self {
-        let asking = Asking::new(servers);
-        let landscape = Landscape::ask(&asking, scope).await;
-        let (places, mut problems) = landscape.places(scope);
+        let asking = QuerySession::new(servers);
+        let landscape = Discovery::ask(&asking, scope).await;
+        let (places, mut problems) = landscape.keyspace_servers(scope);
         if landscape.kind() != Some(Kind::Cluster) {
             if landscape.kind().is_some() {
                 problems = vec![Problem::new(
@@ -80,7 +80,7 @@ impl Distribution {
                 problems,
             };
         }
-        let shard = |place: &Place| {
+        let shard = |place: &KeyspaceServer| {
             let information = landscape.at(&place.address).map(|found| &found.information);
             let slots = place.slots.clone().unwrap_or_default();
             Shard {
@@ -106,7 +106,12 @@ impl Distribution {
 
     /// Counts the keys of every slot on every master, to also find keys in slots that a master does
     /// not own.
-    async fn count<S: Servers>(&mut self, asking: &Asking<'_, S>, places: &[Place], number: usize) {
+    async fn count<S: Servers>(
+        &mut self,
+        asking: &QuerySession<'_, S>,
+        places: &[KeyspaceServer],
+        number: usize,
+    ) {
         let mut full = Vec::new();
         let mut empty = 0;
         for place in places {
@@ -151,8 +156,8 @@ impl Distribution {
 
 /// A master's key count for each slot.
 async fn counts<S: Servers>(
-    asking: &Asking<'_, S>,
-    place: &Place,
+    asking: &QuerySession<'_, S>,
+    place: &KeyspaceServer,
 ) -> Result<Vec<(Slot, u64)>, Problem> {
     let all: Vec<Slot> = Slots::all().iter().collect();
     let mut counts = Vec::with_capacity(all.len());
@@ -196,7 +201,7 @@ impl Told for Distribution {
         let rows: Vec<_> = self.shards.iter().map(row).collect();
         let fullest = self.fullest.as_deref().map(|fullest| {
             let empty = self.empty_slots.unwrap_or_default();
-            format!("\n{}\nempty slots: {empty}\n", of_slots(fullest))
+            format!("\n{}\nempty slots: {empty}\n", slot_table(fullest))
         });
         let text = table(columns, &rows) + &fullest.unwrap_or_default();
         with_problems(text, &self.problems)
@@ -207,7 +212,7 @@ impl Told for Distribution {
     }
 }
 
-fn of_slots(fullest: &[FullSlot]) -> String {
+fn slot_table(fullest: &[FullSlot]) -> String {
     let columns = [
         Column::Number("SLOT"),
         Column::Number("KEYS"),

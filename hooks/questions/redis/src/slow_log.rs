@@ -7,11 +7,11 @@ use redis::Value;
 use serde::Serialize;
 
 use crate::Scope;
-use crate::ask::{Asking, Question, Servers};
+use crate::ask::{AddressedQueries, QuerySession, Servers};
 use crate::bytes::Bytes;
-use crate::landscape::Landscape;
+use crate::landscape::Discovery;
 use crate::query::Query;
-use crate::reading::{bytes, count, list, number, taken, text, unreadable};
+use crate::reading::{bytes, count, list, number, text, unreadable, value_or_problem};
 
 /// The placeholder for an argument that may be a secret.
 const HIDDEN: &str = "(hidden)";
@@ -51,19 +51,19 @@ pub struct SlowCommand {
 impl SlowLog {
     /// Fetches the slow log of every server, and keeps the newest `limit` entries.
     pub async fn ask<S: Servers>(servers: &S, scope: &Scope, limit: usize) -> Self {
-        let asking = Asking::new(servers);
-        let landscape = Landscape::ask(&asking, scope).await;
+        let asking = QuerySession::new(servers);
+        let landscape = Discovery::ask(&asking, scope).await;
         let mut problems: Vec<Problem> = landscape.silent.values().cloned().collect();
         let servers: Vec<_> = landscape.with_keys().collect();
         let number = u64::try_from(limit).unwrap_or(u64::MAX);
-        let questions: Vec<Question> = servers
+        let questions: Vec<AddressedQueries> = servers
             .iter()
             .map(|found| (found.reached.clone(), vec![Query::SlowCommands(number)]))
             .collect();
         let mut commands = Vec::new();
         for (found, answers) in servers.iter().zip(asking.all(&questions).await) {
             let of_server = answers.and_then(|mut answers| {
-                let value = taken(found.address(), answers.pop())?;
+                let value = value_or_problem(found.address(), answers.pop())?;
                 tabulate(found.address(), &value)
                     .ok_or_else(|| unreadable(found.address(), "SLOWLOG GET output"))
             });

@@ -9,7 +9,7 @@ use redis::Value as Raw;
 
 use crate::big_keys::Sample;
 use crate::keys::Wanted;
-use crate::simulation::{Kept, Simulation, VERSIONS, scope};
+use crate::simulation::{Simulation, StoredKey, VERSIONS, scope};
 use crate::value::{Content, Limits};
 use crate::{
     BigKeys, Bytes, Change, Changed, Clients, Distribution, Keys, Looked, Query, Rate, Scope,
@@ -385,8 +385,8 @@ fn who_does_not_answer_is_asked_once() {
     assert_eq!(nobody.asked.borrow()[FIRST], 2, "once for each question");
 }
 
-fn kept(kind: &'static str, memory: i64) -> Kept {
-    Kept {
+fn kept(kind: &'static str, memory: i64) -> StoredKey {
+    StoredKey {
         kind,
         time_left: None,
         memory,
@@ -403,7 +403,7 @@ fn filled() -> Simulation {
         )
     });
     cluster.fill(users);
-    let session = Kept {
+    let session = StoredKey {
         time_left: Some(59_500),
         ..kept("hash", 4_096)
     };

@@ -11,12 +11,12 @@ use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
 use midships_client_redis::{Information, Node, Role, SLOTS, Slots};
 use serde::Serialize;
 
-use self::server::behind;
+use self::server::find_discovered;
 pub use self::server::{Part, Server, State};
 use crate::Scope;
-use crate::ask::{Asking, Servers};
+use crate::ask::{QuerySession, Servers};
 use crate::figures;
-use crate::landscape::{Kind, Landscape, address, address_in, ranges, told_as};
+use crate::landscape::{Discovery, Kind, address, address_in, display_address, ranges};
 
 /// The discovered servers, with their roles and health.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -71,21 +71,21 @@ pub struct WatchedSet {
 impl Topology {
     /// Discovers the servers from `scope`, and queries the state of each.
     pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
-        let asking = Asking::new(servers);
-        Self::tabulate(&Landscape::ask(&asking, scope).await)
+        let asking = QuerySession::new(servers);
+        Self::tabulate(&Discovery::ask(&asking, scope).await)
     }
 
-    fn tabulate(landscape: &Landscape) -> Self {
+    fn tabulate(landscape: &Discovery) -> Self {
         let mut servers = match landscape.kind() {
-            Some(Kind::Cluster) => of_cluster(landscape),
-            _ => of_masters(landscape),
+            Some(Kind::Cluster) => cluster_servers(landscape),
+            _ => non_cluster_servers(landscape),
         };
         measure(landscape, &mut servers);
         let mut problems = landscape.problems.clone();
         problems.extend(landscape.silent.values().cloned());
-        problems.extend(agreement::of_nodes(landscape));
-        problems.extend(agreement::of_sentinels(landscape));
-        problems.extend(health::of_servers(landscape, &servers));
+        problems.extend(agreement::cluster_disagreements(landscape));
+        problems.extend(agreement::sentinel_disagreements(landscape));
+        problems.extend(health::server_problems(landscape, &servers));
         let slots_served = landscape.reference().map(|_| {
             let up = servers.iter().filter(|server| {
                 server.part == Part::Master
@@ -97,7 +97,7 @@ impl Topology {
         });
         Self {
             kind: landscape.kind(),
-            servers: in_order(servers),
+            servers: sort_servers(servers),
             sentinels: sentinels(landscape),
             slots_served,
             problems: problems.into_iter().collect(),
@@ -113,8 +113,8 @@ impl Topology {
         };
         let servers = format!(
             "{} and {}",
-            counted(number(Part::Master), "master"),
-            counted(number(Part::Replica), "replica")
+            pluralize(number(Part::Master), "master"),
+            pluralize(number(Part::Replica), "replica")
         );
         match self.kind {
             Some(Kind::Cluster) => format!(
@@ -123,7 +123,7 @@ impl Topology {
             ),
             Some(Kind::Sentinel) => format!(
                 "{servers}, monitored by {}\n",
-                counted(self.sentinels.len(), "Sentinel")
+                pluralize(self.sentinels.len(), "Sentinel")
             ),
             Some(Kind::Standalone) => format!("{servers}, standalone\n"),
             None => "no server responded\n".to_owned(),
@@ -131,14 +131,14 @@ impl Topology {
     }
 }
 
-fn counted(number: usize, what: &str) -> String {
+fn pluralize(number: usize, what: &str) -> String {
     let end = if number == 1 { "" } else { "s" };
     format!("{number} {what}{end}")
 }
 
 /// The nodes of a cluster according to the majority view, plus the nodes that only a minority
 /// knows.
-fn of_cluster(landscape: &Landscape) -> Vec<Server> {
+fn cluster_servers(landscape: &Discovery) -> Vec<Server> {
     let mut nodes: BTreeMap<&str, &Node> = BTreeMap::new();
     let views = landscape.views();
     for view in landscape.reference().into_iter().chain(views) {
@@ -149,7 +149,7 @@ fn of_cluster(landscape: &Landscape) -> Vec<Server> {
     let told = |node: &Node| {
         if node.host.is_empty() {
             // A node has no host until another node has met it.
-            let found = landscape.of_id(node.id.as_str());
+            let found = landscape.by_node_id(node.id.as_str());
             found.map_or_else(|| node.id.to_string(), |found| found.reached.clone())
         } else {
             address(&node.host, node.port)
@@ -180,10 +180,12 @@ fn of_cluster(landscape: &Landscape) -> Vec<Server> {
 }
 
 /// The servers outside a cluster: those that responded, and those that only their peers report.
-fn of_masters(landscape: &Landscape) -> Vec<Server> {
+fn non_cluster_servers(landscape: &Discovery) -> Vec<Server> {
     let mut servers: BTreeMap<String, Server> = BTreeMap::new();
     for found in landscape.found.iter().filter(|found| !found.is_sentinel()) {
-        let master = found.master().map(|master| told_as(landscape, master));
+        let master = found
+            .master()
+            .map(|master| display_address(landscape, master));
         let server = Server {
             address: found.address().to_owned(),
             part: if found.is_master() {
@@ -198,35 +200,35 @@ fn of_masters(landscape: &Landscape) -> Vec<Server> {
     }
     for found in &landscape.found {
         for watched in found.watched.iter().flatten() {
-            add_watched(landscape, &mut servers, watched.0, watched.1);
+            add_monitored(landscape, &mut servers, watched.0, watched.1);
         }
         if let Some(master) = found.master() {
-            add_told(landscape, &mut servers, &master, Part::Master, None);
+            add_reported(landscape, &mut servers, &master, Part::Master, None);
         }
         for (replica, _) in found.replicas() {
             let master = Some(found.address().to_owned());
-            add_told(landscape, &mut servers, &replica, Part::Replica, master);
+            add_reported(landscape, &mut servers, &replica, Part::Replica, master);
         }
     }
     servers.into_values().collect()
 }
 
-fn add_watched(
-    landscape: &Landscape,
+fn add_monitored(
+    landscape: &Discovery,
     servers: &mut BTreeMap<String, Server>,
     set: &str,
-    watched: &crate::landscape::Watched,
+    watched: &crate::landscape::MonitoredMaster,
 ) {
-    let master = address_in(&watched.master).map(|master| told_as(landscape, master));
+    let master = address_in(&watched.master).map(|master| display_address(landscape, master));
     if let Some(master) = &master {
-        add_told(landscape, servers, master, Part::Master, None);
+        add_reported(landscape, servers, master, Part::Master, None);
     }
     let replicas = watched.replicas.iter().filter_map(address_in);
     let replicas: Vec<String> = replicas
-        .map(|replica| told_as(landscape, replica))
+        .map(|replica| display_address(landscape, replica))
         .collect();
     for replica in &replicas {
-        add_told(landscape, servers, replica, Part::Replica, master.clone());
+        add_reported(landscape, servers, replica, Part::Replica, master.clone());
     }
     for address in master.iter().chain(&replicas) {
         if let Some(server) = servers.get_mut(address) {
@@ -236,14 +238,14 @@ fn add_watched(
 }
 
 /// Adds a server that a peer reports, unless it is already listed.
-fn add_told(
-    landscape: &Landscape,
+fn add_reported(
+    landscape: &Discovery,
     servers: &mut BTreeMap<String, Server>,
     known: &str,
     part: Part,
     master: Option<String>,
 ) {
-    let address = told_as(landscape, known.to_owned());
+    let address = display_address(landscape, known.to_owned());
     servers.entry(address).or_insert_with_key(|address| Server {
         address: address.clone(),
         part,
@@ -253,7 +255,7 @@ fn add_told(
 }
 
 /// Fills in each server's state, metrics and replication lag.
-fn measure(landscape: &Landscape, servers: &mut [Server]) {
+fn measure(landscape: &Discovery, servers: &mut [Server]) {
     let mut offsets: BTreeMap<String, u64> = BTreeMap::new();
     let mut heard: BTreeMap<String, u64> = BTreeMap::new();
     for found in &landscape.found {
@@ -262,14 +264,14 @@ fn measure(landscape: &Landscape, servers: &mut [Server]) {
         }
         for (replica, seconds) in found.replicas() {
             if let Some(seconds) = seconds {
-                heard.insert(told_as(landscape, replica), seconds);
+                heard.insert(display_address(landscape, replica), seconds);
             }
         }
     }
     for server in servers {
         server.state = health::state(landscape, server);
-        if let Some(found) = behind(landscape, server) {
-            tell(server, &found.information);
+        if let Some(found) = find_discovered(landscape, server) {
+            apply_info(server, &found.information);
         }
         if server.part == Part::Replica {
             let master = server
@@ -284,7 +286,7 @@ fn measure(landscape: &Landscape, servers: &mut [Server]) {
     }
 }
 
-fn tell(server: &mut Server, information: &Information) {
+fn apply_info(server: &mut Server, information: &Information) {
     let is_valkey = information.text("server_name") == Some("valkey");
     let version = if is_valkey {
         "valkey_version"
@@ -323,11 +325,11 @@ pub(crate) fn keys(information: &Information) -> u64 {
     of_each.sum()
 }
 
-fn sentinels(landscape: &Landscape) -> Vec<Sentinel> {
+fn sentinels(landscape: &Discovery) -> Vec<Sentinel> {
     let mut all: BTreeMap<String, Sentinel> = BTreeMap::new();
     for found in landscape.found.iter().filter(|found| found.is_sentinel()) {
         let mut own = Server::default();
-        tell(&mut own, &found.information);
+        apply_info(&mut own, &found.information);
         let sets = found.watched.iter().flatten().map(|(name, watched)| {
             let number = |key: &str| watched.master.get(key).and_then(|text| text.parse().ok());
             WatchedSet {
@@ -354,7 +356,7 @@ fn sentinels(landscape: &Landscape) -> Vec<Sentinel> {
         .flat_map(|watched| watched.sentinels.iter().filter_map(address_in))
         .collect();
     for address in told {
-        let address = told_as(landscape, address);
+        let address = display_address(landscape, address);
         all.entry(address).or_insert_with_key(|address| Sentinel {
             address: address.clone(),
             ..Sentinel::default()
@@ -365,7 +367,7 @@ fn sentinels(landscape: &Landscape) -> Vec<Sentinel> {
 
 /// Sorts masters by name and first slot, each followed by its replicas. Servers with an unknown
 /// master come last.
-fn in_order(servers: Vec<Server>) -> Vec<Server> {
+fn sort_servers(servers: Vec<Server>) -> Vec<Server> {
     let mut firsts: BTreeMap<String, Option<u16>> = BTreeMap::new();
     for server in servers.iter().filter(|server| server.part == Part::Master) {
         let first = server.slots.as_ref().and_then(|slots| slots.iter().next());

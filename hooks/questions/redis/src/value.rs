@@ -6,10 +6,10 @@ use redis::Value as Raw;
 use serde::Serialize;
 
 use crate::Scope;
-use crate::ask::{Asking, Servers};
+use crate::ask::{QuerySession, Servers};
 use crate::bytes::Bytes;
 use crate::figures;
-use crate::owner::{Owner, owner};
+use crate::owner::{KeyOwner, owner};
 use crate::query::Query;
 use crate::reading::{bytes, count, list, number, read, text};
 
@@ -107,7 +107,7 @@ impl Value {
             key: key.clone(),
             ..Self::default()
         };
-        let asking = Asking::new(servers);
+        let asking = QuerySession::new(servers);
         if let Err(problem) = value.fetch(&asking, scope, limits).await {
             value.problems.push(problem);
         }
@@ -116,7 +116,7 @@ impl Value {
 
     async fn fetch<S: Servers>(
         &mut self,
-        asking: &Asking<'_, S>,
+        asking: &QuerySession<'_, S>,
         scope: &Scope,
         limits: Limits,
     ) -> Result<(), Problem> {
@@ -132,8 +132,8 @@ impl Value {
         }
         let left = read(&owner.reached, answers.next(), "a TTL", number)?;
         self.time_left_milliseconds = u64::try_from(left).ok();
-        self.encoding = known(answers.next(), text);
-        self.memory_bytes = known(answers.next(), count);
+        self.encoding = parse_optional(answers.next(), text);
+        self.memory_bytes = parse_optional(answers.next(), count);
         self.kind = Some(kind.clone());
         let Some(length) = length(&kind, &key) else {
             return Ok(());
@@ -142,7 +142,7 @@ impl Value {
         let length = read(&owner.reached, answer, "a length", count)?;
         self.length = Some(length);
         let limits = Limits {
-            elements: self.affordable(limits.elements, length),
+            elements: self.element_limit(limits.elements, length),
             bytes: limits.bytes.min(MOST_BYTES),
         };
         self.content = Some(content(asking, &mut owner, &kind, &key, limits).await?);
@@ -151,13 +151,13 @@ impl Value {
 
     /// Caps the number of elements so that their estimated size fits `MOST_BYTES`. At least one is
     /// fetched.
-    fn affordable(&self, wished: u64, length: u64) -> u64 {
+    fn element_limit(&self, wished: u64, length: u64) -> u64 {
         let each = self.memory_bytes.unwrap_or_default() / length.max(1);
         wished.min(MOST_BYTES / each.max(1)).max(1)
     }
 
     /// The number of elements or bytes that were fetched.
-    fn told(&self) -> u64 {
+    fn fetched_count(&self) -> u64 {
         let told = match &self.content {
             None => 0,
             Some(Content::String(bytes)) => bytes.0.len(),
@@ -172,7 +172,7 @@ impl Value {
 
 /// Parses an optional response. The server may lack the command, or the key may just have been
 /// deleted.
-fn known<T>(answer: Option<Answer>, read: impl FnOnce(&Raw) -> Option<T>) -> Option<T> {
+fn parse_optional<T>(answer: Option<Answer>, read: impl FnOnce(&Raw) -> Option<T>) -> Option<T> {
     read(&answer?.ok()?)
 }
 
@@ -191,8 +191,8 @@ fn length(kind: &str, key: &Bytes) -> Option<Query> {
 
 /// Fetches the start of a value of a built-in type.
 async fn content<S: Servers>(
-    asking: &Asking<'_, S>,
-    owner: &mut Owner,
+    asking: &QuerySession<'_, S>,
+    owner: &mut KeyOwner,
     kind: &str,
     key: &Bytes,
     limits: Limits,
@@ -202,13 +202,14 @@ async fn content<S: Servers>(
     let (query, expected) = match kind {
         "hash" => {
             let next = |cursor| Query::HashPart(key.clone(), cursor, elements);
-            let mut fields = pairs(&portions(asking, owner, next, most.saturating_mul(2)).await?);
+            let mut fields =
+                pairs(&scan_elements(asking, owner, next, most.saturating_mul(2)).await?);
             fields.truncate(most);
             return Ok(Content::Hash(fields));
         }
         "set" => {
             let next = |cursor| Query::SetPart(key.clone(), cursor, elements);
-            let mut members = portions(asking, owner, next, most).await?;
+            let mut members = scan_elements(asking, owner, next, most).await?;
             members.truncate(most);
             return Ok(Content::Set(members));
         }
@@ -229,9 +230,9 @@ async fn content<S: Servers>(
 }
 
 /// Scans a hash or a set until there are `enough` elements.
-async fn portions<S: Servers>(
-    asking: &Asking<'_, S>,
-    owner: &mut Owner,
+async fn scan_elements<S: Servers>(
+    asking: &QuerySession<'_, S>,
+    owner: &mut KeyOwner,
     next: impl Fn(u64) -> Query,
     enough: usize,
 ) -> Result<Vec<Bytes>, Problem> {
@@ -296,7 +297,7 @@ const SHOWN: usize = 500;
 impl Told for Value {
     fn text(&self) -> String {
         let text = match &self.kind {
-            Some(kind) => format!("{}\n{}", self.about(kind), self.beginning()),
+            Some(kind) => format!("{}\n{}", self.metadata_text(kind), self.content_text()),
             None => String::new(),
         };
         with_problems(text, &self.problems)
@@ -309,7 +310,7 @@ impl Told for Value {
 
 impl Value {
     /// Formats the key's metadata, one field per line.
-    fn about(&self, kind: &str) -> String {
+    fn metadata_text(&self, kind: &str) -> String {
         let left = self.time_left_milliseconds;
         let left = left.map(|left| figures::time(left.div_ceil(1_000)));
         let unit = if kind == "string" {
@@ -334,13 +335,13 @@ impl Value {
     }
 
     /// Formats the content, with a note if it was truncated.
-    fn beginning(&self) -> String {
+    fn content_text(&self) -> String {
         let Some(content) = &self.content else {
             return "values of this module type cannot be displayed\n".to_owned();
         };
-        let (told, length) = (self.told(), self.length.unwrap_or_default());
+        let (told, length) = (self.fetched_count(), self.length.unwrap_or_default());
         if told >= length {
-            return written(content);
+            return format_content(content);
         }
         let option = match content {
             Content::String(_) => "--bytes",
@@ -348,12 +349,12 @@ impl Value {
         };
         format!(
             "{}\nshowing {told} of {length}; raise {option} to see more\n",
-            written(content)
+            format_content(content)
         )
     }
 }
 
-fn written(content: &Content) -> String {
+fn format_content(content: &Content) -> String {
     let cell = |bytes: &Bytes| bytes.shortened(SHOWN);
     match content {
         Content::String(bytes) => format!("{bytes}\n"),

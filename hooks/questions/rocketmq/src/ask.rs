@@ -30,18 +30,18 @@ impl Servers for Client {
     }
 }
 
-fn of_call(address: &str, error: &CallError) -> Problem {
+fn call_problem(address: &str, error: &CallError) -> Problem {
     Problem::new(address, error.after_address(address))
 }
 
 /// A request, and the address of the server to send it to.
 #[derive(Clone, Debug)]
-pub(crate) struct Question {
+pub(crate) struct AddressedRequest {
     pub(crate) address: String,
     pub(crate) request: Request,
 }
 
-impl Question {
+impl AddressedRequest {
     pub(crate) fn new(address: &str, request: Request) -> Self {
         Self {
             address: address.to_owned(),
@@ -51,14 +51,14 @@ impl Question {
 }
 
 /// Sends the requests of one query, and remembers which servers are unreachable.
-pub(crate) struct Asking<'a, S> {
+pub(crate) struct QuerySession<'a, S> {
     servers: &'a S,
     /// The servers that did not respond, each with its first error. They get no further requests, because each one would wait for
     /// its full timeout.
     silent: RefCell<BTreeMap<String, Problem>>,
 }
 
-impl<'a, S: Servers> Asking<'a, S> {
+impl<'a, S: Servers> QuerySession<'a, S> {
     pub(crate) fn new(servers: &'a S) -> Self {
         Self {
             servers,
@@ -67,15 +67,15 @@ impl<'a, S: Servers> Asking<'a, S> {
     }
 
     /// Sends all requests, up to `AT_ONCE` at a time. The responses are in the order of the requests.
-    pub(crate) async fn all(&self, questions: &[Question]) -> Vec<Result<Answer, Problem>> {
+    pub(crate) async fn all(&self, questions: &[AddressedRequest]) -> Vec<Result<Answer, Problem>> {
         stream::iter(questions.iter().map(|question| self.one(question)))
             .buffered(AT_ONCE)
             .collect()
             .await
     }
 
-    async fn one(&self, question: &Question) -> Result<Answer, Problem> {
-        let Question { address, request } = question;
+    async fn one(&self, question: &AddressedRequest) -> Result<Answer, Problem> {
+        let AddressedRequest { address, request } = question;
         if let Some(problem) = self.silent.borrow().get(address) {
             return Err(problem.clone());
         }
@@ -91,7 +91,7 @@ impl<'a, S: Servers> Asking<'a, S> {
                 })
             }
             Err(error) => {
-                let problem = of_call(address, &error);
+                let problem = call_problem(address, &error);
                 match error {
                     CallError::Unreachable { .. }
                     | CallError::Untrusted { .. }
@@ -107,7 +107,7 @@ impl<'a, S: Servers> Asking<'a, S> {
 }
 
 /// The problem for a response whose type does not match the request. A working server never sends one.
-pub(crate) fn another_kind(address: &str) -> Problem {
+pub(crate) fn mismatched_response(address: &str) -> Problem {
     Problem::new(
         address,
         "returned a response that does not match the request",

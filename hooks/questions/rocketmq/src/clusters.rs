@@ -6,8 +6,8 @@ use midships_answers::{Column, NOTHING, Problem, moment, or_nothing, table, with
 use midships_client_rocketmq::{Answer, ProductVersion, Reply, Request};
 use serde::Serialize;
 
-use crate::ask::{Asking, Question, Servers, another_kind};
-use crate::landscape::{Broker, Landscape, NameServer};
+use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
+use crate::landscape::{Broker, NameServer, Topology};
 use crate::{Scope, Told};
 
 /// The result of the cluster query: name servers, and the state of their brokers.
@@ -60,7 +60,7 @@ pub struct BrokerState {
 
 /// The responses of one broker.
 #[derive(Debug, Default)]
-struct Said {
+struct BrokerResponses {
     version: Option<ProductVersion>,
     runtime: BTreeMap<String, String>,
     configuration: BTreeMap<String, String>,
@@ -70,23 +70,23 @@ struct Said {
 impl Clusters {
     /// Gets the brokers from the name servers, and then queries the state of each broker.
     pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
-        let asking = Asking::new(servers);
-        let mut landscape = Landscape::ask(&asking, scope).await;
+        let asking = QuerySession::new(servers);
+        let mut landscape = Topology::ask(&asking, scope).await;
         let each = [Request::RuntimeInformation, Request::BrokerConfiguration];
-        let questions: Vec<Question> = landscape
+        let questions: Vec<AddressedRequest> = landscape
             .brokers
             .iter()
             .flat_map(|broker| {
                 each.clone()
-                    .map(|request| Question::new(&broker.address, request))
+                    .map(|request| AddressedRequest::new(&broker.address, request))
             })
             .collect();
         let mut answers = asking.all(&questions).await.into_iter();
         let mut said = Vec::new();
         for broker in &landscape.brokers {
-            let mut one = Said::default();
+            let mut one = BrokerResponses::default();
             for answer in answers.by_ref().take(each.len()) {
-                if let Err(problem) = one.hear(&broker.address, answer) {
+                if let Err(problem) = one.add_response(&broker.address, answer) {
                     landscape.problems.insert(problem);
                 }
             }
@@ -102,20 +102,20 @@ impl Clusters {
                     .is_some_and(|version| status.is_known_by(version))
             })
             .collect();
-        let questions: Vec<Question> = masters
+        let questions: Vec<AddressedRequest> = masters
             .iter()
-            .map(|index| Question::new(&landscape.brokers[*index].address, status.clone()))
+            .map(|index| AddressedRequest::new(&landscape.brokers[*index].address, status.clone()))
             .collect();
         for (index, answer) in masters.into_iter().zip(asking.all(&questions).await) {
             let address = &landscape.brokers[index].address;
-            if let Err(problem) = said[index].hear(address, answer) {
+            if let Err(problem) = said[index].add_response(address, answer) {
                 landscape.problems.insert(problem);
             }
         }
         Self::tabulate(landscape, &said)
     }
 
-    fn tabulate(landscape: Landscape, said: &[Said]) -> Self {
+    fn tabulate(landscape: Topology, said: &[BrokerResponses]) -> Self {
         let mut ends: BTreeMap<(&str, &str), i64> = BTreeMap::new();
         for (broker, said) in landscape.brokers.iter().zip(said) {
             if broker.id == 0
@@ -141,8 +141,12 @@ impl Clusters {
     }
 }
 
-impl Said {
-    fn hear(&mut self, address: &str, answer: Result<Answer, Problem>) -> Result<(), Problem> {
+impl BrokerResponses {
+    fn add_response(
+        &mut self,
+        address: &str,
+        answer: Result<Answer, Problem>,
+    ) -> Result<(), Problem> {
         let Answer { version, reply } = answer?;
         self.version = Some(version);
         match reply {
@@ -151,7 +155,7 @@ impl Said {
             Reply::ReplicationStatus(status) => {
                 self.replicas_in_sync = Some(status.replicas_in_sync);
             }
-            _ => return Err(another_kind(address)),
+            _ => return Err(mismatched_response(address)),
         }
         Ok(())
     }
@@ -173,7 +177,7 @@ impl Said {
     }
 }
 
-fn state(broker: &Broker, said: &Said, end: Option<i64>) -> BrokerState {
+fn state(broker: &Broker, said: &BrokerResponses, end: Option<i64>) -> BrokerState {
     let permission = said.configuration.get("brokerPermission");
     let permission = permission.and_then(|bits| bits.parse().ok());
     let disk_used = said.runtime.get("commitLogDiskRatio");

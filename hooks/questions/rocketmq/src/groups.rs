@@ -6,9 +6,9 @@ use midships_answers::{Column, Problem, or_nothing, table, with_problems};
 use midships_client_rocketmq::{ClientConnection, ConsumerConnections, Reply, Request};
 use serde::Serialize;
 
-use crate::ask::{Asking, Servers};
-use crate::holdings::Holding;
-use crate::progress::Known;
+use crate::ask::{QuerySession, Servers};
+use crate::holdings::BrokerTables;
+use crate::progress::ConsumptionData;
 use crate::{Scope, Told};
 
 /// The result of the consumer group query.
@@ -74,8 +74,8 @@ pub struct GroupAtBroker {
 impl Groups {
     /// Queries the lag of all consumer groups, and gets their members from one broker of each broker group.
     pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
-        let asking = Asking::new(servers);
-        let mut known = Known::ask(&asking, scope).await;
+        let asking = QuerySession::new(servers);
+        let mut known = ConsumptionData::ask(&asking, scope).await;
         let request = |group: &str| Request::ConsumerConnections {
             group: group.to_owned(),
         };
@@ -84,14 +84,17 @@ impl Groups {
             _ => None,
         };
         let mut connected: BTreeMap<String, Vec<ConsumerConnections>> = BTreeMap::new();
-        for (group, connections) in known.of_each_group(&asking, request, take).await {
+        for (group, connections) in known.query_each_group(&asking, request, take).await {
             connected.entry(group).or_default().extend(connections);
         }
         Self::tabulate(known, &connected)
     }
 
-    fn tabulate(known: Known, connected: &BTreeMap<String, Vec<ConsumerConnections>>) -> Self {
-        let Known {
+    fn tabulate(
+        known: ConsumptionData,
+        connected: &BTreeMap<String, Vec<ConsumerConnections>>,
+    ) -> Self {
+        let ConsumptionData {
             landscape,
             holdings,
             groups,
@@ -150,7 +153,7 @@ fn members(connections: &[ConsumerConnections]) -> Vec<Member> {
 }
 
 /// The brokers that have a configuration or offsets of a group.
-fn at_brokers(holdings: &[Holding], group: &str) -> Vec<GroupAtBroker> {
+fn at_brokers(holdings: &[BrokerTables], group: &str) -> Vec<GroupAtBroker> {
     holdings
         .iter()
         .map(|holding| {

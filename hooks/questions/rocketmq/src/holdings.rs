@@ -7,12 +7,12 @@ use midships_client_rocketmq::{
     ConsumerOffsets, Reply, Request, SubscriptionGroup, TopicConfiguration,
 };
 
-use crate::ask::{Asking, Question, Servers, another_kind};
-use crate::landscape::{Broker, Landscape};
+use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
+use crate::landscape::{Broker, Topology};
 
 /// The metadata tables of one broker.
 #[derive(Debug)]
-pub(crate) struct Holding {
+pub(crate) struct BrokerTables {
     pub(crate) broker: Broker,
     /// Its topics by name.
     pub(crate) topics: BTreeMap<String, TopicConfiguration>,
@@ -25,24 +25,24 @@ pub(crate) struct Holding {
 /// Sends `requests` to one broker of each broker group.
 ///
 /// A broker with any failed request is omitted and reported as a problem, because partial tables would give misleading results.
-pub(crate) async fn holdings<S: Servers, const N: usize>(
-    asking: &Asking<'_, S>,
-    landscape: &mut Landscape,
+pub(crate) async fn fetch_tables<S: Servers, const N: usize>(
+    asking: &QuerySession<'_, S>,
+    landscape: &mut Topology,
     requests: [Request; N],
-) -> Vec<Holding> {
+) -> Vec<BrokerTables> {
     let sources = landscape.sources();
-    let questions: Vec<Question> = sources
+    let questions: Vec<AddressedRequest> = sources
         .iter()
         .flat_map(|broker| {
             requests
                 .clone()
-                .map(|request| Question::new(&broker.address, request))
+                .map(|request| AddressedRequest::new(&broker.address, request))
         })
         .collect();
     let mut answers = asking.all(&questions).await.into_iter();
     let mut holdings = Vec::new();
     for broker in sources {
-        let mut holding = Holding {
+        let mut holding = BrokerTables {
             broker,
             topics: BTreeMap::new(),
             groups: BTreeMap::new(),
@@ -50,7 +50,7 @@ pub(crate) async fn holdings<S: Servers, const N: usize>(
         };
         let mut whole = true;
         for answer in answers.by_ref().take(N) {
-            if let Err(problem) = answer.and_then(|answer| holding.hear(answer.reply)) {
+            if let Err(problem) = answer.and_then(|answer| holding.add_reply(answer.reply)) {
                 landscape.problems.insert(problem);
                 whole = false;
             }
@@ -62,13 +62,13 @@ pub(crate) async fn holdings<S: Servers, const N: usize>(
     holdings
 }
 
-impl Holding {
-    fn hear(&mut self, reply: Reply) -> Result<(), Problem> {
+impl BrokerTables {
+    fn add_reply(&mut self, reply: Reply) -> Result<(), Problem> {
         match reply {
             Reply::TopicConfigurations(table) => self.topics = table.topics,
             Reply::SubscriptionGroups(table) => self.groups = table.groups,
             Reply::ConsumerOffsets(offsets) => self.offsets = offsets,
-            _ => return Err(another_kind(&self.broker.address)),
+            _ => return Err(mismatched_response(&self.broker.address)),
         }
         Ok(())
     }

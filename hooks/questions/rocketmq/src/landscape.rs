@@ -7,7 +7,7 @@ use midships_client_rocketmq::{Answer, ClusterInfo, Reply, Request};
 use serde::Serialize;
 
 use crate::Scope;
-use crate::ask::{Asking, Question, Servers, another_kind};
+use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
 
 /// A name server that was queried.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
@@ -30,7 +30,7 @@ pub(crate) struct Broker {
 
 /// The topology: the union of the brokers that the name servers list.
 #[derive(Debug, Default)]
-pub(crate) struct Landscape {
+pub(crate) struct Topology {
     pub(crate) name_servers: Vec<NameServer>,
     /// The brokers in scope, sorted.
     pub(crate) brokers: Vec<Broker>,
@@ -39,13 +39,13 @@ pub(crate) struct Landscape {
     pub(crate) problems: BTreeSet<Problem>,
 }
 
-impl Landscape {
+impl Topology {
     /// Queries all name servers in the scope.
-    pub(crate) async fn ask<S: Servers>(asking: &Asking<'_, S>, scope: &Scope) -> Self {
-        let questions: Vec<Question> = scope
+    pub(crate) async fn ask<S: Servers>(asking: &QuerySession<'_, S>, scope: &Scope) -> Self {
+        let questions: Vec<AddressedRequest> = scope
             .name_servers
             .iter()
-            .map(|address| Question::new(address, Request::ClusterInfo))
+            .map(|address| AddressedRequest::new(address, Request::ClusterInfo))
             .collect();
         let answers = asking.all(&questions).await;
         let answers = scope.name_servers.iter().zip(answers).collect();
@@ -73,7 +73,7 @@ impl Landscape {
                     }
                 }
                 Ok(_) => {
-                    landscape.problems.insert(another_kind(address));
+                    landscape.problems.insert(mismatched_response(address));
                 }
                 Err(problem) => {
                     landscape.problems.insert(problem);

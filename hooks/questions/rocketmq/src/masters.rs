@@ -12,8 +12,8 @@ use midships_client_rocketmq::{
 };
 
 use crate::Scope;
-use crate::ask::{Asking, Servers, another_kind};
-use crate::landscape::Landscape;
+use crate::ask::{QuerySession, Servers, mismatched_response};
+use crate::landscape::Topology;
 
 /// The transport to name servers and brokers, for queries that also read messages.
 pub trait Brokers {
@@ -82,7 +82,7 @@ pub fn masters<'a>(
     scope: &'a Scope,
 ) -> LocalBoxFuture<'a, (Vec<Master<'a>>, Vec<Problem>)> {
     Box::pin(async move {
-        let mut landscape = Landscape::ask(&Asking::new(&brokers), scope).await;
+        let mut landscape = Topology::ask(&QuerySession::new(&brokers), scope).await;
         // One name server that lists the brokers is enough.
         let mut problems: Vec<_> = landscape
             .problems
@@ -115,7 +115,7 @@ pub fn masters<'a>(
             let (Reply::TopicConfigurations(topics), Reply::ConsumerOffsets(offsets)) =
                 (topics.reply, offsets.reply)
             else {
-                return Err(another_kind(&broker.name));
+                return Err(mismatched_response(&broker.name));
             };
             Ok(Master {
                 brokers,
@@ -160,7 +160,7 @@ impl Master<'_> {
     pub async fn messages(&self, request: MessageRequest) -> Result<Vec<StoredMessage>, Problem> {
         match self.call_for_messages(request).await? {
             MessageReply::Messages(messages) => Ok(messages),
-            _ => Err(another_kind(&self.name)),
+            _ => Err(mismatched_response(&self.name)),
         }
     }
 
@@ -207,7 +207,7 @@ impl Master<'_> {
             })
             .await?
         else {
-            return Err(another_kind(&self.name));
+            return Err(mismatched_response(&self.name));
         };
         let offset = |number: i64| number.try_into().unwrap_or(0);
         let queues = statistics.queues.iter();
@@ -225,7 +225,7 @@ impl Master<'_> {
     pub async fn groups(&self) -> Result<BTreeMap<String, SubscriptionGroup>, Problem> {
         match self.call(Request::SubscriptionGroups).await? {
             Reply::SubscriptionGroups(found) => Ok(found.groups),
-            _ => Err(another_kind(&self.name)),
+            _ => Err(mismatched_response(&self.name)),
         }
     }
 
@@ -233,7 +233,7 @@ impl Master<'_> {
     pub async fn configuration(&self) -> Result<BTreeMap<String, String>, Problem> {
         match self.call(Request::BrokerConfiguration).await? {
             Reply::Configuration(settings) => Ok(settings),
-            _ => Err(another_kind(&self.name)),
+            _ => Err(mismatched_response(&self.name)),
         }
     }
 
@@ -250,7 +250,7 @@ impl Master<'_> {
                 .flat_map(|found| found.clients)
                 .map(|client| client.id)
                 .collect()),
-            _ => Err(another_kind(&self.name)),
+            _ => Err(mismatched_response(&self.name)),
         }
     }
 
@@ -329,7 +329,7 @@ impl Master<'_> {
             })
             .await?
         else {
-            return Err(another_kind(&self.name));
+            return Err(mismatched_response(&self.name));
         };
         let mut guesses = [near, near.saturating_sub(1), near.saturating_add(1)].into_iter();
         while !offsets.is_empty() {

@@ -6,8 +6,8 @@ use midships_answers::{Column, Problem, moment, or_nothing, table, with_problems
 use midships_client_rocketmq::{QueueProgress, Reply, Request};
 use serde::Serialize;
 
-use crate::ask::{Asking, Servers};
-use crate::progress::{Known, QueueLag};
+use crate::ask::{QuerySession, Servers};
+use crate::progress::{ConsumptionData, QueueLag};
 use crate::{Scope, Told};
 
 /// The result of the consumer offset query.
@@ -41,8 +41,8 @@ pub struct QueueOffset {
 impl Offsets {
     /// Queries the offsets and last consumed times of the group in scope, or of all groups.
     pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
-        let asking = Asking::new(servers);
-        let mut known = Known::ask(&asking, scope).await;
+        let asking = QuerySession::new(servers);
+        let mut known = ConsumptionData::ask(&asking, scope).await;
         // Without a topic, a broker reports every topic in which the group has an offset.
         let request = |group: &str| Request::ConsumeStatistics {
             group: group.to_owned(),
@@ -53,7 +53,7 @@ impl Offsets {
             _ => None,
         };
         let mut told = BTreeMap::new();
-        for (group, statistics) in known.of_each_group(&asking, request, take).await {
+        for (group, statistics) in known.query_each_group(&asking, request, take).await {
             for queue in statistics.queues {
                 let [topic, broker] = [&queue.topic, &queue.broker].map(String::clone);
                 told.insert((group.clone(), topic, broker, queue.queue), queue);
@@ -63,7 +63,7 @@ impl Offsets {
     }
 
     fn tabulate(
-        known: Known,
+        known: ConsumptionData,
         told: &BTreeMap<(String, String, String, u32), QueueProgress>,
     ) -> Self {
         let mut queues = Vec::new();

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use midships_client_rocketmq::request::TOOLS_GROUP;
 use midships_client_rocketmq::{Reply, Request, TopicConfiguration};
 
-use crate::ask::{Asking, Question, Servers, another_kind};
-use crate::holdings::Holding;
-use crate::landscape::Landscape;
+use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
+use crate::holdings::BrokerTables;
+use crate::landscape::Topology;
 
 /// The offset range of one queue.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub(crate) struct Place {
+pub(crate) struct OffsetRange {
     /// The offset of the oldest stored message. `None` if the broker does not report it.
     pub(crate) minimum: Option<i64>,
     /// The offset that the next message will get.
@@ -20,8 +20,8 @@ pub(crate) struct Place {
     pub(crate) updated: i64,
 }
 
-/// Offset ranges, keyed by the index of the broker's `Holding` and the topic, and then by queue ID.
-pub(crate) type Places = BTreeMap<(usize, String), BTreeMap<u32, Place>>;
+/// Offset ranges, keyed by the index of the broker's `BrokerTables` and the topic, and then by queue ID.
+pub(crate) type OffsetRanges = BTreeMap<(usize, String), BTreeMap<u32, OffsetRange>>;
 
 /// The number of a topic's queues that may hold messages. The read and write queue counts can differ, so the larger one applies.
 pub(crate) fn queues(topic: &TopicConfiguration) -> u32 {
@@ -30,13 +30,13 @@ pub(crate) fn queues(topic: &TopicConfiguration) -> u32 {
 
 /// Queries the offset ranges for each pair of broker index and topic in `wanted`. A failed pair is omitted and reported as a
 /// problem.
-pub(crate) async fn places<S: Servers>(
-    asking: &Asking<'_, S>,
-    landscape: &mut Landscape,
-    holdings: &[Holding],
+pub(crate) async fn fetch_ranges<S: Servers>(
+    asking: &QuerySession<'_, S>,
+    landscape: &mut Topology,
+    holdings: &[BrokerTables],
     wanted: &[(usize, String)],
-) -> Places {
-    let mut places = Places::new();
+) -> OffsetRanges {
+    let mut places = OffsetRanges::new();
     let statistics = |topic: &String| Request::TopicStatistics {
         topic: topic.clone(),
     };
@@ -67,16 +67,18 @@ pub(crate) async fn places<S: Servers>(
 
 /// Sends `request` for each topic, and adds the reported queues to `places`. Queues that are already there are not overwritten.
 async fn add<S: Servers>(
-    asking: &Asking<'_, S>,
-    landscape: &mut Landscape,
-    holdings: &[Holding],
+    asking: &QuerySession<'_, S>,
+    landscape: &mut Topology,
+    holdings: &[BrokerTables],
     wanted: &[(usize, String)],
     request: impl Fn(&String) -> Request,
-    places: &mut Places,
+    places: &mut OffsetRanges,
 ) {
-    let questions: Vec<Question> = wanted
+    let questions: Vec<AddressedRequest> = wanted
         .iter()
-        .map(|(index, topic)| Question::new(&holdings[*index].broker.address, request(topic)))
+        .map(|(index, topic)| {
+            AddressedRequest::new(&holdings[*index].broker.address, request(topic))
+        })
         .collect();
     let answers = asking.all(&questions).await;
     for ((wanted, question), answer) in wanted.iter().zip(&questions).zip(answers) {
@@ -85,7 +87,7 @@ async fn add<S: Servers>(
                 .queues
                 .into_iter()
                 .map(|queue| {
-                    let place = Place {
+                    let place = OffsetRange {
                         minimum: Some(queue.minimum_offset),
                         maximum: queue.maximum_offset,
                         updated: queue.updated,
@@ -97,7 +99,7 @@ async fn add<S: Servers>(
                 .queues
                 .into_iter()
                 .map(|queue| {
-                    let place = Place {
+                    let place = OffsetRange {
                         // A queue that has never had a message also has the minimum offset 0.
                         minimum: (queue.broker_offset == 0).then_some(0),
                         maximum: queue.broker_offset,
@@ -107,7 +109,9 @@ async fn add<S: Servers>(
                 })
                 .collect(),
             Ok(_) => {
-                landscape.problems.insert(another_kind(&question.address));
+                landscape
+                    .problems
+                    .insert(mismatched_response(&question.address));
                 continue;
             }
             Err(problem) => {
@@ -115,7 +119,7 @@ async fn add<S: Servers>(
                 continue;
             }
         };
-        let told: Vec<(u32, Place)> = told;
+        let told: Vec<(u32, OffsetRange)> = told;
         let queues = places.entry(wanted.clone()).or_default();
         for (queue, place) in told {
             queues.entry(queue).or_insert(place);

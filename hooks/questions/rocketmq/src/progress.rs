@@ -7,10 +7,10 @@ use midships_client_rocketmq::system::{RETRY_PREFIX, is_system_group};
 use midships_client_rocketmq::{Reply, Request};
 use serde::Serialize;
 
-use crate::ask::{Asking, Question, Servers, another_kind};
-use crate::holdings::{Holding, holdings};
-use crate::landscape::Landscape;
-use crate::places::{Place, Places, places, queues};
+use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
+use crate::holdings::{BrokerTables, fetch_tables};
+use crate::landscape::Topology;
+use crate::places::{OffsetRange, OffsetRanges, fetch_ranges, queues};
 use crate::{Scope, Told};
 
 /// The result of the consumer lag query.
@@ -73,17 +73,17 @@ pub struct QueueLag {
 }
 
 /// The topology, broker tables and group lag from which the lag, group and offset queries build their results.
-pub(crate) struct Known {
-    pub(crate) landscape: Landscape,
-    pub(crate) holdings: Vec<Holding>,
+pub(crate) struct ConsumptionData {
+    pub(crate) landscape: Topology,
+    pub(crate) holdings: Vec<BrokerTables>,
     pub(crate) groups: Vec<GroupProgress>,
 }
 
 impl Progress {
     /// Reads topics, groups and offsets from one broker of each broker group, and then the offset ranges of the consumed queues.
     pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
-        let asking = Asking::new(servers);
-        let known = Known::ask(&asking, scope).await;
+        let asking = QuerySession::new(servers);
+        let known = ConsumptionData::ask(&asking, scope).await;
         Self {
             lag: known.groups.iter().map(|group| group.lag).sum(),
             groups: known.groups,
@@ -93,15 +93,15 @@ impl Progress {
     }
 }
 
-impl Known {
-    pub(crate) async fn ask<S: Servers>(asking: &Asking<'_, S>, scope: &Scope) -> Self {
-        let mut landscape = Landscape::ask(asking, scope).await;
+impl ConsumptionData {
+    pub(crate) async fn ask<S: Servers>(asking: &QuerySession<'_, S>, scope: &Scope) -> Self {
+        let mut landscape = Topology::ask(asking, scope).await;
         let requests = [
             Request::TopicConfigurations,
             Request::SubscriptionGroups,
             Request::ConsumerOffsets,
         ];
-        let holdings = holdings(asking, &mut landscape, requests).await;
+        let holdings = fetch_tables(asking, &mut landscape, requests).await;
         let consumed = consumed(&holdings, scope);
         if let Some(group) = &scope.group
             && consumed.is_empty()
@@ -113,11 +113,11 @@ impl Known {
             .values()
             .flatten()
             .flat_map(|(topic, clusters)| {
-                having(&holdings, topic, clusters).map(|index| (index, topic.clone()))
+                brokers_with_topic(&holdings, topic, clusters).map(|index| (index, topic.clone()))
             })
             .collect();
         let wanted: Vec<(usize, String)> = wanted.into_iter().collect();
-        let places = places(asking, &mut landscape, &holdings, &wanted).await;
+        let places = fetch_ranges(asking, &mut landscape, &holdings, &wanted).await;
         let groups = tabulate(&holdings, &consumed, &places);
         Self {
             landscape,
@@ -127,11 +127,11 @@ impl Known {
     }
 }
 
-impl Known {
+impl ConsumptionData {
     /// Sends one request per consumer group to each broker in `holdings`, and returns the responses with their group's name.
-    pub(crate) async fn of_each_group<S: Servers, T>(
+    pub(crate) async fn query_each_group<S: Servers, T>(
         &mut self,
-        asking: &Asking<'_, S>,
+        asking: &QuerySession<'_, S>,
         request: impl Fn(&str) -> Request,
         take: impl Fn(Reply) -> Option<T>,
     ) -> Vec<(String, T)> {
@@ -140,14 +140,17 @@ impl Known {
         for GroupProgress { group, .. } in &self.groups {
             for holding in &self.holdings {
                 groups.push(group.clone());
-                questions.push(Question::new(&holding.broker.address, request(group)));
+                questions.push(AddressedRequest::new(
+                    &holding.broker.address,
+                    request(group),
+                ));
             }
         }
         let answers = asking.all(&questions).await;
         let mut taken = Vec::new();
         for ((group, question), answer) in groups.into_iter().zip(&questions).zip(answers) {
             let answer = answer.and_then(|answer| {
-                take(answer.reply).ok_or_else(|| another_kind(&question.address))
+                take(answer.reply).ok_or_else(|| mismatched_response(&question.address))
             });
             match answer {
                 Ok(answer) => taken.push((group, answer)),
@@ -162,11 +165,11 @@ impl Known {
 
 /// The topics that a group consumes, each with the clusters in which it does. Other clusters may have unrelated topics of that
 /// name.
-type Consumed = BTreeMap<String, BTreeSet<String>>;
+type ConsumedTopics = BTreeMap<String, BTreeSet<String>>;
 
 /// The indices of the brokers that have a topic and belong to one of `clusters`.
-fn having<'a>(
-    holdings: &'a [Holding],
+fn brokers_with_topic<'a>(
+    holdings: &'a [BrokerTables],
     topic: &'a str,
     clusters: &'a BTreeSet<String>,
 ) -> impl Iterator<Item = usize> + 'a {
@@ -178,8 +181,8 @@ fn having<'a>(
 }
 
 /// The groups in scope, each with the topics in which it has offsets, and its retry topic.
-fn consumed(holdings: &[Holding], scope: &Scope) -> BTreeMap<String, Consumed> {
-    let mut consumed: BTreeMap<String, Consumed> = BTreeMap::new();
+fn consumed(holdings: &[BrokerTables], scope: &Scope) -> BTreeMap<String, ConsumedTopics> {
+    let mut consumed: BTreeMap<String, ConsumedTopics> = BTreeMap::new();
     for holding in holdings {
         let cluster = &holding.broker.cluster;
         let configured = holding.groups.keys().map(|group| (group, None));
@@ -202,7 +205,10 @@ fn consumed(holdings: &[Holding], scope: &Scope) -> BTreeMap<String, Consumed> {
     for topics in consumed.values_mut() {
         topics.retain(|topic, clusters| {
             let wanted = scope.topic.as_ref().is_none_or(|wanted| wanted == topic);
-            wanted && having(holdings, topic, clusters).next().is_some()
+            wanted
+                && brokers_with_topic(holdings, topic, clusters)
+                    .next()
+                    .is_some()
         });
     }
     // If the scope names a topic, omit the groups that do not consume it.
@@ -211,13 +217,13 @@ fn consumed(holdings: &[Holding], scope: &Scope) -> BTreeMap<String, Consumed> {
 }
 
 fn tabulate(
-    holdings: &[Holding],
-    consumed: &BTreeMap<String, Consumed>,
-    places: &Places,
+    holdings: &[BrokerTables],
+    consumed: &BTreeMap<String, ConsumedTopics>,
+    places: &OffsetRanges,
 ) -> Vec<GroupProgress> {
     let of_topic = |group: &str, topic: &String, clusters: &BTreeSet<String>| {
         let mut rows = Vec::new();
-        for index in having(holdings, topic, clusters) {
+        for index in brokers_with_topic(holdings, topic, clusters) {
             if let Some(places) = places.get(&(index, topic.clone())) {
                 rows.extend(lags(&holdings[index], group, topic, places));
             }
@@ -246,10 +252,10 @@ fn tabulate(
 
 /// A group's lag in each queue of a topic on one broker. Queues beyond the configured count are omitted.
 fn lags<'a>(
-    holding: &'a Holding,
+    holding: &'a BrokerTables,
     group: &'a str,
     topic: &'a str,
-    places: &'a BTreeMap<u32, Place>,
+    places: &'a BTreeMap<u32, OffsetRange>,
 ) -> impl Iterator<Item = QueueLag> + 'a {
     let there = holding.topics.get(topic).map_or(0, queues);
     places.range(..there).map(move |(queue, place)| {

@@ -100,7 +100,9 @@ impl Messages {
             }
             let (mut all, each) = (
                 Vec::new(),
-                masters.iter().map(|master| search.on(master, topic)),
+                masters
+                    .iter()
+                    .map(|master| search.search_broker(master, topic)),
             );
             for (master, found) in masters.iter().zip(join_all(each).await) {
                 match found {
@@ -146,7 +148,7 @@ impl Messages {
 
 impl Search {
     /// The matches on one broker, and whether it may have more.
-    async fn on(
+    async fn search_broker(
         &self,
         master: &Master<'_>,
         topic: Option<&str>,
@@ -233,9 +235,9 @@ impl Search {
         while let Some((topic, (mut messages, has_more))) = queries.try_next().await? {
             is_cut_off |= has_more;
             messages.retain(|it| it.topic == *topic && (since..until).contains(&it.stored));
-            messages.retain(|it| {
-                let has = |word: &&str| it.property("KEYS").split(' ').any(|own| own == *word);
-                it.property(ID) == key || (!words.is_empty() && words.iter().all(has))
+            messages.retain(|message| {
+                let has = |word: &&str| message.property("KEYS").split(' ').any(|own| own == *word);
+                message.property(ID) == key || (!words.is_empty() && words.iter().all(has))
             });
             found.append(&mut messages);
         }

@@ -7,11 +7,11 @@ use midships_client_rocketmq::system::is_system_topic;
 use midships_client_rocketmq::{Reply, Request, TopicConfiguration};
 use serde::Serialize;
 
-use crate::ask::{Asking, Question, Servers, another_kind};
+use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
 use crate::clusters::permission_text;
-use crate::holdings::{Holding, holdings};
-use crate::landscape::Landscape;
-use crate::places::{Place, places};
+use crate::holdings::{BrokerTables, fetch_tables};
+use crate::landscape::Topology;
+use crate::places::{OffsetRange, fetch_ranges};
 use crate::{Scope, Told};
 
 /// The namespace in the name servers' key-value store that lists ordered topics. RocketMQ 4.x has no other record of them.
@@ -85,16 +85,16 @@ pub struct Queue {
 impl Topics {
     /// Reads the topics, and the offset ranges of their queues, from one broker of each broker group.
     pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
-        let asking = Asking::new(servers);
-        let mut landscape = Landscape::ask(&asking, scope).await;
+        let asking = QuerySession::new(servers);
+        let mut landscape = Topology::ask(&asking, scope).await;
         let ordered = ordered(&asking, &mut landscape, scope).await;
-        let holdings = holdings(&asking, &mut landscape, [Request::TopicConfigurations]).await;
+        let holdings = fetch_tables(&asking, &mut landscape, [Request::TopicConfigurations]).await;
         let selected = selected(&landscape, &holdings, scope);
         let wanted: Vec<(usize, String)> = selected
             .iter()
             .flat_map(|(topic, indices)| indices.iter().map(|index| (*index, topic.clone())))
             .collect();
-        let places = places(&asking, &mut landscape, &holdings, &wanted).await;
+        let places = fetch_ranges(&asking, &mut landscape, &holdings, &wanted).await;
         if let Some(topic) = &scope.topic
             && selected.is_empty()
         {
@@ -135,16 +135,16 @@ impl Topics {
 
 /// The ordered topics from all name servers. Each name server keeps its own list.
 async fn ordered<S: Servers>(
-    asking: &Asking<'_, S>,
-    landscape: &mut Landscape,
+    asking: &QuerySession<'_, S>,
+    landscape: &mut Topology,
     scope: &Scope,
 ) -> BTreeSet<String> {
-    let questions: Vec<Question> = scope
+    let questions: Vec<AddressedRequest> = scope
         .name_servers
         .iter()
         .map(|address| {
             let namespace = ORDERED_TOPICS.to_owned();
-            Question::new(address, Request::KeyValues { namespace })
+            AddressedRequest::new(address, Request::KeyValues { namespace })
         })
         .collect();
     let mut ordered = BTreeSet::new();
@@ -152,7 +152,9 @@ async fn ordered<S: Servers>(
         match answer.map(|answer| answer.reply) {
             Ok(Reply::KeyValues(keys)) => ordered.extend(keys.into_keys()),
             Ok(_) => {
-                landscape.problems.insert(another_kind(&question.address));
+                landscape
+                    .problems
+                    .insert(mismatched_response(&question.address));
             }
             Err(problem) => {
                 landscape.problems.insert(problem);
@@ -164,8 +166,8 @@ async fn ordered<S: Servers>(
 
 /// The topics in scope, each with the indices of the holdings that have it.
 fn selected(
-    landscape: &Landscape,
-    holdings: &[Holding],
+    landscape: &Topology,
+    holdings: &[BrokerTables],
     scope: &Scope,
 ) -> BTreeMap<String, Vec<usize>> {
     let mut selected: BTreeMap<String, Vec<usize>> = BTreeMap::new();
@@ -187,9 +189,9 @@ fn selected(
 }
 
 fn at_broker(
-    holding: &Holding,
+    holding: &BrokerTables,
     topic: &str,
-    places: Option<&BTreeMap<u32, Place>>,
+    places: Option<&BTreeMap<u32, OffsetRange>>,
     scope: &Scope,
 ) -> TopicAtBroker {
     let configuration = holding.topics.get(topic).cloned().unwrap_or_default();
@@ -227,7 +229,7 @@ fn at_broker(
 }
 
 /// How many messages are in a queue.
-fn messages(place: &Place) -> Option<i64> {
+fn messages(place: &OffsetRange) -> Option<i64> {
     place
         .minimum
         .map(|minimum| (place.maximum - minimum).max(0))

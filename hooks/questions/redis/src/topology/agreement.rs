@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_answers::Problem;
 use midships_client_redis::{Health, NodeId, Nodes, Role, Slot, Slots};
 
-use crate::landscape::{Found, Landscape, address, address_in, ranges, told_as};
+use crate::landscape::{DiscoveredServer, Discovery, address, address_in, display_address, ranges};
 
 /// Finds disagreements between cluster nodes, and unassigned slots.
-pub(super) fn of_nodes(landscape: &Landscape) -> Vec<Problem> {
+pub(super) fn cluster_disagreements(landscape: &Discovery) -> Vec<Problem> {
     let Some(reference) = landscape.reference() else {
         return Vec::new();
     };
@@ -38,7 +38,7 @@ pub(super) fn of_nodes(landscape: &Landscape) -> Vec<Problem> {
 }
 
 /// The address to show for each node ID.
-fn names(landscape: &Landscape) -> BTreeMap<&NodeId, String> {
+fn names(landscape: &Discovery) -> BTreeMap<&NodeId, String> {
     let mut names = BTreeMap::new();
     for view in landscape.views() {
         for node in view.all().filter(|node| !node.host.is_empty()) {
@@ -85,7 +85,7 @@ fn by_slot(view: &Nodes) -> BTreeMap<Slot, &NodeId> {
 
 /// Describes the nodes that `view` lacks, or lists with another role than they report themselves.
 fn differences_of_nodes(
-    landscape: &Landscape,
+    landscape: &Discovery,
     view: &Nodes,
     names: &BTreeMap<&NodeId, String>,
 ) -> Vec<String> {
@@ -119,7 +119,7 @@ fn role(role: &Role, names: &BTreeMap<&NodeId, String>) -> String {
 }
 
 /// The nodes that other nodes flag as failing.
-fn failures(landscape: &Landscape, names: &BTreeMap<&NodeId, String>) -> Vec<Problem> {
+fn failures(landscape: &Discovery, names: &BTreeMap<&NodeId, String>) -> Vec<Problem> {
     let mut said: BTreeMap<(&NodeId, Health), usize> = BTreeMap::new();
     let views: Vec<&Nodes> = landscape.views().collect();
     for node in views.iter().flat_map(|view| view.all()) {
@@ -139,17 +139,17 @@ fn failures(landscape: &Landscape, names: &BTreeMap<&NodeId, String>) -> Vec<Pro
 }
 
 /// Finds disagreements among Sentinels, and between Sentinels and the monitored servers.
-pub(super) fn of_sentinels(landscape: &Landscape) -> Vec<Problem> {
+pub(super) fn sentinel_disagreements(landscape: &Discovery) -> Vec<Problem> {
     let mut problems = BTreeSet::new();
     let mut masters: BTreeMap<&str, BTreeMap<String, Vec<&str>>> = BTreeMap::new();
-    let sentinels: Vec<&Found> = landscape
+    let sentinels: Vec<&DiscoveredServer> = landscape
         .found
         .iter()
         .filter(|found| found.watched.is_some())
         .collect();
     for found in &sentinels {
         for (set, watched) in found.watched.iter().flatten() {
-            let master = address_in(&watched.master).map(|known| told_as(landscape, known));
+            let master = address_in(&watched.master).map(|known| display_address(landscape, known));
             let of_set = masters.entry(set).or_default();
             of_set
                 .entry(master.unwrap_or_default())
@@ -159,12 +159,12 @@ pub(super) fn of_sentinels(landscape: &Landscape) -> Vec<Problem> {
                 let why = format!("cannot fail over {set}: {why}");
                 problems.insert(Problem::new(found.address(), why));
             }
-            let (known, all) = (watched.sentinels.len() + 1, watching(landscape, set));
+            let (known, all) = (watched.sentinels.len() + 1, sentinel_count(landscape, set));
             if known < all {
                 let why = format!("has discovered only {known} of {all} Sentinels for {set}");
                 problems.insert(Problem::new(found.address(), why));
             }
-            problems.extend(flagged(found, watched));
+            problems.extend(flagged_problems(found, watched));
         }
     }
     for (set, of_set) in masters {
@@ -176,19 +176,22 @@ pub(super) fn of_sentinels(landscape: &Landscape) -> Vec<Problem> {
             let why = format!("has more than one master: {}", opinions.join("; "));
             problems.insert(Problem::new(set, why));
         }
-        problems.extend(contradicting(landscape, set, of_set.keys()));
+        problems.extend(role_conflicts(landscape, set, of_set.keys()));
     }
     problems.into_iter().collect()
 }
 
 /// The number of Sentinels that monitor the master `set`.
-fn watching(landscape: &Landscape, set: &str) -> usize {
+fn sentinel_count(landscape: &Discovery, set: &str) -> usize {
     let watching = landscape.watching();
     watching.filter(|watched| watched.contains_key(set)).count()
 }
 
 /// The servers and Sentinels that one Sentinel flags as unhealthy.
-fn flagged(found: &Found, watched: &crate::landscape::Watched) -> Vec<Problem> {
+fn flagged_problems(
+    found: &DiscoveredServer,
+    watched: &crate::landscape::MonitoredMaster,
+) -> Vec<Problem> {
     let all = std::iter::once(&watched.master)
         .chain(&watched.replicas)
         .chain(&watched.sentinels);
@@ -212,8 +215,8 @@ fn flagged(found: &Found, watched: &crate::landscape::Watched) -> Vec<Problem> {
 }
 
 /// The servers whose own role differs from the one that the Sentinels report.
-fn contradicting<'a>(
-    landscape: &Landscape,
+fn role_conflicts<'a>(
+    landscape: &Discovery,
     set: &str,
     masters: impl Iterator<Item = &'a String>,
 ) -> Vec<Problem> {
@@ -225,7 +228,7 @@ fn contradicting<'a>(
     let members: BTreeSet<String> = watched
         .flat_map(|watched| std::iter::once(&watched.master).chain(&watched.replicas))
         .filter_map(address_in)
-        .map(|known| told_as(landscape, known))
+        .map(|known| display_address(landscape, known))
         .collect();
     let mut problems = Vec::new();
     for member in &members {

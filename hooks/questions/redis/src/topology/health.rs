@@ -4,19 +4,19 @@ use midships_answers::{Problem, ProblemKind};
 use midships_client_redis::{Health, Information, Migration, Nodes};
 
 use crate::figures;
-use crate::landscape::{Found, Landscape, address, told_as};
-use crate::topology::server::{Part, Server, State, behind};
+use crate::landscape::{DiscoveredServer, Discovery, address, display_address};
+use crate::topology::server::{Part, Server, State, find_discovered};
 
 /// The percentage of `maxmemory` at which memory usage is reported as a problem.
 const MUCH_MEMORY_PERCENT: u64 = 90;
 
 /// The state of a server. Failure reports from its peers take precedence over its own response.
-pub(super) fn state(landscape: &Landscape, server: &Server) -> State {
+pub(super) fn state(landscape: &Discovery, server: &Server) -> State {
     let said = match &server.id {
-        Some(id) => said_by_nodes(landscape, id),
-        None => said_by_sentinels(landscape, &server.address),
+        Some(id) => state_from_peers(landscape, id),
+        None => state_from_sentinels(landscape, &server.address),
     };
-    let found = behind(landscape, server);
+    let found = find_discovered(landscape, server);
     match (said, found) {
         (Some(State::Failed), _) => State::Failed,
         (_, None) => State::Silent,
@@ -28,7 +28,7 @@ pub(super) fn state(landscape: &Landscape, server: &Server) -> State {
 
 /// The state of a node according to its peers. It counts as failed only if a majority says so,
 /// because a single peer may itself be partitioned.
-fn said_by_nodes(landscape: &Landscape, id: &str) -> Option<State> {
+fn state_from_peers(landscape: &Discovery, id: &str) -> Option<State> {
     let views = landscape.views();
     let said: Vec<Health> = views
         .flat_map(Nodes::all)
@@ -48,13 +48,13 @@ fn said_by_nodes(landscape: &Landscape, id: &str) -> Option<State> {
     }
 }
 
-fn said_by_sentinels(landscape: &Landscape, address: &str) -> Option<State> {
+fn state_from_sentinels(landscape: &Discovery, address: &str) -> Option<State> {
     let mut worst = None;
     for watched in landscape.watching() {
         for watched in watched.values() {
             for fields in std::iter::once(&watched.master).chain(&watched.replicas) {
                 let is_it = crate::landscape::address_in(fields)
-                    .is_some_and(|known| told_as(landscape, known) == address);
+                    .is_some_and(|known| display_address(landscape, known) == address);
                 let flags = fields.get("flags").filter(|_| is_it);
                 let says =
                     |flag| flags.is_some_and(|flags| flags.split(',').any(|has| has == flag));
@@ -71,10 +71,10 @@ fn said_by_sentinels(landscape: &Landscape, address: &str) -> Option<State> {
 }
 
 /// Finds the problems of individual servers.
-pub(super) fn of_servers(landscape: &Landscape, servers: &[Server]) -> Vec<Problem> {
+pub(super) fn server_problems(landscape: &Discovery, servers: &[Server]) -> Vec<Problem> {
     let mut problems = Vec::new();
     for server in servers {
-        problems.extend(of_link(server));
+        problems.extend(replication_problem(server));
         if let (Some(used), Some(maximum)) = (server.used_memory_bytes, server.maximum_memory_bytes)
             && maximum > 0
             && used >= maximum / 100 * MUCH_MEMORY_PERCENT
@@ -88,13 +88,13 @@ pub(super) fn of_servers(landscape: &Landscape, servers: &[Server]) -> Vec<Probl
         }
     }
     for found in &landscape.found {
-        problems.extend(of_itself(found));
+        problems.extend(self_reported_problems(found));
     }
     problems.extend(without_replica(servers));
     problems
 }
 
-fn of_link(server: &Server) -> Option<Problem> {
+fn replication_problem(server: &Server) -> Option<Problem> {
     if server.part != Part::Replica {
         return None;
     }
@@ -110,7 +110,7 @@ fn of_link(server: &Server) -> Option<Problem> {
 }
 
 /// The problems that a server reports about itself.
-fn of_itself(found: &Found) -> Vec<Problem> {
+fn self_reported_problems(found: &DiscoveredServer) -> Vec<Problem> {
     let mut whys = Vec::new();
     if let Some(cluster) = &found.cluster
         && cluster.text("cluster_state") != Some("ok")
@@ -121,7 +121,7 @@ fn of_itself(found: &Found) -> Vec<Problem> {
             ProblemKind::NotServing
         ));
     }
-    whys.extend(of_disk(&found.information));
+    whys.extend(persistence_failures(&found.information));
     if let Some(view) = &found.view {
         whys.extend(open_slots(view));
         let meeting = view.all().filter(|node| node.is_meeting);
@@ -136,7 +136,7 @@ fn of_itself(found: &Found) -> Vec<Problem> {
 }
 
 /// Describes failed RDB and AOF writes. By default, a server then rejects writes.
-fn of_disk(information: &Information) -> Vec<String> {
+fn persistence_failures(information: &Information) -> Vec<String> {
     let mut whys = Vec::new();
     for (name, what) in [
         ("rdb_last_bgsave_status", "RDB save"),

@@ -4,7 +4,7 @@ use midships_client_redis::Slots;
 use serde::Serialize;
 
 use crate::figures;
-use crate::landscape::{Found, Landscape};
+use crate::landscape::{DiscoveredServer, Discovery};
 
 /// The replication role of a server.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd, Serialize)]
@@ -125,9 +125,12 @@ impl Server {
 }
 
 /// The responses of a server, if it responded.
-pub(super) fn behind<'a>(landscape: &'a Landscape, server: &Server) -> Option<&'a Found> {
+pub(super) fn find_discovered<'a>(
+    landscape: &'a Discovery,
+    server: &Server,
+) -> Option<&'a DiscoveredServer> {
     match &server.id {
-        Some(id) => landscape.of_id(id),
+        Some(id) => landscape.by_node_id(id),
         None => landscape.at(&server.address),
     }
 }
