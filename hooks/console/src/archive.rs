@@ -33,14 +33,14 @@ const RELEASE: &str = "release.json";
 
 /// Identifies a container log to include in the archive.
 #[derive(Clone, Debug, Eq, PartialEq)]
-struct Log {
+struct LogSelector {
     pod: String,
     container: String,
     /// Whether this is the log of the previous container instance, from before the last restart.
     is_previous: bool,
 }
 
-impl Log {
+impl LogSelector {
     fn name(&self) -> String {
         let end = if self.is_previous { ".previous" } else { "" };
         format!("{}/{}{end}.log", self.pod, self.container)
@@ -49,10 +49,10 @@ impl Log {
 
 /// A pending entry of the archive.
 #[derive(Debug)]
-enum Part {
+enum PendingEntry {
     /// The release's details, as JSON.
     About(Vec<u8>),
-    Log(Log),
+    Log(LogSelector),
     /// A container whose rotated log files have yet to be listed on its node.
     Older(Source),
     Rotated(Source, Rotated),
@@ -76,7 +76,7 @@ fn sources(details: &Details, namespace: &str) -> Vec<Source> {
 }
 
 /// Lists the current log of every container, and also the previous log if its pod has restarted.
-fn logs(details: &Details) -> Vec<Log> {
+fn logs(details: &Details) -> Vec<LogSelector> {
     let pods = details.pods.iter().flatten();
     let logs = pods.flat_map(|pod| {
         let times = if pod.restarts > 0 {
@@ -85,7 +85,7 @@ fn logs(details: &Details) -> Vec<Log> {
             vec![false]
         };
         pod.containers.iter().flat_map(move |container| {
-            times.clone().into_iter().map(|is_previous| Log {
+            times.clone().into_iter().map(|is_previous| LogSelector {
                 pod: pod.name.clone(),
                 container: container.clone(),
                 is_previous,
@@ -101,7 +101,7 @@ struct Archive {
     caller: Caller,
     which: Which,
     builder: Builder<GzEncoder<Vec<u8>>>,
-    left: VecDeque<Part>,
+    left: VecDeque<PendingEntry>,
     _place: Watcher,
 }
 
@@ -115,13 +115,13 @@ impl Archive {
     }
 
     /// Takes the compressed bytes that have not been sent yet.
-    fn written(&mut self) -> std::io::Result<Bytes> {
+    fn take_output(&mut self) -> std::io::Result<Bytes> {
         let encoder = self.builder.get_mut();
         encoder.flush()?;
         Ok(Bytes::from(std::mem::take(encoder.get_mut())))
     }
 
-    async fn read(&self, log: &Log) -> Result<String> {
+    async fn read(&self, log: &LogSelector) -> Result<String> {
         let parameters = LogParams {
             container: Some(log.container.clone()),
             previous: log.is_previous,
@@ -151,18 +151,19 @@ impl Archive {
         // If a log cannot be read, the archive contains the reason instead.
         let told = |problem: Problem| format!("{}\n", problem.detail).into_bytes();
         match self.left.pop_front() {
-            Some(Part::About(about)) => self.add(RELEASE, &about)?,
-            Some(Part::Log(log)) => {
+            Some(PendingEntry::About(about)) => self.add(RELEASE, &about)?,
+            Some(PendingEntry::Log(log)) => {
                 let text = self.read(&log).await;
                 self.add(&log.name(), &text.map_or_else(told, String::into_bytes))?;
             }
-            Some(Part::Older(source)) => {
+            Some(PendingEntry::Older(source)) => {
                 let files = source.files(self.shared.cluster(), &self.caller).await;
                 match files {
                     Ok(files) => {
                         let parts = files.into_iter().rev();
                         parts.for_each(|file| {
-                            self.left.push_front(Part::Rotated(source.clone(), file));
+                            self.left
+                                .push_front(PendingEntry::Rotated(source.clone(), file));
                         });
                     }
                     Err(problem) => {
@@ -175,7 +176,7 @@ impl Archive {
                     }
                 }
             }
-            Some(Part::Rotated(source, file)) => {
+            Some(PendingEntry::Rotated(source, file)) => {
                 let content = self.read_rotated(&source, &file).await;
                 let name = format!("{}/{}.{}", source.pod, source.container, file.as_str());
                 self.add(&name, &content.unwrap_or_else(told))?;
@@ -185,7 +186,7 @@ impl Archive {
                 return Ok((Bytes::from(rest), None));
             }
         }
-        let part = self.written()?;
+        let part = self.take_output()?;
         Ok((part, Some(self)))
     }
 }
@@ -206,12 +207,12 @@ pub async fn archive(
     };
     let name = format!("attachment; filename=\"{}.tar.gz\"", which.release);
     let about = serde_json::to_vec_pretty(&found).map_err(Problem::bug)?;
-    let current = logs(&found).into_iter().map(Part::Log);
+    let current = logs(&found).into_iter().map(PendingEntry::Log);
     let older = sources(&found, which.namespace.as_str()).into_iter();
-    let parts = std::iter::once(Part::About(about)).chain(current);
+    let parts = std::iter::once(PendingEntry::About(about)).chain(current);
     let archive = Archive {
         builder: Builder::new(GzEncoder::new(Vec::new(), Compression::default())),
-        left: parts.chain(older.map(Part::Older)).collect(),
+        left: parts.chain(older.map(PendingEntry::Older)).collect(),
         shared,
         caller,
         which,

@@ -192,7 +192,7 @@ pub(crate) async fn templates_and_jobs(
     )?)
 }
 
-pub(crate) fn named<'a, T: ResourceExt>(objects: &'a [T], name: &str) -> Option<&'a T> {
+pub(crate) fn find_by_name<'a, T: ResourceExt>(objects: &'a [T], name: &str) -> Option<&'a T> {
     objects.iter().find(|object| object.name_any() == name)
 }
 
@@ -204,7 +204,8 @@ pub(crate) async fn status(
 ) -> Result<Json<Backups>> {
     let (cluster, place) = (shared.cluster(), which.place());
     let (templates, jobs) = templates_and_jobs(cluster, &caller, &place).await?;
-    let template = |action: BackupAction| named(&templates, &action.template(&place.full_name));
+    let template =
+        |action: BackupAction| find_by_name(&templates, &action.template(&place.full_name));
     let mut runs = Vec::new();
     for action in BackupAction::ALL {
         let newest = jobs
@@ -294,7 +295,7 @@ pub(crate) async fn replace(
 ) -> Result<Run> {
     let (templates, jobs) = templates_and_jobs(cluster, caller, place).await?;
     let template_name = action.template(&place.full_name);
-    let template = named(&templates, &template_name).ok_or_else(|| {
+    let template = find_by_name(&templates, &template_name).ok_or_else(|| {
         let field = if action == BackupAction::Drill {
             "backup.drill.enabled"
         } else {
@@ -309,7 +310,7 @@ pub(crate) async fn replace(
         Problem::new(StatusCode::CONFLICT, detail)
     })?;
     let (collection, name) = (path(BATCH, Some(&place.namespace), "jobs"), job.name_any());
-    if let Some(last) = named(&jobs, &name) {
+    if let Some(last) = find_by_name(&jobs, &name) {
         if state_of(last) == JobState::Running {
             let detail = format!(
                 "Job {name} is already running; wait for it to finish, or run `kubectl delete job {name} -n {}`",

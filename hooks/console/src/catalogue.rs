@@ -30,7 +30,7 @@ pub struct Chart {
 }
 
 /// The contents of form files, by file name.
-type Files = BTreeMap<String, Bytes>;
+type FormFiles = BTreeMap<String, Bytes>;
 
 /// The built-in charts and the offerings, with their form files.
 #[derive(Clone, Debug)]
@@ -38,15 +38,15 @@ pub struct Catalogue {
     /// The `files` of these entries are empty; `list` fills them in.
     pub(crate) charts: Vec<Chart>,
     /// Generated at startup, so that the server refuses to start with an offering that cannot be generated.
-    files_of_offerings: Files,
+    files_of_offerings: FormFiles,
     /// The form files of the offerings and the built-in charts. Generated on first use, because that takes longer than the rest of
     /// the startup.
-    files: OnceCell<Files>,
+    files: OnceCell<FormFiles>,
     pub(crate) offerings: BTreeMap<String, Arc<Offering>>,
 }
 
 /// Selects the form files from the generator's output.
-fn of_forms(made: impl IntoIterator<Item = (String, Vec<u8>)>) -> Files {
+fn of_forms(made: impl IntoIterator<Item = (String, Vec<u8>)>) -> FormFiles {
     let files = made.into_iter().filter_map(|(path, bytes)| {
         Some((path.strip_prefix(SCHEMAS)?.to_owned(), Bytes::from(bytes)))
     });
@@ -68,7 +68,7 @@ impl Catalogue {
                 files: Vec::new(),
             })
             .collect();
-        let mut files_of_offerings = Files::new();
+        let mut files_of_offerings = FormFiles::new();
         for offering in &offerings {
             files_of_offerings.extend(of_forms(offering.outputs()?));
             charts.push(Chart {
@@ -119,7 +119,7 @@ impl Catalogue {
         Ok(([(header::CONTENT_TYPE, "application/json")], bytes).into_response())
     }
 
-    pub(crate) async fn files(&self) -> Result<&Files> {
+    pub(crate) async fn files(&self) -> Result<&FormFiles> {
         let make = async || {
             let own = || {
                 midships_generate::outputs()

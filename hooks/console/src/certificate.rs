@@ -38,7 +38,7 @@ pub enum Error {
 
 /// The certificate that is currently served, and when its files were last read.
 #[derive(Debug)]
-struct Shown {
+struct LoadedCertificate {
     key: Arc<CertifiedKey>,
     read: Instant,
 }
@@ -46,7 +46,7 @@ struct Shown {
 #[derive(Debug)]
 struct Certificate {
     directory: PathBuf,
-    shown: Mutex<Shown>,
+    shown: Mutex<LoadedCertificate>,
 }
 
 impl ResolvesServerCert for Certificate {
@@ -78,7 +78,7 @@ fn read(directory: &Path) -> Result<CertifiedKey, Error> {
 /// # Errors
 /// When the certificate or the key is missing or invalid.
 pub fn configuration(directory: &Path) -> Result<Arc<ServerConfig>, Error> {
-    let shown = Shown {
+    let shown = LoadedCertificate {
         key: Arc::new(read(directory)?),
         read: Instant::now(),
     };

@@ -145,8 +145,8 @@ impl Cluster {
         let request = Request::from_parts(parts, Body::from(body));
         let answer = tokio::time::timeout(TIMEOUT, self.client.send(request)).await;
         let answer = answer
-            .map_err(|_| late(object))?
-            .map_err(|error| unreached(object, &error))?;
+            .map_err(|_| timeout_problem(object))?
+            .map_err(|error| unreachable_problem(object, &error))?;
         if answer.status().is_success() {
             return Ok(answer);
         }
@@ -171,14 +171,14 @@ impl Cluster {
             .insert(header::AUTHORIZATION, caller.authorization());
         let connected = tokio::time::timeout(TIMEOUT, self.client.connect(request)).await;
         connected
-            .map_err(|_| late(object))?
+            .map_err(|_| timeout_problem(object))?
             .map_err(|error| match error {
                 kube::Error::Api(status) => refused(
                     object,
                     StatusCode::from_u16(status.code).unwrap_or(StatusCode::BAD_GATEWAY),
                     &serde_json::to_vec(&status).unwrap_or_default(),
                 ),
-                error => unreached(object, &error),
+                error => unreachable_problem(object, &error),
             })
     }
 
@@ -195,9 +195,10 @@ impl Cluster {
         let answer = self.send(caller, object, request).await?;
         let body = tokio::time::timeout(TIMEOUT, answer.into_body().collect()).await;
         let body = body
-            .map_err(|_| late(object))?
-            .map_err(|error| unreached(object, &error))?;
-        serde_json::from_slice(&body.to_bytes()).map_err(|error| unreached(object, &error))
+            .map_err(|_| timeout_problem(object))?
+            .map_err(|error| unreachable_problem(object, &error))?;
+        serde_json::from_slice(&body.to_bytes())
+            .map_err(|error| unreachable_problem(object, &error))
     }
 
     /// Returns the caller's user name from a `SelfSubjectReview`. This authenticates requests that make no other API call.
@@ -230,7 +231,7 @@ impl Cluster {
         let mut review = SelfSubjectRulesReview::default();
         review.spec.namespace = Some(namespace.to_owned());
         let reviews = resources(&api, None).about("SelfSubjectRulesReview");
-        Ok(told(reviews.create(&review).await?, caller))
+        Ok(permissions_key(reviews.create(&review).await?, caller))
     }
 
     /// Creates an object with the caller's token.
@@ -282,7 +283,7 @@ impl Cluster {
 
 /// Serializes a review's rules in sorted order. An incomplete list gets the token's digest appended, so that it matches no other
 /// caller.
-fn told(review: SelfSubjectRulesReview, caller: &Caller) -> String {
+fn permissions_key(review: SelfSubjectRulesReview, caller: &Caller) -> String {
     let status = review.status.unwrap_or_default();
     let rules = status.resource_rules.iter();
     let mut rules: Vec<String> = rules.map(|rule| format!("{rule:?}")).collect();
@@ -352,19 +353,19 @@ pub async fn bytes(answer: Response<Body>, most: usize) -> Result<Vec<u8>> {
     let object = "container log";
     let body = Limited::new(answer.into_body(), most).collect();
     let body = tokio::time::timeout(TIMEOUT, body).await;
-    let body = body.map_err(|_| late(object))?;
-    let body = body.map_err(|error| unreached(object, &*error))?;
+    let body = body.map_err(|_| timeout_problem(object))?;
+    let body = body.map_err(|error| unreachable_problem(object, &*error))?;
     Ok(body.to_bytes().to_vec())
 }
 
-fn late(object: &str) -> Problem {
+fn timeout_problem(object: &str) -> Problem {
     let seconds = TIMEOUT.as_secs();
     let detail =
         format!("{object}: the Kubernetes API did not respond within {seconds} s; try again");
     Problem::new(StatusCode::GATEWAY_TIMEOUT, detail)
 }
 
-fn unreached(object: &str, error: &(dyn std::error::Error + 'static)) -> Problem {
+fn unreachable_problem(object: &str, error: &(dyn std::error::Error + 'static)) -> Problem {
     // The outer causes only name layers of the library.
     let mut cause = error;
     while let Some(inner) = cause.source() {

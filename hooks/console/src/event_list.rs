@@ -36,19 +36,23 @@ pub struct Told {
 }
 
 /// Lists the current Events of a release, newest first.
-pub(crate) async fn listed(shared: &Shared, caller: &Caller, which: &Which) -> Result<Vec<Told>> {
+pub(crate) async fn list_events(
+    shared: &Shared,
+    caller: &Caller,
+    which: &Which,
+) -> Result<Vec<Told>> {
     let api = shared.cluster().asked_by(caller);
     let namespace = which.namespace.as_str();
     let (all, names) = futures::join!(
         resources::<Event>(&api, Some(namespace)).list(""),
         full_names(&api, namespace),
     );
-    Ok(told(&all?, which.release.as_str(), &names?))
+    Ok(release_events(&all?, which.release.as_str(), &names?))
 }
 
 /// Selects the Events of objects whose names start with the release's full name, but not with the longer full name of another
 /// release.
-fn told(all: &[Event], full_name: &str, names: &BTreeSet<String>) -> Vec<Told> {
+fn release_events(all: &[Event], full_name: &str, names: &BTreeSet<String>) -> Vec<Told> {
     let begins = |name: &str, full_name: &str| {
         let rest = name.strip_prefix(full_name);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
@@ -113,7 +117,7 @@ mod tests {
             ("ConfigMap", "carts-journal", "Normal", 1),
         ] {
             let event = json!({"metadata": {}, "involvedObject": {"kind": kind, "name": name}, "type": severity});
-            let listed = told(
+            let listed = release_events(
                 &[serde_json::from_value(event).unwrap()],
                 "carts",
                 &BTreeSet::new(),
@@ -138,7 +142,7 @@ mod tests {
             event("carts-redis-sessions-server-0", 4),
         ];
         let names = ["carts-redis", "carts-redis-sessions"].map(str::to_owned);
-        let told = told(&all, "carts-redis", &names.into());
+        let told = release_events(&all, "carts-redis", &names.into());
         let objects: Vec<&str> = told.iter().map(|told| told.object.as_str()).collect();
         assert_eq!(objects, ["Pod carts-redis", "Pod carts-redis-server-0"]);
         assert!(told[0].is_warning);

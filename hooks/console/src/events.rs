@@ -7,9 +7,9 @@ use axum::response::{IntoResponse, Response};
 
 use crate::caller::Caller;
 pub use crate::event_list::Told;
-use crate::event_list::listed;
+use crate::event_list::list_events;
 use crate::live;
-use crate::looks::Subject;
+use crate::looks::WatchSubject;
 use crate::problem::Result;
 use crate::releases::Which;
 use crate::request::At;
@@ -28,7 +28,7 @@ pub async fn events(
     headers: HeaderMap,
 ) -> Result<Response> {
     if live::is_wanted(&headers) {
-        return live::watched(shared, caller, which, Subject::Events, &headers).await;
+        return live::stream_changes(shared, caller, which, WatchSubject::Events, &headers).await;
     }
-    Ok(Json(listed(&shared, &caller, &which).await?).into_response())
+    Ok(Json(list_events(&shared, &caller, &which).await?).into_response())
 }

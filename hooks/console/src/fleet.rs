@@ -39,7 +39,7 @@ pub(crate) struct Remote {
 /// A cluster's entry in `/clusters.json`. That list needs no sign-in, so it omits the address.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Entry {
+pub(crate) struct ClusterListEntry {
     pub name: String,
     site: String,
     /// The name of the cluster whose token is sent to this one.
@@ -75,8 +75,8 @@ impl Fleet {
     }
 
     /// The console's own cluster, then the others.
-    pub(crate) fn entries(&self) -> Vec<Entry> {
-        let entry = |name: &String, site: &String, sign_in: &String| Entry {
+    pub(crate) fn entries(&self) -> Vec<ClusterListEntry> {
+        let entry = |name: &String, site: &String, sign_in: &String| ClusterListEntry {
             name: name.clone(),
             site: site.clone(),
             sign_in: sign_in.clone(),

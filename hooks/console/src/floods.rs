@@ -17,7 +17,7 @@ const BURST_SECONDS: NonZeroU32 = NonZeroU32::MIN.saturating_add(9);
 
 /// The rate limiter's state for each client IP address.
 #[derive(Debug)]
-pub(crate) struct Rates {
+pub(crate) struct ClientRateLimiter {
     per_second: NonZeroU32,
     /// Requests without a peer address share the key `None`.
     callers: DefaultKeyedRateLimiter<Option<IpAddr>>,
@@ -25,7 +25,7 @@ pub(crate) struct Rates {
     sweeps: DefaultDirectRateLimiter,
 }
 
-impl Rates {
+impl ClientRateLimiter {
     /// Allows each address `per_second` requests per second on average.
     pub(crate) fn new(per_second: NonZeroU32) -> Self {
         let burst = per_second.saturating_mul(BURST_SECONDS);
@@ -41,7 +41,7 @@ impl Rates {
 ///
 /// Headers such as `X-Forwarded-For` are ignored, because any client can set them.
 pub(crate) async fn limit(
-    State(rates): State<Arc<Rates>>,
+    State(rates): State<Arc<ClientRateLimiter>>,
     request: Request,
     next: Next,
 ) -> Response {

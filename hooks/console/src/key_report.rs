@@ -10,7 +10,7 @@ use midships_questions_releases::details::desired;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::backups::{Run, named, reading_job, replace, templates_and_jobs};
+use crate::backups::{Run, find_by_name, reading_job, replace, templates_and_jobs};
 use crate::caller::Caller;
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
@@ -46,11 +46,12 @@ pub(crate) async fn status(
 ) -> Result<Json<KeyReport>> {
     let (cluster, place) = (shared.cluster(), which.place());
     let (templates, jobs) = templates_and_jobs(cluster, &caller, &place).await?;
-    let run = match named(&jobs, &job_name(&place)) {
+    let run = match find_by_name(&jobs, &job_name(&place)) {
         Some(job) => Some(Run::read(cluster, &caller, &place.namespace, job).await),
         None => None,
     };
-    let has_backups = named(&templates, &BackupAction::Verify.template(&place.full_name)).is_some();
+    let has_backups =
+        find_by_name(&templates, &BackupAction::Verify.template(&place.full_name)).is_some();
     Ok(Json(KeyReport { has_backups, run }))
 }
 

@@ -13,9 +13,9 @@ use midships_questions_releases::details;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
 use crate::caller::Caller;
-use crate::event_list::listed;
+use crate::event_list::list_events;
 pub use crate::looks::Looks;
-use crate::looks::{Latest, Look, Sight, Subject};
+use crate::looks::{LatestPoll, PollKey, PollResult, WatchSubject};
 use crate::problem::Result;
 use crate::releases::Which;
 use crate::request::At;
@@ -40,12 +40,12 @@ pub(crate) fn last_seen(headers: &HeaderMap) -> Option<&str> {
 }
 
 /// The state of one caller's event stream.
-struct Watch {
+struct WatchStream {
     shared: Shared,
     caller: Caller,
     which: Which,
-    subject: Subject,
-    latest: Arc<Latest>,
+    subject: WatchSubject,
+    latest: Arc<LatestPoll>,
     /// When the caller's RBAC permissions were last checked.
     admitted: Instant,
     /// The ID of the last event that was sent.
@@ -59,9 +59,9 @@ async fn admit(
     shared: &Shared,
     caller: &Caller,
     which: &Which,
-    subject: Subject,
-) -> Result<Arc<Latest>> {
-    let sight = Sight {
+    subject: WatchSubject,
+) -> Result<Arc<LatestPoll>> {
+    let sight = PollKey {
         namespace: which.namespace.to_string(),
         release: which.release.to_string(),
         subject,
@@ -73,9 +73,9 @@ async fn admit(
     Ok(shared.looks().of(sight))
 }
 
-impl Watch {
+impl WatchStream {
     /// Returns a recent shared result, or polls again. An error is specific to this caller, and ends the stream.
-    async fn now(&mut self) -> Result<Look> {
+    async fn current_result(&mut self) -> Result<PollResult> {
         if self.admitted.elapsed() >= ADMISSION {
             self.latest = admit(&self.shared, &self.caller, &self.which, self.subject).await?;
             self.admitted = Instant::now();
@@ -84,26 +84,26 @@ impl Watch {
         if let Some(look) = latest.as_ref().filter(|look| look.at.elapsed() < PAUSE / 2) {
             return Ok(look.clone());
         }
-        let look = match self.look().await {
+        let look = match self.poll().await {
             Ok(look) => look,
             // These errors are permanent, and may not apply to other callers. Any other may be transient and affects all callers,
             // so it is shared.
             Err(problem) if matches!(problem.status, 401 | 403 | 404) => return Err(problem),
-            Err(problem) => Look::new("problem", &problem),
+            Err(problem) => PollResult::new("problem", &problem),
         };
         *latest = Some(look.clone());
         Ok(look)
     }
 
-    async fn look(&self) -> Result<Look> {
+    async fn poll(&self) -> Result<PollResult> {
         Ok(match self.subject {
-            Subject::Release => {
+            WatchSubject::Release => {
                 let api = self.shared.cluster().asked_by(&self.caller);
-                Look::new("release", &details(&api, &self.which.place()).await?)
+                PollResult::new("release", &details(&api, &self.which.place()).await?)
             }
-            Subject::Events => Look::new(
+            WatchSubject::Events => PollResult::new(
                 "events",
-                &listed(&self.shared, &self.caller, &self.which).await?,
+                &list_events(&self.shared, &self.caller, &self.which).await?,
             ),
         })
     }
@@ -112,9 +112,9 @@ impl Watch {
     async fn next(mut self) -> (Event, Option<Self>) {
         loop {
             self.pause.tick().await;
-            let (look, goes_on) = match self.now().await {
+            let (look, goes_on) = match self.current_result().await {
                 Ok(look) => (look, true),
-                Err(problem) => (Look::new("problem", &problem), false),
+                Err(problem) => (PollResult::new("problem", &problem), false),
             };
             if look.id != self.seen || !goes_on {
                 let event = Event::default().event(look.event).id(&look.id);
@@ -138,22 +138,22 @@ pub async fn watch(
     At(which): At<Which>,
     headers: HeaderMap,
 ) -> Result<Response> {
-    watched(shared, caller, which, Subject::Release, &headers).await
+    stream_changes(shared, caller, which, WatchSubject::Release, &headers).await
 }
 
 /// Streams the `subject` of a release whenever it changes.
-pub(crate) async fn watched(
+pub(crate) async fn stream_changes(
     shared: Shared,
     caller: Caller,
     which: Which,
-    subject: Subject,
+    subject: WatchSubject,
     headers: &HeaderMap,
 ) -> Result<Response> {
     let place = shared.watcher()?;
     let latest = admit(&shared, &caller, &which, subject).await?;
     let mut pause = interval(PAUSE);
     pause.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut watch = Watch {
+    let mut watch = WatchStream {
         shared,
         caller,
         which,
@@ -165,7 +165,7 @@ pub(crate) async fn watched(
         _place: place,
     };
     // Poll once before streaming, so that an unauthorized caller gets an HTTP error.
-    watch.now().await?;
+    watch.current_result().await?;
     let events = stream::unfold(Some(watch), async |watch| {
         let (event, watch) = watch?.next().await;
         Some((Ok::<Event, Infallible>(event), watch))

@@ -17,7 +17,7 @@ use crate::{listener, page, review, server};
 
 const MAX_CONNECTIONS: usize = 64;
 
-type Charts = State<Arc<Catalogue>>;
+type CatalogueState = State<Arc<Catalogue>>;
 
 /// Serves the forms until the process ends. Calls `ready` with the URL of the form of `chart`, or of the chart list. Port 0 selects
 /// a free port.
@@ -65,9 +65,10 @@ pub async fn serve(
 }
 
 fn application(catalogue: Catalogue) -> Router {
-    let list = async |State(charts): Charts| charts.list().await.map(Json);
-    let file = async |State(charts): Charts, At(File { file }): At<File>| charts.file(&file).await;
-    let check = async |State(charts): Charts, At(which), Given(request)| {
+    let list = async |State(charts): CatalogueState| charts.list().await.map(Json);
+    let file =
+        async |State(charts): CatalogueState, At(File { file }): At<File>| charts.file(&file).await;
+    let check = async |State(charts): CatalogueState, At(which), Given(request)| {
         review::run(&charts, which, request).await
     };
     let router = Router::new()

@@ -73,14 +73,14 @@ impl JsonSchema for Since {
 
 /// Reassembles the chunks of a log stream into complete lines.
 #[derive(Debug)]
-struct Lines {
+struct LineAssembler {
     /// The time of the last line that the client already has; cleared at the first later line. The API server resumes only at a
     /// whole second, so it repeats some lines.
     seen: Option<Timestamp>,
     rest: Vec<u8>,
 }
 
-impl Lines {
+impl LineAssembler {
     /// Returns the new lines that `piece` completes, and the last timestamp among them.
     fn take(&mut self, piece: &[u8]) -> (String, Option<Timestamp>) {
         let (mut text, mut last) = (String::new(), None);
@@ -110,7 +110,7 @@ fn as_events(
     log: impl Stream<Item = Result<Bytes, axum::Error>> + Send + 'static,
     seen: Option<Timestamp>,
 ) -> Response {
-    let mut lines = Lines {
+    let mut lines = LineAssembler {
         seen,
         rest: Vec::new(),
     };
@@ -139,7 +139,7 @@ async fn refused(shared: Shared, caller: Caller, whose: Whose, container: Option
     };
     loop {
         tokio::time::sleep(ADMISSION).await;
-        let answer = opened(&shared, &caller, &whose, &nothing).await;
+        let answer = open_stream(&shared, &caller, &whose, &nothing).await;
         if answer.is_err_and(|problem| matches!(problem.status, 401 | 403)) {
             return;
         }
@@ -147,7 +147,7 @@ async fn refused(shared: Shared, caller: Caller, whose: Whose, container: Option
 }
 
 /// Opens a log stream with the caller's token.
-async fn opened(
+async fn open_stream(
     shared: &Shared,
     caller: &Caller,
     whose: &Whose,
@@ -205,7 +205,7 @@ pub async fn log(
     } else {
         None
     };
-    let log = opened(&shared, &caller, &whose, &parameters).await?;
+    let log = open_stream(&shared, &caller, &whose, &parameters).await?;
     let log = log.into_data_stream().inspect(move |_| {
         // Hold the stream permit until the caller disconnects.
         let _ = &watcher;
@@ -231,7 +231,7 @@ mod tests {
         let new = "2026-01-01T00:00:00.800000000Z \u{4e2d}\n2026-01-01T00:00:01.000000000Z four\n";
         let log = format!("{old}{new}");
         for length in 1..=log.len() {
-            let mut lines = Lines {
+            let mut lines = LineAssembler {
                 seen: "2026-01-01T00:00:00.7Z".parse().ok(),
                 rest: Vec::new(),
             };

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 /// The part of a release that a stream watches.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
-pub(crate) enum Subject {
+pub(crate) enum WatchSubject {
     /// The release's details, including the journal.
     Release,
     /// The Events of its objects.
@@ -17,16 +17,16 @@ pub(crate) enum Subject {
 
 /// The key of a shared poll. It includes the caller's RBAC permissions in the namespace, which determine the result.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
-pub(crate) struct Sight {
+pub(crate) struct PollKey {
     pub namespace: String,
     pub release: String,
-    pub subject: Subject,
+    pub subject: WatchSubject,
     pub rights: String,
 }
 
 /// The result of one poll, serialized for a server-sent event.
 #[derive(Clone, Debug)]
-pub(crate) struct Look {
+pub(crate) struct PollResult {
     pub event: &'static str,
     pub text: Arc<str>,
     /// A hash of `text`.
@@ -35,15 +35,15 @@ pub(crate) struct Look {
 }
 
 /// The latest result of a shared poll. The polling caller holds the lock, so that the others wait for its result.
-pub(crate) type Latest = tokio::sync::Mutex<Option<Look>>;
+pub(crate) type LatestPoll = tokio::sync::Mutex<Option<PollResult>>;
 
 /// The shared poll results. Each is kept as long as a caller watches it.
 #[derive(Debug, Default)]
-pub struct Looks(Mutex<HashMap<Sight, Weak<Latest>>>);
+pub struct Looks(Mutex<HashMap<PollKey, Weak<LatestPoll>>>);
 
 impl Looks {
     /// Returns the shared result for this key, and creates an empty one if no caller is watching yet.
-    pub(crate) fn of(&self, sight: Sight) -> Arc<Latest> {
+    pub(crate) fn of(&self, sight: PollKey) -> Arc<LatestPoll> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(latest) = all.get(&sight).and_then(Weak::upgrade) {
             return latest;
@@ -55,7 +55,7 @@ impl Looks {
     }
 }
 
-impl Look {
+impl PollResult {
     pub(crate) fn new(event: &'static str, content: &impl serde::Serialize) -> Self {
         let text = serde_json::to_string(content).unwrap_or_default();
         let mut hasher = DefaultHasher::new();

@@ -140,7 +140,7 @@ fn serve(options: Serve) -> Result<(), String> {
                 _ = tokio::signal::ctrl_c() => {}
             }
         };
-        complain(&format!("listening on {}", options.listen));
+        print_error(&format!("listening on {}", options.listen));
         let served = server::serve(options.listen, tls, shared, stop).await;
         served.map_err(|error| format!("--listen {}: {error}", options.listen))
     })
@@ -162,9 +162,9 @@ fn form(options: Form) -> Result<(), String> {
         .build()
         .map_err(|error| error.to_string())?;
     let ready = |url: &str| {
-        complain("Open this address in a browser. Press Ctrl+C to stop.");
+        print_error("Open this address in a browser. Press Ctrl+C to stop.");
         if let Err(error) = print(format!("{url}\n").as_bytes()) {
-            complain(&error);
+            print_error(&error);
         }
     };
     runtime.block_on(local_form::serve(
@@ -175,7 +175,7 @@ fn form(options: Form) -> Result<(), String> {
     ))
 }
 
-fn complain(text: &str) {
+fn print_error(text: &str) {
     // Standard error may be closed, and there is nowhere else to report that.
     let _ = writeln!(std::io::stderr(), "{text}");
 }
@@ -217,7 +217,7 @@ fn main() -> ExitCode {
     match done {
         Ok(()) => ExitCode::SUCCESS,
         Err(why) => {
-            complain(&format!("midships-console: {why}"));
+            print_error(&format!("midships-console: {why}"));
             ExitCode::FAILURE
         }
     }

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::caller::Caller;
 use crate::problem::{Problem, Result};
-use crate::products::{Group, brokers, on_own_thread};
+use crate::products::{ConsumerGroupName, brokers, on_own_thread};
 use crate::releases::Which;
 use crate::request::{Asked, At, Count, Given};
 use crate::state::Shared;
@@ -92,7 +92,7 @@ pub(crate) async fn find(
 #[serde(deny_unknown_fields)]
 pub(crate) struct DeadLetterList {
     /// Consumer group name.
-    group: Group,
+    group: ConsumerGroupName,
     /// Maximum number of messages to return. Defaults to 50.
     limit: Option<Count<1, 200>>,
     /// Whether to return bodies and properties.
@@ -125,7 +125,7 @@ pub(crate) async fn dead_letters(
 #[serde(deny_unknown_fields)]
 pub(crate) struct OfGroup {
     /// Consumer group name.
-    group: Group,
+    group: ConsumerGroupName,
 }
 
 /// Confirms a resend. This is the `details` of its preview.
@@ -133,7 +133,7 @@ pub(crate) struct OfGroup {
 #[serde(deny_unknown_fields)]
 pub(crate) struct ResendRequest {
     /// Consumer group name.
-    group: Group,
+    group: ConsumerGroupName,
     /// The queues in the preview. Dead letters that have arrived since are not resent.
     queues: Vec<PreviewedQueue>,
 }
@@ -160,7 +160,12 @@ pub(crate) struct StartedResend {
     warning: Option<String>,
 }
 
-async fn plan(shared: &Shared, caller: &Caller, which: &Which, group: Group) -> Result<Resend> {
+async fn plan(
+    shared: &Shared,
+    caller: &Caller,
+    which: &Which,
+    group: ConsumerGroupName,
+) -> Result<Resend> {
     let (pods, scope) = brokers(shared, caller, which).await?;
     Ok(
         on_own_thread(move || async move { Resend::plan(&pods, &scope, &group.0, false).await })

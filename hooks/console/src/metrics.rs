@@ -11,7 +11,7 @@ use prometheus_client::registry::Registry;
 
 /// The labels of the request counter.
 #[derive(Clone, Debug, EncodeLabelSet, Eq, Hash, PartialEq)]
-struct Labels {
+struct RequestLabels {
     /// The route's path template. It is never the requested path, so callers cannot create label values.
     endpoint: String,
     /// The HTTP status code.
@@ -20,7 +20,7 @@ struct Labels {
 
 /// The label of the request duration histogram.
 #[derive(Clone, Debug, EncodeLabelSet, Eq, Hash, PartialEq)]
-struct Endpoint {
+struct EndpointLabel {
     endpoint: String,
 }
 
@@ -28,8 +28,8 @@ struct Endpoint {
 #[derive(Debug)]
 pub struct Measures {
     pub(crate) registry: Registry,
-    requests: Family<Labels, Counter>,
-    seconds: Family<Endpoint, Histogram, fn() -> Histogram>,
+    requests: Family<RequestLabels, Counter>,
+    seconds: Family<EndpointLabel, Histogram, fn() -> Histogram>,
     watchers: Gauge,
 }
 
@@ -68,10 +68,10 @@ impl Default for Measures {
 impl Measures {
     /// Records a handled request.
     pub(crate) fn record(&self, endpoint: String, status: u16, took: Duration) {
-        let labels = Labels { endpoint, status };
+        let labels = RequestLabels { endpoint, status };
         self.requests.get_or_create(&labels).inc();
         let endpoint = labels.endpoint;
-        let seconds = self.seconds.get_or_create(&Endpoint { endpoint });
+        let seconds = self.seconds.get_or_create(&EndpointLabel { endpoint });
         seconds.observe(took.as_secs_f64());
     }
 

@@ -21,7 +21,7 @@ use crate::cluster::Cluster;
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
 use crate::request::{Asked, At, Given, Label, Name};
-use crate::starting::{Carried, Startable, Work};
+use crate::starting::{Carried, OperationJobs, Startable};
 use crate::state::Shared;
 
 /// The API group of StatefulSets and Deployments.
@@ -122,13 +122,13 @@ pub async fn restart(
     let (cluster, place) = (shared.cluster(), which.place());
     let api = cluster.asked_by(&caller);
     let release = desired(&api, &place).await?;
-    if let Some(why) = loss(&release.chart, &release.values) {
+    if let Some(why) = restart_refusal(&release.chart, &release.values) {
         return Err(Problem::new(StatusCode::CONFLICT, why));
     }
     let (sets, deployments, work) = futures::join!(
         place.objects::<StatefulSet>(&api),
         place.objects::<Deployment>(&api),
-        Work::of(cluster, &caller, place.clone(), Startable::BringAbout),
+        OperationJobs::of(cluster, &caller, place.clone(), Startable::BringAbout),
     );
     let work = work?;
     work.check_idle()?;
@@ -173,7 +173,7 @@ pub async fn restart(
 }
 
 /// The reason to refuse a restart, if any: the operation would refuse it, or data would be lost with the pods.
-fn loss(chart: &str, values: &Value) -> Option<String> {
+fn restart_refusal(chart: &str, values: &Value) -> Option<String> {
     match families::of_chart(chart) {
         Some(family) => (family.restart_refusal)(chart, values).map(str::to_owned),
         None => Some(format!("chart {chart} does not support rolling restarts")),
@@ -226,7 +226,11 @@ mod tests {
             ),
             ("nfs-storage", json!({}), false),
         ] {
-            assert_eq!(loss(chart, &values).is_none(), is_fine, "{chart}");
+            assert_eq!(
+                restart_refusal(chart, &values).is_none(),
+                is_fine,
+                "{chart}"
+            );
         }
     }
 }

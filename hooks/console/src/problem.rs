@@ -53,7 +53,7 @@ impl Problem {
     }
 
     /// Whether a response already is a problem document.
-    pub(crate) fn is_told_by(response: &Response) -> bool {
+    pub(crate) fn is_problem_response(response: &Response) -> bool {
         let media = response.headers().get(header::CONTENT_TYPE);
         media.is_some_and(|media| media == MEDIA_TYPE)
     }

@@ -61,7 +61,7 @@ where
     F: Future<Output = T>,
 {
     match servers {
-        Servers::Rocketmq(pods, scope) => apart(move || question(pods, scope)).await,
+        Servers::Rocketmq(pods, scope) => run_query(move || question(pods, scope)).await,
         Servers::Redis(..) => Err(Problem::absent(
             "topics and consumer groups require a RocketMQ release; this release runs Redis or Valkey",
         )),
@@ -78,7 +78,7 @@ where
     F: Future<Output = T>,
 {
     match servers {
-        Servers::Redis(pods, scope) => apart(move || question(pods, scope)).await,
+        Servers::Redis(pods, scope) => run_query(move || question(pods, scope)).await,
         Servers::Rocketmq(..) => Err(Problem::absent(
             "keys require a Redis or Valkey release; this release runs RocketMQ",
         )),
@@ -86,7 +86,7 @@ where
 }
 
 /// Runs a query and serializes its response.
-async fn apart<T: Serialize, F: Future<Output = T>>(
+async fn run_query<T: Serialize, F: Future<Output = T>>(
     question: impl FnOnce() -> F + Send + 'static,
 ) -> Result<Json<Value>> {
     let answer = on_own_thread(|| async { serde_json::to_value(question().await) }).await?;
@@ -187,9 +187,9 @@ pub async fn groups(
 /// A valid RocketMQ consumer group name.
 #[derive(Debug, Deserialize)]
 #[serde(try_from = "String")]
-pub(crate) struct Group(pub String);
+pub(crate) struct ConsumerGroupName(pub String);
 
-impl TryFrom<String> for Group {
+impl TryFrom<String> for ConsumerGroupName {
     type Error = String;
 
     fn try_from(name: String) -> Result<Self, String> {
@@ -204,7 +204,7 @@ impl TryFrom<String> for Group {
     }
 }
 
-impl JsonSchema for Group {
+impl JsonSchema for ConsumerGroupName {
     fn schema_name() -> std::borrow::Cow<'static, str> {
         "Group".into()
     }
@@ -223,7 +223,7 @@ impl JsonSchema for Group {
 #[serde(deny_unknown_fields)]
 pub struct Whose {
     /// Consumer group name. Defaults to all groups.
-    group: Option<Group>,
+    group: Option<ConsumerGroupName>,
 }
 
 /// Lists the consumer offsets in each queue of a RocketMQ release, as `midships-hook rocketmq offsets` does.
@@ -247,9 +247,9 @@ pub async fn offsets(
 /// Bytes parsed from text with escape sequences. Up to 5,000 characters fit into a URL, however they are percent-encoded.
 #[derive(Debug, Deserialize)]
 #[serde(try_from = "String")]
-struct Escaped<const LONGEST: usize>(of_redis::Bytes);
+struct EscapedBytes<const LONGEST: usize>(of_redis::Bytes);
 
-impl<const LONGEST: usize> TryFrom<String> for Escaped<LONGEST> {
+impl<const LONGEST: usize> TryFrom<String> for EscapedBytes<LONGEST> {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
@@ -265,7 +265,7 @@ impl<const LONGEST: usize> TryFrom<String> for Escaped<LONGEST> {
     }
 }
 
-impl<const LONGEST: usize> JsonSchema for Escaped<LONGEST> {
+impl<const LONGEST: usize> JsonSchema for EscapedBytes<LONGEST> {
     fn schema_name() -> std::borrow::Cow<'static, str> {
         format!("Escaped{LONGEST}").into()
     }
@@ -288,7 +288,7 @@ impl<const LONGEST: usize> JsonSchema for Escaped<LONGEST> {
 #[serde(deny_unknown_fields)]
 pub struct Wanted {
     /// Glob pattern, such as `cart:*`. Defaults to all keys. Accepts the same escape sequences as `midships-hook redis keys`.
-    pattern: Option<Escaped<1_000>>,
+    pattern: Option<EscapedBytes<1_000>>,
     /// Maximum number of keys to return. Defaults to 100.
     limit: Option<Count<1, 1_000>>,
 }
@@ -322,7 +322,7 @@ pub async fn keys(
 #[serde(deny_unknown_fields)]
 pub struct Key {
     /// Key name, escaped as in the `keys` response.
-    key: Escaped<5_000>,
+    key: EscapedBytes<5_000>,
 }
 
 /// Returns a key's type, TTL, memory usage and the start of its value.

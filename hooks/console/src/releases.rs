@@ -53,9 +53,11 @@ pub async fn releases(
 ) -> Result<Json<Releases>> {
     let api = shared.cluster().asked_by(&caller);
     if let Some(namespace) = &asked.namespace {
-        return found(&api, Some(namespace.as_str())).await.map(sorted);
+        return find_releases(&api, Some(namespace.as_str()))
+            .await
+            .map(sorted);
     }
-    match found(&api, None).await {
+    match find_releases(&api, None).await {
         Err(problem) if problem.status == StatusCode::FORBIDDEN => {}
         everything => return everything.map(sorted),
     }
@@ -68,7 +70,7 @@ pub async fn releases(
     namespaces.dedup();
     let looks = namespaces
         .iter()
-        .map(|namespace| found(&api, Some(namespace)));
+        .map(|namespace| find_releases(&api, Some(namespace)));
     let answers = futures::future::join_all(looks).await;
     let mut all = Releases {
         releases: Vec::new(),
@@ -107,7 +109,7 @@ fn sorted(mut found: Releases) -> Json<Releases> {
     Json(found)
 }
 
-async fn found(api: &Asking<'_>, namespace: Option<&str>) -> Result<Releases> {
+async fn find_releases(api: &Asking<'_>, namespace: Option<&str>) -> Result<Releases> {
     let found = midships_questions_releases::releases(api, namespace).await;
     Ok(found?)
 }

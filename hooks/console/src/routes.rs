@@ -25,21 +25,21 @@ const ORDER: usize = 64 << 10;
 const PREVIEW: usize = 1 << 20;
 
 /// Sets an endpoint's `operationId` and summary.
-fn told(
+fn documented(
     id: &'static str,
     about: &'static str,
 ) -> impl FnOnce(TransformOperation) -> TransformOperation {
     move |operation| operation.id(id).summary(about)
 }
 
-/// Like `told`, for an endpoint whose response has the media type `media` and no schema in this API.
-fn written(
+/// Like `documented`, for an endpoint whose response has the media type `media` and no schema in this API.
+fn documented_with_media(
     id: &'static str,
     about: &'static str,
     media: &'static str,
 ) -> impl FnOnce(TransformOperation) -> TransformOperation {
     move |operation| {
-        let mut operation = told(id, about)(operation);
+        let mut operation = documented(id, about)(operation);
         let answer = Answer {
             description: "Successful response.".to_owned(),
             content: std::iter::once((media.to_owned(), MediaType::default())).collect(),
@@ -60,14 +60,14 @@ fn written(
 
 /// The endpoints of the API.
 pub(crate) fn endpoints() -> ApiRouter<Shared> {
-    of_releases()
-        .merge(of_pods())
-        .merge(of_stored_logs())
+    release_routes()
+        .merge(pod_routes())
+        .merge(stored_log_routes())
         .api_route(
             &format!("{RELEASE}/diagnosis"),
             get_with(
                 health::diagnosis,
-                told(
+                documented(
                     "getDiagnosis",
                     "List what is wrong with a release, worst first.",
                 ),
@@ -77,30 +77,30 @@ pub(crate) fn endpoints() -> ApiRouter<Shared> {
             &format!("{RELEASE}/actions"),
             post_with(
                 actions::start,
-                told(
+                documented(
                     "startAction",
                     "Start a switchover, rebalance, rebuild or restart.",
                 ),
             )
             .layer(DefaultBodyLimit::max(ORDER)),
         )
-        .merge(of_products())
-        .merge(of_contents())
-        .merge(of_families())
+        .merge(product_routes())
+        .merge(data_routes())
+        .merge(family_routes())
         .merge(optional())
-        .merge(of_fleet())
+        .merge(fleet_routes())
         .api_route(
             "/api/v1/charts",
             get_with(
                 charts::charts,
-                told("listCharts", "List charts and offerings."),
+                documented("listCharts", "List charts and offerings."),
             ),
         )
         .api_route(
             "/api/v1/forms/{file}",
             get_with(
                 charts::file,
-                written(
+                documented_with_media(
                     "getForm",
                     "Get a form's JSON Schema, UI schema or translations.",
                     "application/json",
@@ -111,7 +111,7 @@ pub(crate) fn endpoints() -> ApiRouter<Shared> {
             "/api/v1/charts/{chart}/changes",
             post_with(
                 charts::changes,
-                told("previewChange", "Preview the impact of a values change."),
+                documented("previewChange", "Preview the impact of a values change."),
             )
             .layer(DefaultBodyLimit::max(PREVIEW)),
         )
@@ -119,7 +119,7 @@ pub(crate) fn endpoints() -> ApiRouter<Shared> {
             "/api/v1/charts/{chart}/check",
             post_with(
                 review::check,
-                told("checkValues", "Validate values and add up their resources."),
+                documented("checkValues", "Validate values and add up their resources."),
             )
             .layer(DefaultBodyLimit::max(PREVIEW)),
         )
@@ -127,7 +127,7 @@ pub(crate) fn endpoints() -> ApiRouter<Shared> {
             "/api/v1/releases",
             get_with(
                 health::releases,
-                told(
+                documented(
                     "listReleases",
                     "List the releases that the caller can read.",
                 ),
@@ -137,7 +137,7 @@ pub(crate) fn endpoints() -> ApiRouter<Shared> {
             "/api/v1/post-render/{policy}",
             post_with(
                 policies::render,
-                written(
+                documented_with_media(
                     "postRender",
                     "Apply a post-render policy to manifests.",
                     "application/yaml",
@@ -147,34 +147,37 @@ pub(crate) fn endpoints() -> ApiRouter<Shared> {
 }
 
 /// The endpoints behind the fleet view.
-fn of_fleet() -> ApiRouter<Shared> {
+fn fleet_routes() -> ApiRouter<Shared> {
     let about_inventory = "List each release's version, last backup and certificate expiry.";
     let about_sites = "List the releases that may be linked to other sites.";
     let about_groups = "Join the sites of several clusters into groups, with their links, findings and switchover plans.";
     ApiRouter::new()
         .api_route(
             "/api/v1/inventory",
-            get_with(health::inventory, told("getInventory", about_inventory)),
+            get_with(
+                health::inventory,
+                documented("getInventory", about_inventory),
+            ),
         )
         .api_route(
             "/api/v1/sites",
-            get_with(sites::survey, told("listSites", about_sites)),
+            get_with(sites::survey, documented("listSites", about_sites)),
         )
         .api_route(
             "/api/v1/site-groups",
-            post_with(sites::connect, told("joinSites", about_groups))
+            post_with(sites::connect, documented("joinSites", about_groups))
                 .layer(DefaultBodyLimit::max(4 * PREVIEW)),
         )
 }
 
 /// The endpoints that inspect and operate a release.
-fn of_releases() -> ApiRouter<Shared> {
+fn release_routes() -> ApiRouter<Shared> {
     ApiRouter::new()
         .api_route(
             "/api/v1/namespaces/{namespace}/releases/{release}",
             get_with(
                 releases::release,
-                told(
+                documented(
                     "getRelease",
                     "Get the desired and current state of a release.",
                 ),
@@ -184,7 +187,7 @@ fn of_releases() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/releases/{release}/events",
             get_with(
                 live::watch,
-                written(
+                documented_with_media(
                     "watchRelease",
                     "Watch a release for changes, as server-sent events.",
                     "text/event-stream",
@@ -195,7 +198,7 @@ fn of_releases() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/releases/{release}/operations",
             get_with(
                 starting::offers,
-                told(
+                documented(
                     "listOperations",
                     "List the operations that can be started manually.",
                 ),
@@ -205,7 +208,7 @@ fn of_releases() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/releases/{release}/operations/{operation}",
             post_with(
                 starting::order,
-                told(
+                documented(
                     "orderOperation",
                     "Dry-run, start, stop or roll back an operation.",
                 ),
@@ -216,7 +219,7 @@ fn of_releases() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/releases/{release}/restart",
             post_with(
                 pods::restart,
-                told(
+                documented(
                     "restartRelease",
                     "Start a rolling restart of a release.",
                 ),
@@ -230,7 +233,7 @@ fn of_releases() -> ApiRouter<Shared> {
                 |operation| {
                     let about = "List a release's Kubernetes Events, newest first, omitting routine Events of self-healing Jobs. \
                                  Send `Accept: text/event-stream` to watch for changes.";
-                    told("listKubernetesEvents", about)(operation).response::<200, axum::Json<Vec<events::Told>>>()
+                    documented("listKubernetesEvents", about)(operation).response::<200, axum::Json<Vec<events::Told>>>()
                 },
             ),
         )
@@ -238,7 +241,7 @@ fn of_releases() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/releases/{release}/logs",
             get_with(
                 archive::archive,
-                written(
+                documented_with_media(
                     "getLogs",
                     "Download an archive of a release's state and all container logs.",
                     "application/gzip",
@@ -248,13 +251,13 @@ fn of_releases() -> ApiRouter<Shared> {
 }
 
 /// The endpoints for evicting a pod and reading its logs.
-fn of_pods() -> ApiRouter<Shared> {
+fn pod_routes() -> ApiRouter<Shared> {
     ApiRouter::new()
         .api_route(
             "/api/v1/namespaces/{namespace}/pods/{pod}",
             delete_with(
                 pods::evict,
-                told(
+                documented(
                     "evictPod",
                     "Evict a pod gracefully.",
                 ),
@@ -264,7 +267,7 @@ fn of_pods() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/pods/{pod}/log",
             get_with(
                 logs::log,
-                written(
+                documented_with_media(
                     "getLog",
                     "Get or follow a container log. Send `Accept: text/event-stream` for server-sent events.",
                     "text/plain",
@@ -275,7 +278,7 @@ fn of_pods() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/pods/{pod}/rotated-logs/{container}",
             get_with(
                 rotated::list,
-                told(
+                documented(
                     "listRotatedLogs",
                     "List a container's rotated log files. Requires `get` permission on `nodes/proxy`.",
                 ),
@@ -285,7 +288,7 @@ fn of_pods() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/pods/{pod}/rotated-logs/{container}/{log}",
             get_with(
                 rotated::log,
-                written(
+                documented_with_media(
                     "getRotatedLog",
                     "Get a rotated log file as stored on the node, usually compressed.",
                     "text/plain",
@@ -295,7 +298,7 @@ fn of_pods() -> ApiRouter<Shared> {
 }
 
 /// The endpoints for saved logs and log files.
-fn of_stored_logs() -> ApiRouter<Shared> {
+fn stored_log_routes() -> ApiRouter<Shared> {
     use crate::stored_logs::{file, list_files, list_saved, saved};
 
     let about_saved = "List the logs that Jobs saved before they replaced pods.";
@@ -305,33 +308,36 @@ fn of_stored_logs() -> ApiRouter<Shared> {
     ApiRouter::new()
         .api_route(
             &format!("{RELEASE}/saved-logs"),
-            get_with(list_saved, told("listSavedLogs", about_saved)),
+            get_with(list_saved, documented("listSavedLogs", about_saved)),
         )
         .api_route(
             &format!("{RELEASE}/saved-logs/{{id}}"),
             get_with(
                 saved,
-                written("getSavedLog", "Get a saved log.", "text/plain"),
+                documented_with_media("getSavedLog", "Get a saved log.", "text/plain"),
             ),
         )
         .api_route(
             &format!("{RELEASE}/pods/{{pod}}/log-files"),
-            get_with(list_files, told("listLogFiles", about_files)),
+            get_with(list_files, documented("listLogFiles", about_files)),
         )
         .api_route(
             &format!("{RELEASE}/pods/{{pod}}/log-file"),
-            get_with(file, written("getLogFile", about_file, "text/plain")),
+            get_with(
+                file,
+                documented_with_media("getLogFile", about_file, "text/plain"),
+            ),
         )
 }
 
 /// The endpoints that query a release's servers.
-fn of_products() -> ApiRouter<Shared> {
+fn product_routes() -> ApiRouter<Shared> {
     ApiRouter::new()
         .api_route(
             "/api/v1/namespaces/{namespace}/releases/{release}/topology",
             get_with(
                 products::topology,
-                told(
+                documented(
                     "getTopology",
                     "Get the topology that the servers report: roles, replication links, lag and slots.",
                 ),
@@ -341,14 +347,14 @@ fn of_products() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/releases/{release}/topics",
             get_with(
                 products::topics,
-                told("listTopics", "List RocketMQ topics."),
+                documented("listTopics", "List RocketMQ topics."),
             ),
         )
         .api_route(
             "/api/v1/namespaces/{namespace}/releases/{release}/groups",
             get_with(
                 products::groups,
-                told(
+                documented(
                     "listGroups",
                     "List RocketMQ consumer groups with their members and lag.",
                 ),
@@ -358,7 +364,7 @@ fn of_products() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/releases/{release}/offsets",
             get_with(
                 products::offsets,
-                told(
+                documented(
                     "listOffsets",
                     "List RocketMQ consumer offsets for each queue.",
                 ),
@@ -368,7 +374,7 @@ fn of_products() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/releases/{release}/keys",
             get_with(
                 products::keys,
-                told(
+                documented(
                     "listKeys",
                     "Search Redis or Valkey keys.",
                 ),
@@ -378,7 +384,7 @@ fn of_products() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/releases/{release}/value",
             get_with(
                 products::value,
-                told(
+                documented(
                     "getValue",
                     "Get a key's type, TTL, memory usage and a preview of its value.",
                 ),
@@ -387,7 +393,7 @@ fn of_products() -> ApiRouter<Shared> {
 }
 
 /// The endpoints for RocketMQ messages and the Redis key report.
-fn of_contents() -> ApiRouter<Shared> {
+fn data_routes() -> ApiRouter<Shared> {
     let about_find =
         "Find RocketMQ messages by ID, key or time, with the groups that have consumed them.";
     let about_letters = "List a RocketMQ consumer group's dead letters.";
@@ -398,31 +404,34 @@ fn of_contents() -> ApiRouter<Shared> {
     ApiRouter::new()
         .api_route(
             &format!("{RELEASE}/messages"),
-            get_with(messages::find, told("findMessages", about_find)),
+            get_with(messages::find, documented("findMessages", about_find)),
         )
         .api_route(
             &format!("{RELEASE}/dead-letters"),
             get_with(
                 messages::dead_letters,
-                told("listDeadLetters", about_letters),
+                documented("listDeadLetters", about_letters),
             ),
         )
         .api_route(
             &format!("{RELEASE}/resend"),
-            get_with(messages::preview, told("previewResend", about_preview))
-                .post_with(messages::resend, told("startResend", about_resend))
-                .layer(DefaultBodyLimit::max(ORDER)),
+            get_with(
+                messages::preview,
+                documented("previewResend", about_preview),
+            )
+            .post_with(messages::resend, documented("startResend", about_resend))
+            .layer(DefaultBodyLimit::max(ORDER)),
         )
         .api_route(
             &format!("{RELEASE}/key-report"),
-            get_with(key_report::status, told("getKeyReport", about_report))
-                .post_with(key_report::start, told("startKeyReport", about_start))
+            get_with(key_report::status, documented("getKeyReport", about_report))
+                .post_with(key_report::start, documented("startKeyReport", about_start))
                 .layer(DefaultBodyLimit::max(ORDER)),
         )
 }
 
 /// The listings that the family registry declares.
-fn of_families() -> ApiRouter<Shared> {
+fn family_routes() -> ApiRouter<Shared> {
     let mut router = ApiRouter::new();
     for family in FAMILIES {
         for listing in family.listings {
@@ -432,7 +441,7 @@ fn of_families() -> ApiRouter<Shared> {
                 };
             router = router.api_route(
                 &format!("{RELEASE}/{}", listing.path),
-                get_with(handler, told(listing.id, listing.summary)),
+                get_with(handler, documented(listing.id, listing.summary)),
             );
         }
     }
@@ -446,21 +455,21 @@ fn optional() -> ApiRouter<Shared> {
             "/api/v1/features",
             get_with(
                 features::features,
-                told("getFeatures", "Get the console's optional features."),
+                documented("getFeatures", "Get the console's optional features."),
             ),
         )
         .api_route(
             &format!("{RELEASE}/alerts"),
             get_with(
                 monitoring::alerts,
-                told("listAlerts", "List a release's firing alerts."),
+                documented("listAlerts", "List a release's firing alerts."),
             ),
         )
         .api_route(
             &format!("{RELEASE}/metrics"),
             get_with(
                 monitoring::metrics,
-                told(
+                documented(
                     "getMetrics",
                     "Get the last hour of a release's key metrics.",
                 ),
@@ -470,14 +479,14 @@ fn optional() -> ApiRouter<Shared> {
             &format!("{RELEASE}/backups"),
             get_with(
                 backups::status,
-                told(
+                documented(
                     "getBackups",
                     "Get the backup schedule and the results of recent backup Jobs.",
                 ),
             )
             .post_with(
                 backups::start,
-                told(
+                documented(
                     "startBackupJob",
                     "Start a Job that creates, lists, verifies or test-restores backups.",
                 ),
@@ -488,7 +497,7 @@ fn optional() -> ApiRouter<Shared> {
             &format!("{RELEASE}/pods/{{pod}}/terminal"),
             get_with(terminal::open, |operation| {
                 let about = "Open a shell over WebSocket. Without `Upgrade`, only check access.";
-                told("openTerminal", about)(operation)
+                documented("openTerminal", about)(operation)
                     .response::<200, axum::Json<terminal::TerminalAccess>>()
             }),
         )

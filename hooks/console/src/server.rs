@@ -22,13 +22,13 @@ use crate::caller::Caller;
 use crate::catalogue::Catalogue;
 use crate::cluster::Cluster;
 use crate::configuration::Configuration;
-use crate::floods::{self, Rates};
+use crate::floods::{self, ClientRateLimiter};
 use crate::looks::Looks;
 use crate::metrics::Measures;
 use crate::problem::{Problem, Result};
 use crate::prometheus::Prometheus;
 use crate::routes::endpoints;
-use crate::state::{Common, Parts, Policies};
+use crate::state::{ClusterState, GlobalState, Policies};
 pub use crate::state::{Shared, Watcher};
 use crate::{listener, measures, page};
 
@@ -64,13 +64,13 @@ impl Shared {
             .map_err(|error| format!("invalid tokenHeader `{header}`: {error}"))?;
         let description = description().map_err(|error| error.to_string())?;
         let watchers = Arc::new(Semaphore::new(configuration.limits.watchers));
-        Ok(Self(Arc::new(Parts {
+        Ok(Self(Arc::new(ClusterState {
             prometheus: Prometheus::new(&configuration.prometheus)?,
             cluster,
             looks: Looks::default(),
             sign_in: None,
             fleet: Vec::new(),
-            common: Arc::new(Common {
+            common: Arc::new(GlobalState {
                 configuration,
                 catalogue,
                 policies,
@@ -173,7 +173,7 @@ pub fn application(shared: Shared) -> Router {
         let nested = Router::new().nest(&prefix, router);
         nested.route(&format!("{prefix}/"), get(page::index))
     };
-    let rates = Arc::new(Rates::new(limits.requests_per_second));
+    let rates = Arc::new(ClientRateLimiter::new(limits.requests_per_second));
     let router = router
         // The routes below are exempt from rate limiting, because probes may share their address with a client that is being
         // limited.
@@ -185,7 +185,7 @@ pub fn application(shared: Shared) -> Router {
         .layer(time)
         .layer(axum::middleware::map_response_with_state(
             shared.clone(),
-            limit_told,
+            explain_limit,
         ))
         .layer(axum::middleware::from_fn_with_state(
             shared.clone(),
@@ -207,10 +207,10 @@ pub(crate) fn with_security_headers(mut router: Router) -> Router {
 }
 
 /// Replaces the plain responses of the timeout and body limit layers with a problem document that names the limit.
-async fn limit_told(State(shared): State<Shared>, response: Response) -> Response {
+async fn explain_limit(State(shared): State<Shared>, response: Response) -> Response {
     let limits = &shared.configuration().limits;
     let detail = match response.status() {
-        _ if Problem::is_told_by(&response) => return response,
+        _ if Problem::is_problem_response(&response) => return response,
         StatusCode::GATEWAY_TIMEOUT => format!(
             "the request timed out after {} s (`console.limits.requestSeconds`); the action may have started, so check the \
              release before retrying",

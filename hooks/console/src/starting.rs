@@ -165,11 +165,11 @@ pub async fn offers(
             operation,
             chart: is_transfer.then_some(transfer::CHART),
             given: if is_transfer {
-                given(&release)?
+                fixed_values(&release)?
             } else {
                 json!({})
             },
-            values: job.and_then(wanted_last).map(|wanted| wanted.values),
+            values: job.and_then(requested_values).map(|wanted| wanted.values),
             state: job.map(state_of),
         });
     }
@@ -187,18 +187,18 @@ pub async fn order(
     At(whose): At<Whose>,
     Given(order): Given<Order>,
 ) -> Result<Json<Carried>> {
-    let work = Work::find(shared.cluster(), &caller, whose).await?;
+    let work = OperationJobs::find(shared.cluster(), &caller, whose).await?;
     let carried = match order.act {
         Act::Plan => work.plan(order.values).await,
         Act::Start => work.start(order.values).await,
         Act::Stop => work.stop().await,
-        Act::TakeBack => work.take_back(order.values).await,
+        Act::TakeBack => work.roll_back(order.values).await,
     };
     carried.map(Json)
 }
 
 /// Manages the Job of one operation of a release, with the caller's token.
-pub(crate) struct Work<'a> {
+pub(crate) struct OperationJobs<'a> {
     cluster: &'a Cluster,
     caller: &'a Caller,
     place: Place,
@@ -208,7 +208,7 @@ pub(crate) struct Work<'a> {
     job: Option<Job>,
 }
 
-impl<'a> Work<'a> {
+impl<'a> OperationJobs<'a> {
     async fn find(cluster: &'a Cluster, caller: &'a Caller, whose: Whose) -> Result<Self> {
         let place = Place {
             namespace: whose.namespace.to_string(),
@@ -275,7 +275,7 @@ impl<'a> Work<'a> {
 
     /// Validates the requested values, and returns the Job's input and deadline. `None` if the operation uses the release's own
     /// values.
-    async fn told(&self, values: Map<String, Value>) -> Result<Option<Told>> {
+    async fn input(&self, values: Map<String, Value>) -> Result<Option<TransferInput>> {
         match self.operation {
             Startable::BringAbout if values.is_empty() => Ok(None),
             Startable::BringAbout => Err(Problem::malformed(
@@ -287,18 +287,19 @@ impl<'a> Work<'a> {
                 let release = desired(&api, &self.place).await?;
                 let full_name = self.name();
                 // Validation takes milliseconds, which would block other requests on the single-threaded runtime.
-                let told = tokio::task::spawn_blocking(move || told(release, full_name, values));
-                told.await.map_err(Problem::bug)?.map(Some)
+                let input =
+                    tokio::task::spawn_blocking(move || transfer_input(release, full_name, values));
+                input.await.map_err(Problem::bug)?.map(Some)
             }
         }
     }
 
     /// Deletes the previous Job, if any, and creates a new one with the same name.
-    async fn begin(&self, told: Option<Told>) -> Result<Carried> {
+    async fn begin(&self, input: Option<TransferInput>) -> Result<Carried> {
         if let Some(last) = &self.job {
             self.delete(last).await?;
         }
-        let job = self.of_template(self.name(), told);
+        let job = self.job_from_template(self.name(), input);
         self.cluster
             .create(self.caller, &self.jobs(), "Jobs", &job)
             .await?;
@@ -318,8 +319,8 @@ impl<'a> Work<'a> {
 
     pub(crate) async fn start(&self, values: Map<String, Value>) -> Result<Carried> {
         self.check_idle()?;
-        let told = self.told(values).await?;
-        self.begin(told).await
+        let input = self.input(values).await?;
+        self.begin(input).await
     }
 
     async fn stop(&self) -> Result<Carried> {
@@ -342,12 +343,12 @@ impl<'a> Work<'a> {
         })
     }
 
-    async fn take_back(&self, values: Map<String, Value>) -> Result<Carried> {
+    async fn roll_back(&self, values: Map<String, Value>) -> Result<Carried> {
         if self.operation != Startable::TransferTopic {
             let detail = "only a topic transfer can be rolled back here; to undo an upgrade, run `helm rollback`";
             return Err(Problem::new(StatusCode::CONFLICT, detail));
         }
-        let last = self.job.as_ref().and_then(wanted_last);
+        let last = self.job.as_ref().and_then(requested_values);
         let wanted = match last.map(|last| last.values) {
             Some(Value::Object(last)) if values.is_empty() => last,
             _ if values.is_empty() => {
@@ -356,22 +357,22 @@ impl<'a> Work<'a> {
             }
             _ => values,
         };
-        let mut told = self.told(wanted).await?;
-        if let Some(told) = &mut told {
-            told.desired.values.action = transfer::Action::TakeBack;
+        let mut input = self.input(wanted).await?;
+        if let Some(input) = &mut input {
+            input.desired.values.action = transfer::Action::TakeBack;
         }
         // A running Job is deleted first, as on `helm uninstall`. The Lease ensures that only one of the two Jobs acts at a time.
-        self.begin(told).await
+        self.begin(input).await
     }
 
     async fn plan(&self, values: Map<String, Value>) -> Result<Carried> {
-        let told = self.told(values).await?;
+        let input = self.input(values).await?;
         let name = format!("{}{PLAN}", self.name());
         let api = self.cluster.asked_by(self.caller);
         if let Some(left) = self.place.resources(&api).about("Jobs").find(&name).await? {
             self.delete(&left).await?;
         }
-        let mut job = self.of_template(name.clone(), told);
+        let mut job = self.job_from_template(name.clone(), input);
         if let Some(spec) = &mut job.spec {
             spec.backoff_limit = Some(0);
             spec.active_deadline_seconds = Some(60);
@@ -388,7 +389,7 @@ impl<'a> Work<'a> {
             .cluster
             .create(self.caller, &self.jobs(), "Jobs", &job)
             .await?;
-        let plan = self.planned(&made).await;
+        let plan = self.wait_for_plan(&made).await;
         self.delete(&made).await?;
         plan.map(|plan| Carried {
             job: name,
@@ -397,13 +398,13 @@ impl<'a> Work<'a> {
     }
 
     /// Waits for the dry run's pod to terminate, and reads the plan from its log.
-    async fn planned(&self, job: &Job) -> Result<Plan> {
+    async fn wait_for_plan(&self, job: &Job) -> Result<Plan> {
         let pods = path("/api/v1", Some(&self.place.namespace), "pods");
         let api = self.cluster.asked_by(self.caller);
         let until = Instant::now() + LONGEST_PLAN;
         loop {
             let found = jobs::pods(&api, &self.place.namespace, job).await?;
-            if let Some((pod, code)) = found.iter().find_map(ended) {
+            if let Some((pod, code)) = found.iter().find_map(exit_status) {
                 let parameters = LogParams {
                     limit_bytes: Some(LONGEST_TEXT),
                     ..LogParams::default()
@@ -434,12 +435,12 @@ impl<'a> Work<'a> {
     }
 
     /// Builds a Job from the `CronJob` template, as `kubectl create job --from` does, and adds the requested values.
-    fn of_template(&self, name: String, told: Option<Told>) -> Job {
+    fn job_from_template(&self, name: String, input: Option<TransferInput>) -> Job {
         // Not controlled: the CronJob's history limits would delete this Job, with its log or its failure, whenever a
         // self-healing Job finishes.
         let mut job = jobs::from_template(&self.template, name, false);
         let spec = job.spec.get_or_insert_default();
-        if let Some(Told { desired, seconds }) = told {
+        if let Some(TransferInput { desired, seconds }) = input {
             spec.active_deadline_seconds = Some(seconds.into());
             let metadata = spec.template.metadata.get_or_insert_default();
             let annotations = metadata.annotations.get_or_insert_default();
@@ -457,14 +458,14 @@ impl<'a> Work<'a> {
 }
 
 /// The name and exit code of a hook pod whose container has terminated.
-fn ended(pod: &Pod) -> Option<(&str, i32)> {
+fn exit_status(pod: &Pod) -> Option<(&str, i32)> {
     let mut containers = pod.status.as_ref()?.container_statuses.iter().flatten();
     let ended = containers.find_map(|one| one.state.as_ref()?.terminated.as_ref())?;
     Some((pod.metadata.name.as_deref()?, ended.exit_code))
 }
 
 /// The values that a Job was started with, if its pod template has them in an annotation.
-fn wanted_last(job: &Job) -> Option<Desired<Value>> {
+fn requested_values(job: &Job) -> Option<Desired<Value>> {
     let metadata = job.spec.as_ref()?.template.metadata.as_ref()?;
     let text = metadata.annotations.as_ref()?.get(ANNOTATION)?;
     serde_json::from_str(text).ok()
@@ -472,14 +473,14 @@ fn wanted_last(job: &Job) -> Option<Desired<Value>> {
 
 /// A validated topic transfer request.
 #[derive(Debug)]
-struct Told {
+struct TransferInput {
     desired: Desired<transfer::Values>,
     /// The Job's `activeDeadlineSeconds`.
     seconds: u32,
 }
 
 /// The transfer values that the source release determines, and that a caller cannot override.
-fn given(release: &Desired<Value>) -> Result<Value> {
+fn fixed_values(release: &Desired<Value>) -> Result<Value> {
     let values = rocketmq_values(release)?;
     let defaults = transfer::Values::default();
     let names = Names {
@@ -514,11 +515,11 @@ fn rocketmq_values(release: &Desired<Value>) -> Result<rocketmq::Values> {
 }
 
 /// Merges `over` into `base`. Objects are merged recursively, and all other values are replaced.
-fn lay_over(base: &mut Value, over: Value) {
+fn merge_into(base: &mut Value, over: Value) {
     match (base, over) {
         (Value::Object(base), Value::Object(over)) => {
             for (name, value) in over {
-                lay_over(base.entry(name).or_insert(Value::Null), value);
+                merge_into(base.entry(name).or_insert(Value::Null), value);
             }
         }
         (base, over) => *base = over,
@@ -526,9 +527,13 @@ fn lay_over(base: &mut Value, over: Value) {
 }
 
 /// Completes a transfer request with the release's values and the chart's defaults, and validates it.
-fn told(release: Desired<Value>, full_name: String, values: Map<String, Value>) -> Result<Told> {
+fn transfer_input(
+    release: Desired<Value>,
+    full_name: String,
+    values: Map<String, Value>,
+) -> Result<TransferInput> {
     let mut wanted = Value::Object(values);
-    lay_over(&mut wanted, given(&release)?);
+    merge_into(&mut wanted, fixed_values(&release)?);
     let text = wanted.to_string();
     let named = Release {
         name: release.release.clone(),
@@ -537,12 +542,12 @@ fn told(release: Desired<Value>, full_name: String, values: Map<String, Value>) 
     let findings = midships_generate::validate(transfer::CHART, &text, Some(&named));
     let findings = findings.map_err(Problem::bug)?;
     if !findings.is_empty() {
-        let told: Vec<String> = findings.iter().map(ToString::to_string).collect();
-        return Err(Problem::malformed(told.join("; ")));
+        let messages: Vec<String> = findings.iter().map(ToString::to_string).collect();
+        return Err(Problem::malformed(messages.join("; ")));
     }
     let values = midships_generate::merged(transfer::CHART, &text).map_err(Problem::bug)?;
     let values: transfer::Values = serde_json::from_value(values).map_err(Problem::bug)?;
-    Ok(Told {
+    Ok(TransferInput {
         seconds: values.deadline_seconds(),
         desired: Desired {
             format: FORMAT,
@@ -576,11 +581,11 @@ mod tests {
         }
     }
 
-    fn asked(values: &Value) -> Result<Told> {
+    fn asked(values: &Value) -> Result<TransferInput> {
         let Value::Object(values) = values.clone() else {
             panic!("no object");
         };
-        told(release(), "old-rocketmq-transfer".to_owned(), values)
+        transfer_input(release(), "old-rocketmq-transfer".to_owned(), values)
     }
 
     #[test]
@@ -589,8 +594,8 @@ mod tests {
             "topic": "orders", "target": {"release": "new"}, "drainMinutes": 5,
             "source": {"release": "other", "groups": ["a"]}, "tls": {"secretName": "mine"}
         });
-        let told = asked(&wanted).unwrap();
-        let values = &told.desired.values;
+        let input = asked(&wanted).unwrap();
+        let values = &input.desired.values;
         assert_eq!((values.topic.as_str(), values.drain_minutes), ("orders", 5));
         // A caller cannot override the values that the release determines.
         assert_eq!(values.source.release, "old");
@@ -598,11 +603,11 @@ mod tests {
         assert_eq!(values.tls.secret_name, "orders-tls");
         let first = &values.name_servers.addresses[0].0;
         assert!(first.starts_with("old-rocketmq-name-server-0."), "{first}");
-        assert_eq!(told.seconds, values.deadline_seconds());
+        assert_eq!(input.seconds, values.deadline_seconds());
         // The Job must be able to parse the result.
-        let text = serde_json::to_string(&told.desired).unwrap();
+        let text = serde_json::to_string(&input.desired).unwrap();
         let read: Desired<transfer::Values> = serde_json::from_str(&text).unwrap();
-        assert_eq!(read, told.desired);
+        assert_eq!(read, input.desired);
     }
 
     #[test]

@@ -12,7 +12,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use crate::catalogue::Catalogue;
 use crate::cluster::Cluster;
 use crate::configuration::Configuration;
-use crate::fleet::{Entry, Fleet};
+use crate::fleet::{ClusterListEntry, Fleet};
 use crate::looks::Looks;
 use crate::metrics::Measures;
 use crate::problem::{Problem, Result};
@@ -20,24 +20,24 @@ use crate::prometheus::Prometheus;
 
 /// The state that handlers share. Clones are cheap, and refer to the same state.
 #[derive(Clone, Debug)]
-pub struct Shared(pub(crate) Arc<Parts>);
+pub struct Shared(pub(crate) Arc<ClusterState>);
 
 /// The state for the requests to one cluster.
 #[derive(Debug)]
-pub(crate) struct Parts {
+pub(crate) struct ClusterState {
     pub cluster: Cluster,
     pub prometheus: Option<Prometheus>,
     pub looks: Looks,
     /// The name of the cluster's sign-in. `None` if it accepts the token for the console's own cluster.
     pub sign_in: Option<String>,
     /// All clusters of a fleet, the console's own first. Only the root state has them.
-    pub fleet: Vec<(Entry, Shared)>,
-    pub common: Arc<Common>,
+    pub fleet: Vec<(ClusterListEntry, Shared)>,
+    pub common: Arc<GlobalState>,
 }
 
 /// The state that does not depend on the cluster.
 #[derive(Debug)]
-pub(crate) struct Common {
+pub(crate) struct GlobalState {
     pub configuration: Configuration,
     pub catalogue: Catalogue,
     pub policies: Policies,
@@ -71,7 +71,7 @@ impl Shared {
             .first()
             .map(|entry| entry.name.clone())
             .unwrap_or_default();
-        let parts = |cluster, prometheus, sign_in: &String| Parts {
+        let parts = |cluster, prometheus, sign_in: &String| ClusterState {
             cluster,
             prometheus,
             looks: Looks::default(),
@@ -96,7 +96,7 @@ impl Shared {
             .into_iter()
             .zip(members.into_iter().map(|parts| Self(Arc::new(parts))))
             .collect();
-        Ok(Self(Arc::new(Parts { fleet, ..local() })))
+        Ok(Self(Arc::new(ClusterState { fleet, ..local() })))
     }
 
     /// The Kubernetes API client of the cluster that this state serves.

@@ -36,7 +36,7 @@ struct Size {
 /// The only text message that the browser receives.
 #[derive(Debug, PartialEq, Serialize)]
 #[serde(tag = "reason", content = "detail", rename_all = "camelCase")]
-enum End {
+enum ExitMessage {
     Exited,
     Idle,
     Disconnected,
@@ -44,7 +44,7 @@ enum End {
     Failed(String),
 }
 
-impl End {
+impl ExitMessage {
     fn of_status(status: &[u8]) -> Self {
         let status: Status = serde_json::from_slice(status).unwrap_or_default();
         if status.status.as_deref() == Some("Success")
@@ -79,11 +79,13 @@ pub(super) async fn run(
                 }
                 Ok(Some(Ok(Message::Text(text)))) => match resize(&text) {
                     Ok(frame) => frame,
-                    Err(error) => return End::Failed(format!("invalid terminal size: {error}")),
+                    Err(error) => {
+                        return ExitMessage::Failed(format!("invalid terminal size: {error}"));
+                    }
                 },
                 // Empty input keeps the connection to the API server alive.
                 Ok(Some(Ok(Message::Ping(_) | Message::Pong(_)))) | Err(_) => vec![STDIN],
-                Ok(_) => return End::Disconnected,
+                Ok(_) => return ExitMessage::Disconnected,
             };
             if to_pod.send(frame.into()).await.is_err() {
                 // The other direction still delivers the remaining output and the exit status.
@@ -96,14 +98,16 @@ pub(super) async fn run(
             let message = match timeout(KEEPALIVE, from_pod.next()).await {
                 Ok(Some(Ok(message))) if message.is_binary() => match &message.into_data()[..] {
                     [STDOUT, text @ ..] => Message::binary(text.to_vec()),
-                    [STATUS, status @ ..] if !status.is_empty() => return End::of_status(status),
+                    [STATUS, status @ ..] if !status.is_empty() => {
+                        return ExitMessage::of_status(status);
+                    }
                     _ => continue,
                 },
                 Ok(Some(Ok(_))) | Err(_) => Message::Ping(Vec::new().into()),
-                Ok(_) => return End::Disconnected,
+                Ok(_) => return ExitMessage::Disconnected,
             };
             if to_browser.send(message).await.is_err() {
-                return End::Disconnected;
+                return ExitMessage::Disconnected;
             }
         }
     };
@@ -111,8 +115,8 @@ pub(super) async fn run(
     let end = tokio::select! {
         end = input => end,
         end = output => end,
-        () = idle => End::Idle,
-        problem = revoked => End::Revoked(problem.detail),
+        () = idle => ExitMessage::Idle,
+        problem = revoked => ExitMessage::Revoked(problem.detail),
     };
     let close_browser = async {
         to_browser
@@ -146,8 +150,8 @@ mod tests {
     #[test]
     fn a_nonzero_exit_code_is_not_a_failure_to_start() {
         let exited = br#"{"status":"Failure","reason":"NonZeroExitCode"}"#;
-        assert_eq!(End::of_status(exited), End::Exited);
-        let missing = End::of_status(br#"{"status":"Failure","message":"not found"}"#);
-        assert!(matches!(missing, End::Failed(detail) if detail.ends_with("not found")));
+        assert_eq!(ExitMessage::of_status(exited), ExitMessage::Exited);
+        let missing = ExitMessage::of_status(br#"{"status":"Failure","message":"not found"}"#);
+        assert!(matches!(missing, ExitMessage::Failed(detail) if detail.ends_with("not found")));
     }
 }
