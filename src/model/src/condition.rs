@@ -166,7 +166,7 @@ fn read_term(term: &str, beside: &str, schema: &Value) -> Result<Term, Condition
         None => path.trim().to_owned(),
     };
     let words: Vec<&str> = words.into_iter().map(str::trim).collect();
-    let possible = possible(schema, &path).context(FieldSnafu { path: &path })?;
+    let possible = possible_values(schema, &path).context(FieldSnafu { path: &path })?;
     for value in &words {
         let is_possible = possible.iter().any(|one| word(one) == *value);
         ensure!(
@@ -188,7 +188,7 @@ fn read_term(term: &str, beside: &str, schema: &Value) -> Result<Term, Condition
 }
 
 /// Lists the possible values of a boolean, enum or small integer field. Returns `None` for any other field.
-fn possible(schema: &Value, path: &str) -> Option<Vec<Value>> {
+fn possible_values(schema: &Value, path: &str) -> Option<Vec<Value>> {
     let field = path
         .split('.')
         .try_fold(schema, |schema, step| schema["properties"].get(step))?;

@@ -111,7 +111,7 @@ impl Description {
         mut schema: Value,
         defaults: Value,
     ) -> Result<Self, DescriptionError> {
-        finish(&mut schema, Some(&defaults));
+        normalize_schema(&mut schema, Some(&defaults));
         Self::of_finished(chart, schema, defaults)
     }
 
@@ -133,7 +133,7 @@ impl Description {
         }
         let mut places = Vec::new();
         let whole = schema.clone();
-        resolve("", &mut schema, &Condition::default(), &whole, &mut places)?;
+        resolve_conditions("", &mut schema, &Condition::default(), &whole, &mut places)?;
         if let Some(properties) = schema.get_mut("properties").and_then(Value::as_object_mut) {
             add_those_of_parents(properties);
         }
@@ -258,7 +258,7 @@ fn add_those_of_parents(properties: &mut Map<String, Value>) {
 }
 
 /// Normalizes a derived schema for Helm and form renderers: uses `enum` for choices, drops Rust's formats, and adds defaults and order.
-fn finish(schema: &mut Value, default: Option<&Value>) {
+fn normalize_schema(schema: &mut Value, default: Option<&Value>) {
     let Some(object) = schema.as_object_mut() else {
         return;
     };
@@ -286,12 +286,12 @@ fn finish(schema: &mut Value, default: Option<&Value>) {
             if default.is_some() {
                 property["x-order"] = json!(order);
             }
-            finish(property, default);
+            normalize_schema(property, default);
         }
     }
     for key in ["items", "additionalProperties"] {
         if let Some(inner) = object.get_mut(key) {
-            finish(inner, None);
+            normalize_schema(inner, None);
         }
     }
 }
@@ -321,7 +321,7 @@ fn flatten_choices(object: &mut Map<String, Value>) {
 }
 
 /// Records the effective visibility condition and the top-level group of every group and field.
-fn resolve(
+fn resolve_conditions(
     path: &str,
     schema: &mut Value,
     above: &Condition,
@@ -364,7 +364,7 @@ fn resolve(
             property.insert("x-group".to_owned(), json!(group));
         }
         places.push((place.clone(), condition.clone()));
-        resolve(&place, property, &condition, whole, places)?;
+        resolve_conditions(&place, property, &condition, whole, places)?;
     }
     Ok(())
 }

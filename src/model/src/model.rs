@@ -65,15 +65,16 @@ pub struct Model {
     pub chart: &'static str,
     describe: fn() -> Result<Description, DescriptionError>,
     rules: fn() -> Vec<RuleText>,
-    check: Check,
+    check: CheckFn,
     advisories: fn() -> Vec<RuleText>,
-    advise: Check,
+    advise: CheckFn,
     managed_keys: fn() -> Vec<(String, String)>,
     assess: fn(&Value, &Value, &mut Assessment),
     estimate: fn(&Value, &[String]) -> Option<u32>,
 }
 
-type Check = fn(&Value, Option<&Release>, &Description) -> Result<Vec<Finding>, serde_json::Error>;
+type CheckFn =
+    fn(&Value, Option<&Release>, &Description) -> Result<Vec<Finding>, serde_json::Error>;
 
 impl Model {
     /// Creates the model of the chart whose values struct is `V`.

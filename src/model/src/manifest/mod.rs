@@ -47,7 +47,7 @@ pub use self::volume_size::with_minimum_volume_size;
 use crate::fields::quantity::BYTES_OR_ZERO_PATTERN;
 
 /// Fields to add to a group.
-struct Extension {
+struct GroupExtension {
     schema: fn() -> Value,
     defaults: Map<String, Value>,
     /// An existing field of the group, from which the added fields inherit their mutability. A group without it is not extended.
@@ -60,7 +60,7 @@ fn has_servers(chart: &str) -> bool {
     !services::roles(chart).is_empty()
 }
 
-impl Extension {
+impl GroupExtension {
     fn of<T: Default + JsonSchema + Serialize>(neighbor: &'static str) -> Self {
         Self {
             schema: || {
@@ -155,7 +155,7 @@ pub(crate) fn extend(chart: &str, name: &str, schema: &mut Value, defaults: &mut
             property["pattern"] = json!(BYTES_OR_ZERO_PATTERN);
         }
     }
-    for extension in Extension::of_group(name, properties, chart == "rocketmq") {
+    for extension in GroupExtension::of_group(name, properties, chart == "rocketmq") {
         if !(extension.applies_to)(chart) {
             continue;
         }
@@ -239,14 +239,14 @@ fn remove(name: &str, values: &mut Value, matches: fn(&Value, &Value) -> bool, i
     let Value::Object(group) = values else {
         return;
     };
-    let extensions = Extension::of_group(name, group, is_rocketmq);
+    let extensions = GroupExtension::of_group(name, group, is_rocketmq);
     let is_added = |key: &str| extensions.iter().any(|it| it.defaults.contains_key(key));
     for (key, value) in &mut *group {
         if key == "connectionSecret" || !is_added(key) {
             remove(key, value, matches, is_rocketmq);
         }
     }
-    for Extension { defaults, .. } in &extensions {
+    for GroupExtension { defaults, .. } in &extensions {
         group.retain(|key, value| {
             !defaults
                 .get(key)

@@ -9,11 +9,11 @@ use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
 
 pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
     assessment.mark_online(&["hook.image.repository", "hook.image.tag"]);
-    version(old, new, assessment);
-    restarts(old, new, assessment);
-    membership(old, new, assessment);
-    access(old, new, assessment);
-    topology(&old.topology, &new.topology, assessment);
+    assess_version(old, new, assessment);
+    assess_restarts(old, new, assessment);
+    assess_membership(old, new, assessment);
+    assess_access(old, new, assessment);
+    assess_topology(&old.topology, &new.topology, assessment);
     if new.migration.enabled && new.migration.move_messages {
         assessment.warn(
             Precondition,
@@ -27,7 +27,7 @@ pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
     }
 }
 
-fn version(old: &Values, new: &Values, assessment: &mut Assessment) {
+fn assess_version(old: &Values, new: &Values, assessment: &mut Assessment) {
     if new.version < old.version {
         assessment.refuse(
             &["version"],
@@ -71,7 +71,7 @@ fn version(old: &Values, new: &Values, assessment: &mut Assessment) {
     }
 }
 
-fn restarts(old: &Values, new: &Values, assessment: &mut Assessment) {
+fn assess_restarts(old: &Values, new: &Values, assessment: &mut Assessment) {
     let paths = assessment.restarts_outside("");
     let downtime = if old.replicas.min(new.replicas) == 1 {
         (
@@ -99,7 +99,7 @@ fn restarts(old: &Values, new: &Values, assessment: &mut Assessment) {
     }
 }
 
-fn membership(old: &Values, new: &Values, assessment: &mut Assessment) {
+fn assess_membership(old: &Values, new: &Values, assessment: &mut Assessment) {
     if new.replicas < old.replicas {
         let (kind, text) = if new.scale_in.discard_messages {
             (
@@ -151,7 +151,7 @@ fn membership(old: &Values, new: &Values, assessment: &mut Assessment) {
     }
 }
 
-fn access(old: &Values, new: &Values, assessment: &mut Assessment) {
+fn assess_access(old: &Values, new: &Values, assessment: &mut Assessment) {
     let (before, after) = (&old.topology, &new.topology);
     let paths: Vec<&str> = [
         ("authentication", true),
@@ -177,7 +177,7 @@ fn access(old: &Values, new: &Values, assessment: &mut Assessment) {
     );
 }
 
-fn topology(old: &Topology, new: &Topology, assessment: &mut Assessment) {
+fn assess_topology(old: &Topology, new: &Topology, assessment: &mut Assessment) {
     let immutable = (
         "An existing entry cannot be changed. Use a policy, or declare a new name.",
         "已有条目不能更改，请使用策略或声明新的名称。",

@@ -106,11 +106,11 @@ pub(crate) fn servers<V: Servers>(old: &V, new: &V, replicas: u32, assessment: &
             ),
         );
     }
-    memory(old, new, assessment);
-    modules(old, new, assessment);
+    assess_memory(old, new, assessment);
+    assess_modules(old, new, assessment);
 }
 
-fn modules<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
+fn assess_modules<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
     let has_bundled = |values: &V| {
         values
             .groups()
@@ -138,7 +138,7 @@ fn modules<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
     }
 }
 
-fn memory<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
+fn assess_memory<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
     let evicts = |values: &V| values.groups().memory.policy != Eviction::Nothing;
     let limit = |values: &V| values.groups().server.resources.limits.memory.mebibytes();
     let shrinks = new.data_megabytes() < old.data_megabytes();

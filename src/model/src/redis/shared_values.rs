@@ -153,19 +153,19 @@ macro_rules! redis_values {
 pub(crate) use redis_values;
 
 /// The path of a field, and the English and Chinese texts that replace its generic help.
-type Help = (&'static str, &'static str, &'static str);
+type HelpOverride = (&'static str, &'static str, &'static str);
 
-pub(crate) const MEMORY_LIMIT: Help = (
+pub(crate) const MEMORY_LIMIT: HelpOverride = (
     "server.resources.limits.memory",
     "Maximum memory of the Redis container. `maxmemory` is derived from it and `memory.percent`.",
     "Redis 容器的内存上限。maxmemory 由它和 memory.percent 得出。",
 );
-pub(crate) const HAPROXY_ANTI_AFFINITY: Help = (
+pub(crate) const HAPROXY_ANTI_AFFINITY: HelpOverride = (
     "haproxy.pod.antiAffinity",
     "How strictly HAProxy pods are scheduled on different nodes (`podAntiAffinity`).",
     "HAProxy 的 Pod 分布到不同节点的严格程度。",
 );
-pub(crate) const HAPROXY_SPREAD: Help = (
+pub(crate) const HAPROXY_SPREAD: HelpOverride = (
     "haproxy.pod.topologySpread",
     "Spread HAProxy pods across zones or other topology domains (`topologySpreadConstraints`).",
     "HAProxy 的 Pod 在可用区等拓扑域之间的均匀程度。",

@@ -13,7 +13,7 @@ const FIRST_OF_VALKEY: u32 = 80;
 const FIRST_OF_REDIS: u32 = 12;
 
 /// One row of the version table.
-struct Row {
+struct VersionRow {
     name: &'static str,
     number: (u32, u32),
     rdb_version: u32,
@@ -37,9 +37,9 @@ macro_rules! versions {
             /// All supported versions: Redis first, then Valkey, each in ascending order.
             pub const SUPPORTED: &[Self] = &[$(Self::$variant),*];
 
-            const fn row(self) -> Row {
+            const fn row(self) -> VersionRow {
                 match self {$(
-                    Self::$variant => Row { name: $name, number: $number, rdb_version: $rdb, is_maintained: $status },
+                    Self::$variant => VersionRow { name: $name, number: $number, rdb_version: $rdb, is_maintained: $status },
                 )*}
             }
         }

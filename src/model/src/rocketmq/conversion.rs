@@ -23,20 +23,20 @@ const SERVER_SECTIONS: [&str; 6] = [
 pub fn conflicts(changes: &[Change]) -> Vec<String> {
     if !changes
         .iter()
-        .any(|it| it.path == ENABLED && it.new == true)
+        .any(|change| change.path == ENABLED && change.new == true)
     {
         return Vec::new();
     }
-    let conflicting = changes.iter().filter(|it| {
+    let conflicting = changes.iter().filter(|change| {
         // New replicas need no operation, but the conversion would wait for them.
-        (matches!(it.effect, Effect::Restart | Effect::Operation(_))
-            || it.path == "brokers.replicasPerGroup")
-            && it.path != "brokers.replication"
+        (matches!(change.effect, Effect::Restart | Effect::Operation(_))
+            || change.path == "brokers.replicasPerGroup")
+            && change.path != "brokers.replication"
             && SERVER_SECTIONS
                 .iter()
-                .any(|section| is_within(&it.path, section))
+                .any(|section| is_within(&change.path, section))
     });
-    conflicting.map(|it| it.path.clone()).collect()
+    conflicting.map(|change| change.path.clone()).collect()
 }
 
 /// Adds the refusals and the downtime. `old` and `new` are complete values.

@@ -14,21 +14,21 @@ pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
     } else if !new.proxy.enabled {
         assessment.mark_online(&["hook.image.repository", "hook.image.tag"]);
     }
-    image(
+    assess_image(
         "nameServers.image.tag",
         &old.name_servers.image.tag,
         &new.name_servers.image.tag,
         assessment,
     );
     if new.brokers.enabled {
-        image(
+        assess_image(
             "brokers.image.tag",
             &old.brokers.image.tag,
             &new.brokers.image.tag,
             assessment,
         );
         broker_restarts(&old.brokers, &new.brokers, assessment);
-        messages(&old.brokers, &new.brokers, assessment);
+        assess_messages(&old.brokers, &new.brokers, assessment);
     }
     if new.name_servers.source == NameServerSource::Own && new.name_servers.count == 1 {
         let mut restarts = assessment.restarts_outside("brokers");
@@ -72,7 +72,7 @@ fn version(tag: &str) -> Option<[u32; 3]> {
     numbers?.try_into().ok()
 }
 
-fn image(path: &str, old: &str, new: &str, assessment: &mut Assessment) {
+fn assess_image(path: &str, old: &str, new: &str, assessment: &mut Assessment) {
     let reason = match (version(old), version(new)) {
         (_, None) => (
             "The tag must start with a RocketMQ version, such as 5.4.0-custom, so that a \
@@ -151,7 +151,7 @@ fn broker_restarts(old: &Brokers, new: &Brokers, assessment: &mut Assessment) {
     }
 }
 
-fn messages(old: &Brokers, new: &Brokers, assessment: &mut Assessment) {
+fn assess_messages(old: &Brokers, new: &Brokers, assessment: &mut Assessment) {
     if new.groups < old.groups {
         if new.discard_unread_messages || new.discard_dead_letters {
             assessment.warn(

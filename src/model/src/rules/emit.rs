@@ -17,13 +17,13 @@ macro_rules! for_each {
 
 /// The template that writes a line `path|found` for each violation.
 pub(crate) const fn template(check: &Check) -> Buffer {
-    let mut writer = Writer::EMPTY;
+    let mut writer = TemplateWriter::EMPTY;
     writer.check(check);
     writer.indexes.push(writer.body.as_bytes());
     writer.indexes
 }
 
-struct Writer {
+struct TemplateWriter {
     /// The statements that build the indexes. They precede the body.
     indexes: Buffer,
     body: Buffer,
@@ -32,7 +32,7 @@ struct Writer {
     map: &'static str,
 }
 
-impl Writer {
+impl TemplateWriter {
     const EMPTY: Self = Self {
         indexes: Buffer::EMPTY,
         body: Buffer::EMPTY,

@@ -59,7 +59,7 @@ impl Scope<'_> {
         if self.has_result(check.conditions, false)? {
             return None;
         }
-        let mut violations = self.act(&check.action).unwrap_or_default();
+        let mut violations = self.run_action(&check.action).unwrap_or_default();
         for violation in &mut violations {
             let related = check.related.iter().map(|path| self.path(path));
             let others = related.filter(|path| *path != violation.path);
@@ -68,7 +68,7 @@ impl Scope<'_> {
         Some(violations)
     }
 
-    fn act(&self, action: &Action) -> Option<Vec<Violation>> {
+    fn run_action(&self, action: &Action) -> Option<Vec<Violation>> {
         let mut results = Vec::new();
         match action {
             Action::Report(path, found) => {

@@ -16,18 +16,18 @@ pub(crate) fn select<T: Serialize + ?Sized>(value: &T, path: &str) -> Value {
     let (name, rest) = path.split_once('.').unwrap_or((path, ""));
     let found = Value::Null;
     value
-        .serialize(Selector { name, rest, found })
+        .serialize(FieldSelector { name, rest, found })
         .unwrap_or_else(|Error| at(&whole(), path).cloned().unwrap_or_default())
 }
 
 /// Descends into one field of a struct, and fails on any other type.
-struct Selector<'a> {
+struct FieldSelector<'a> {
     name: &'a str,
     rest: &'a str,
     found: Value,
 }
 
-impl SerializeStruct for Selector<'_> {
+impl SerializeStruct for FieldSelector<'_> {
     type Ok = Value;
     type Error = Error;
 
@@ -58,7 +58,7 @@ macro_rules! unsupported {
     )*};
 }
 
-impl Serializer for Selector<'_> {
+impl Serializer for FieldSelector<'_> {
     type Ok = Value;
     type Error = Error;
     type SerializeStruct = Self;

@@ -19,7 +19,7 @@ use crate::fields::network::NetworkPolicy;
 pub const LONGEST_STATEFUL_SET: usize = 52;
 
 /// The Rust check of a rule, which the chart supplies.
-type Check<V> = fn(&Subject<V>) -> Vec<Violation>;
+type CheckFn<V> = fn(&Subject<V>) -> Vec<Violation>;
 
 /// Returns one violation at `path` if `wrong` is true, and none otherwise.
 #[must_use]
@@ -44,7 +44,7 @@ pub fn because(mut violations: Vec<Violation>, paths: &[&str]) -> Vec<Violation>
 /// Refuses resource requests above their limits. Build `check` from [`above_limits`]; `sections` are the groups that have `resources`.
 #[must_use]
 pub const fn requests_are_within_limits<V>(
-    check: Check<V>,
+    check: CheckFn<V>,
     sections: &'static [&'static str],
     examples: &'static [Example],
 ) -> Rule<V> {
@@ -124,7 +124,7 @@ pub fn above_limits(section: &str, resources: &Resources) -> Vec<Violation> {
 /// Refuses labels that the chart sets itself. Build `check` from [`owned_labels`]; `sections` are the label fields.
 #[must_use]
 pub const fn labels_are_not_owned<V>(
-    check: Check<V>,
+    check: CheckFn<V>,
     sections: &'static [&'static str],
     examples: &'static [Example],
 ) -> Rule<V> {
@@ -142,7 +142,7 @@ pub fn owned_labels(fields: &[(&str, &BTreeMap<String, String>)]) -> Vec<Violati
 /// fields.
 #[must_use]
 pub const fn annotations_are_not_hooks<V>(
-    check: Check<V>,
+    check: CheckFn<V>,
     sections: &'static [&'static str],
     examples: &'static [Example],
 ) -> Rule<V> {
@@ -158,14 +158,14 @@ pub fn hook_annotations(fields: &[(&str, &BTreeMap<String, String>)]) -> Vec<Vio
 
 /// Requires a certificate Secret when TLS is enforced. Build `check` from [`enforced_without`].
 #[must_use]
-pub const fn tls_has_certificates<V>(check: Check<V>, examples: &'static [Example]) -> Rule<V> {
+pub const fn tls_has_certificates<V>(check: CheckFn<V>, examples: &'static [Example]) -> Rule<V> {
     let spec = common::TLS_HAS_CERTIFICATES.with_examples(examples);
     spec.into_rule(template!(common::TLS_HAS_CERTIFICATES), check)
 }
 
 /// Requires a label selector or a CIDR in each NetworkPolicy client. Build `check` from [`clients_without_labels`].
 #[must_use]
-pub const fn network_clients_select<V>(check: Check<V>, examples: &'static [Example]) -> Rule<V> {
+pub const fn network_clients_select<V>(check: CheckFn<V>, examples: &'static [Example]) -> Rule<V> {
     let spec = common::NETWORK_CLIENTS_SELECT.with_examples(examples);
     spec.into_rule(template!(common::NETWORK_CLIENTS_SELECT), check)
 }

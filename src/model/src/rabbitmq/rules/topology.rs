@@ -12,13 +12,13 @@ use crate::rules::Violation;
 use crate::rules::prelude::*;
 
 /// An entry of any topology list, for the rules that apply to several lists.
-struct Entry {
+struct TopologyEntry {
     list: &'static str,
     index: usize,
     fields: Value,
 }
 
-impl Entry {
+impl TopologyEntry {
     fn text(&self, field: &str) -> &str {
         self.fields[field].as_str().unwrap_or_default()
     }
@@ -28,14 +28,17 @@ impl Entry {
     }
 }
 
-fn entries(values: &Values, lists: &'static [&'static str]) -> impl Iterator<Item = Entry> + use<> {
+fn entries(
+    values: &Values,
+    lists: &'static [&'static str],
+) -> impl Iterator<Item = TopologyEntry> + use<> {
     let topology = json!(values.topology);
     lists.iter().flat_map(move |&list| {
         let items = topology[list].as_array().cloned().unwrap_or_default();
         items
             .into_iter()
             .enumerate()
-            .map(move |(index, fields)| Entry {
+            .map(move |(index, fields)| TopologyEntry {
                 list,
                 index,
                 fields,

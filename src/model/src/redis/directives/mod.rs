@@ -104,7 +104,7 @@ pub fn problem(version: Version, name: &str, value: &str) -> Option<Problem> {
         Some(_) if name == BUFFER_LIMIT => {
             Some((DIRECTIVE_VALUE_PARSES, buffer_limits(version, value)?))
         }
-        Some(kind) => Some((DIRECTIVE_VALUE_PARSES, expected(kind, value)?)),
+        Some(kind) => Some((DIRECTIVE_VALUE_PARSES, validate_value(kind, value)?)),
     };
     let [older, newer] = neighbors(version).map(judge);
     let is_certain = older.is_some() && newer.is_some() && !name.starts_with(BACKPORTED);
@@ -117,7 +117,7 @@ pub fn problem(version: Version, name: &str, value: &str) -> Option<Problem> {
 }
 
 /// Checks a value against its kind. Returns a description of the allowed values if it is invalid.
-fn expected(kind: &str, value: &str) -> Option<String> {
+fn validate_value(kind: &str, value: &str) -> Option<String> {
     let Some(words) = split(value) else {
         return Some("a value with balanced quotes".to_owned());
     };
