@@ -23,31 +23,31 @@ pub struct Arguments {
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Install a chart: publish or load the hook image, then run Helm
-    Install(Install),
+    Install(InstallOptions),
     /// Generate the Helm charts and form schemas
-    Generate(Generate),
+    Generate(GenerateOptions),
     /// Validate values files against a chart, without Helm or a cluster
-    Check(Check),
+    Check(CheckOptions),
     /// Preview the effects of a values change on a release
-    Change(Change),
+    Change(ChangeOptions),
     /// Translate other charts' values, operator resources or server configuration into midships values
-    Import(Import),
+    Import(ImportOptions),
     /// Generate a standalone chart with a reduced form from an offering file
-    Offering(Offering),
+    Offering(OfferingOptions),
     /// Fill in an install form in your browser, without a cluster
-    Form(Form),
+    Form(FormOptions),
     /// Package the charts as reproducible Helm archives
-    Package(Package),
+    Package(PackageOptions),
     /// Push the charts, and optionally their images, to an OCI registry
-    Publish(Publish),
+    Publish(PublishOptions),
     /// Build the hook or console image as a tar archive, for clusters without a registry
-    Image(Image),
+    Image(ImageOptions),
     /// Create or update index.yaml for an HTTP chart repository
-    Index(Index),
+    Index(IndexOptions),
     /// Apply a policy to manifests from standard input (Helm post-renderer)
-    PostRender(PostRender),
+    PostRender(PostRenderOptions),
     /// Print a shell completion script
-    Completions(Completions),
+    Completions(CompletionsOptions),
 }
 
 /// Options of `midships install`.
@@ -64,7 +64,7 @@ Exit codes: 0 installed or nothing to change, 1 refused or failed, 2 usage error
     clippy::struct_excessive_bools,
     reason = "independent command-line flags"
 )]
-pub struct Install {
+pub struct InstallOptions {
     /// Helm release name
     pub release: String,
     /// Built-in chart, such as redis, redis-sentinel, redis-cluster, rabbitmq or rocketmq
@@ -151,7 +151,7 @@ pub struct SetFlags {
 /// Options of `midships completions`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: source <(midships completions bash)")]
-pub struct Completions {
+pub struct CompletionsOptions {
     /// Shell to generate the script for
     pub shell: clap_complete::Shell,
 }
@@ -161,7 +161,7 @@ pub struct Completions {
 #[command(after_help = "Examples:
   midships generate --chart redis --out generated")]
 #[command(group = ArgGroup::new("adapted").arg("portal").requires("out"))]
-pub struct Generate {
+pub struct GenerateOptions {
     /// Write nothing; list out-of-date files and exit with code 1 if there are any
     #[arg(long)]
     pub check: bool,
@@ -239,7 +239,7 @@ impl PortalOptions {
 
 Examples:
   midships form redis")]
-pub struct Form {
+pub struct FormOptions {
     /// Built-in chart to open; omit it to choose in the browser
     #[arg(value_name = "CHART", group = "target")]
     pub name: Option<String>,
@@ -261,7 +261,7 @@ pub struct Form {
   midships offering team-cache.yaml --previous published/team-cache.yaml --values orders.yaml
 
 Exit codes: 0 success, 1 invalid offering file, drift found by --check or an upgrade that --previous finds refused, 2 a file could not be read or written")]
-pub struct Offering {
+pub struct OfferingOptions {
     /// Offering file; its icon must be in the same directory
     pub file: PathBuf,
     /// Output directory for charts/NAME and schemas/NAME.*
@@ -297,7 +297,7 @@ pub struct Offering {
 /// What values are for: a chart, or an offering.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
-pub struct Target {
+pub struct TargetOptions {
     /// Built-in chart to validate against
     #[arg(long, value_name = "NAME")]
     pub chart: Option<String>,
@@ -308,7 +308,7 @@ pub struct Target {
 
 /// Which charts are packed.
 #[derive(Debug, Args)]
-pub struct Charts {
+pub struct ChartSelection {
     /// Include this chart (repeatable) [default: all charts, unless --offering is set]
     #[arg(long = "chart", value_name = "NAME")]
     pub names: Vec<String>,
@@ -346,7 +346,7 @@ pub enum Format {
   midships check --chart redis-cluster --set shards.count=4 -o json
 
 Exit codes: 0 valid, 1 invalid values, 2 the check could not run")]
-pub struct Check {
+pub struct CheckOptions {
     /// Values files, merged in order as Helm does; `-` reads standard input
     #[arg(required_unless_present_any = ["values_flags", "set", "set_string", "set_json"])]
     pub values: Vec<PathBuf>,
@@ -361,7 +361,7 @@ pub struct Check {
     pub values_flags: Vec<PathBuf>,
     /// What the values are for.
     #[command(flatten)]
-    pub target: Target,
+    pub target: TargetOptions,
     /// Release name, to also validate the object names derived from it
     #[arg(long, value_name = "NAME")]
     pub release: Option<String>,
@@ -390,7 +390,7 @@ pub struct Check {
 #[command(after_help = "Examples:
   midships change current.yaml values.yaml --chart redis
   midships change current.yaml --chart redis-cluster --set shards.count=4")]
-pub struct Change {
+pub struct ChangeOptions {
     /// Current values, such as the output of `helm get values`; `-` reads standard input
     pub old: PathBuf,
     /// New values [default: the current values, with the --set flags applied]
@@ -401,7 +401,7 @@ pub struct Change {
     pub flags: SetFlags,
     /// What the values are for.
     #[command(flatten)]
-    pub target: Target,
+    pub target: TargetOptions,
     /// Output format
     #[arg(short = 'o', long = "output", visible_alias = "format", value_enum, default_value_t = Format::Text)]
     pub format: Format,
@@ -419,7 +419,7 @@ Files        redis.conf or valkey.conf with their includes, sentinel.conf, Rabbi
 Examples:\n  midships import old-values.yaml --release cache\n\n\
 Values go to standard output and the report to standard error.\n\
 Exit codes: 0 imported, 1 imported without some unsupported keys, 2 nothing was imported")]
-pub struct Import {
+pub struct ImportOptions {
     /// Values files (merged in order), manifests, RabbitMQ definitions or redis.conf; `-` reads standard input
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
@@ -450,7 +450,7 @@ fn source_parser() -> impl TypedValueParser<Value = Source> {
 
 /// The instant that archives carry.
 #[derive(Debug, Args)]
-pub struct Created {
+pub struct TimestampOptions {
     /// Unix timestamp recorded in archives, images and index entries
     #[arg(
         long = "source-date-epoch",
@@ -467,7 +467,7 @@ pub struct Created {
 #[command(after_help = "Examples:
   midships package --out site
   midships package --out site --portal kubesphere --hook-image-ref registry.example.org/midships/hook:TAG")]
-pub struct Package {
+pub struct PackageOptions {
     /// Output directory, created if needed
     #[arg(long, value_name = "DIRECTORY")]
     pub out: PathBuf,
@@ -482,10 +482,10 @@ pub struct Package {
     pub console_image_ref: Option<OwnImage>,
     /// Which charts.
     #[command(flatten)]
-    pub charts: Charts,
+    pub charts: ChartSelection,
     /// The instant that archives carry.
     #[command(flatten)]
-    pub created: Created,
+    pub created: TimestampOptions,
 }
 
 /// Parses `REPOSITORY:TAG`, which a digest may follow.
@@ -522,12 +522,12 @@ fn own_image(field: &'static str, text: &str) -> Result<OwnImage, &'static str> 
     clippy::struct_excessive_bools,
     reason = "independent command-line flags"
 )]
-pub struct Publish {
+pub struct PublishOptions {
     /// Destination: `oci://HOST[:PORT][/PATH]`; each chart goes to PATH/CHART:VERSION
     pub destination: String,
     /// Which charts.
     #[command(flatten)]
-    pub charts: Charts,
+    pub charts: ChartSelection,
     /// Connect to the registry over HTTP instead of HTTPS
     #[arg(long)]
     pub plain_http: bool,
@@ -566,14 +566,14 @@ pub struct Publish {
     pub force: bool,
     /// The instant that archives carry.
     #[command(flatten)]
-    pub created: Created,
+    pub created: TimestampOptions,
 }
 
 /// Options of `midships post-render`.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   midships post-render --policy policy.yaml -n shop")]
-pub struct PostRender {
+pub struct PostRenderOptions {
     /// Policy file with rewrites and deny rules
     #[arg(long, env = "MIDSHIPS_POLICY", value_name = "FILE")]
     pub policy: PathBuf,
@@ -601,7 +601,7 @@ pub enum Program {
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   midships image --binary midships-hook --out hook.tar")]
-pub struct Image {
+pub struct ImageOptions {
     /// Statically linked binary to put in the image
     #[arg(long, value_name = "FILE")]
     pub binary: PathBuf,
@@ -624,14 +624,14 @@ pub struct Image {
     pub allow_large_images: bool,
     /// The instant that archives carry.
     #[command(flatten)]
-    pub created: Created,
+    pub created: TimestampOptions,
 }
 
 /// Options of `midships index`.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   midships index site --url https://charts.example.org/stable")]
-pub struct Index {
+pub struct IndexOptions {
     /// Directory of chart archives (*.tgz), which may be one directory down; existing entries in its index.yaml are kept
     pub directory: PathBuf,
     /// URL at which the directory is served: `https://HOST[:PORT][/PATH]`
@@ -645,5 +645,5 @@ pub struct Index {
     pub force: bool,
     /// The instant that new entries carry.
     #[command(flatten)]
-    pub created: Created,
+    pub created: TimestampOptions,
 }

@@ -8,7 +8,7 @@ const MAX_DEPTH: usize = 30;
 
 /// How the text after `=` is read.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Syntax {
+pub enum ValueSyntax {
     /// `--set`: booleans, null and integers have their types.
     Typed,
     /// `--set-string`.
@@ -18,7 +18,7 @@ pub enum Syntax {
 }
 
 #[derive(Debug)]
-enum Step {
+enum PathSegment {
     Key(String),
     Index(usize),
 }
@@ -26,7 +26,7 @@ enum Step {
 /// One `KEY=VALUE`.
 #[derive(Debug)]
 pub struct Setting {
-    path: Vec<Step>,
+    path: Vec<PathSegment>,
     value: Value,
 }
 
@@ -34,13 +34,13 @@ pub struct Setting {
 ///
 /// # Errors
 /// When the argument is malformed. The message gives the fix, and does not quote values, which may be secret.
-pub fn parse(mut text: &str, syntax: Syntax) -> Result<Vec<Setting>, String> {
+pub fn parse(mut text: &str, syntax: ValueSyntax) -> Result<Vec<Setting>, String> {
     let mut settings = Vec::new();
-    if syntax == Syntax::Json && text.trim_start().starts_with('{') {
+    if syntax == ValueSyntax::Json && text.trim_start().starts_with('{') {
         let object: Map<String, Value> =
             serde_json::from_str(text).map_err(|error| format!("invalid JSON: {error}"))?;
         let setting = |(key, value)| Setting {
-            path: vec![Step::Key(key)],
+            path: vec![PathSegment::Key(key)],
             value,
         };
         return Ok(object.into_iter().map(setting).collect());
@@ -54,7 +54,7 @@ pub fn parse(mut text: &str, syntax: Syntax) -> Result<Vec<Setting>, String> {
 }
 
 /// Consumes the text through the first unescaped character from `stops`. Returns the text before it, and that character.
-fn until(text: &mut &str, stops: &str) -> (String, Option<char>) {
+fn take_until(text: &mut &str, stops: &str) -> (String, Option<char>) {
     let (mut taken, mut rest) = (String::new(), text.chars());
     let stop = loop {
         match rest.next() {
@@ -67,25 +67,25 @@ fn until(text: &mut &str, stops: &str) -> (String, Option<char>) {
     (taken, stop)
 }
 
-fn path(text: &mut &str) -> Result<Vec<Step>, String> {
+fn path(text: &mut &str) -> Result<Vec<PathSegment>, String> {
     let mut path = Vec::new();
     while path.len() <= MAX_DEPTH {
-        let (key, stop) = until(text, "=[,.");
+        let (key, stop) = take_until(text, "=[,.");
         if !key.is_empty() {
-            path.push(Step::Key(key));
-        } else if !matches!(path.last(), Some(Step::Index(_))) {
+            path.push(PathSegment::Key(key));
+        } else if !matches!(path.last(), Some(PathSegment::Index(_))) {
             return Err("a key is empty; write KEY=VALUE".to_owned());
         }
         match stop {
             Some('=') => return Ok(path),
             Some('.') => {}
             Some('[') => {
-                let index = until(text, "]")
+                let index = take_until(text, "]")
                     .0
                     .parse()
                     .ok()
                     .filter(|index| *index <= MAX_INDEX);
-                path.push(Step::Index(index.ok_or(format!(
+                path.push(PathSegment::Index(index.ok_or(format!(
                     "a list index is not a number from 0 to {MAX_INDEX}"
                 ))?));
             }
@@ -100,8 +100,8 @@ fn path(text: &mut &str) -> Result<Vec<Step>, String> {
     Err(format!("a key has more than {MAX_DEPTH} parts"))
 }
 
-fn value(text: &mut &str, syntax: Syntax) -> Result<Value, String> {
-    let value = if syntax == Syntax::Json && !text.is_empty() && !text.starts_with(',') {
+fn value(text: &mut &str, syntax: ValueSyntax) -> Result<Value, String> {
+    let value = if syntax == ValueSyntax::Json && !text.is_empty() && !text.starts_with(',') {
         let mut values = Deserializer::from_str(text).into_iter();
         let value = values
             .next()
@@ -113,23 +113,23 @@ fn value(text: &mut &str, syntax: Syntax) -> Result<Value, String> {
         *text = rest;
         let mut items = Vec::new();
         loop {
-            let (item, stop) = until(text, ",}");
+            let (item, stop) = take_until(text, ",}");
             items.push(scalar(item, syntax));
             if stop.ok_or("a list has no closing `}`")? == '}' {
                 break Value::Array(items);
             }
         }
     } else {
-        return Ok(scalar(until(text, ",").0, syntax));
+        return Ok(scalar(take_until(text, ",").0, syntax));
     };
     *text = text.strip_prefix(',').unwrap_or(text);
     Ok(value)
 }
 
-fn scalar(text: String, syntax: Syntax) -> Value {
+fn scalar(text: String, syntax: ValueSyntax) -> Value {
     match (syntax, text.to_lowercase().as_str()) {
-        (Syntax::Text, _) => Value::String(text),
-        (Syntax::Json, _) | (_, "null") => Value::Null,
+        (ValueSyntax::Text, _) => Value::String(text),
+        (ValueSyntax::Json, _) | (_, "null") => Value::Null,
         (_, "true") => json!(true),
         (_, "false") => json!(false),
         (_, digits) if digits != "0" && digits.starts_with('0') => Value::String(text),
@@ -147,8 +147,8 @@ impl Setting {
 
     fn keys(&self) -> impl Iterator<Item = &str> {
         self.path.iter().map_while(|step| match step {
-            Step::Key(key) => Some(key.as_str()),
-            Step::Index(_) => None,
+            PathSegment::Key(key) => Some(key.as_str()),
+            PathSegment::Index(_) => None,
         })
     }
 }
@@ -160,14 +160,14 @@ pub fn layer(settings: &[Setting], files: &Value) -> Value {
         let (mut place, mut below) = (&mut layer, files);
         for step in &setting.path {
             place = match step {
-                Step::Key(key) => {
+                PathSegment::Key(key) => {
                     below = &below[key];
                     if !place.is_object() {
                         *place = json!({});
                     }
                     &mut place[key]
                 }
-                Step::Index(index) => {
+                PathSegment::Index(index) => {
                     let items = place.as_array().or(below.as_array());
                     let mut items = items.cloned().unwrap_or_default();
                     items.resize(items.len().max(index + 1), Value::Null);

@@ -7,7 +7,7 @@ use midships_generate::{
 };
 use snafu::{ResultExt, ensure};
 
-use super::offering::Target;
+use super::offering::TargetChart;
 use super::{
     BothInputSnafu, Error, JsonSnafu, OutputSnafu, Verdict, is_coloured, read_text, set_flags,
 };
@@ -18,14 +18,17 @@ use crate::printer::Printer;
 ///
 /// # Errors
 /// When a file cannot be read or the chart is unknown.
-pub fn run(options: &arguments::Change, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(
+    options: &arguments::ChangeOptions,
+    printer: &mut Printer<'_>,
+) -> Result<Verdict, Error> {
     ensure!(
         options.new.as_ref() != Some(&options.old) || options.old != Path::new("-"),
         BothInputSnafu
     );
     let old = read_text(&options.old)?;
     let (new_name, new) = new_values(options, &old)?;
-    let target = Target::of(&options.target, printer)?;
+    let target = TargetChart::of(&options.target, printer)?;
     match target.change(&old, &new)? {
         Answer::Refused(side, findings) => {
             let (file, text) = match side {
@@ -47,7 +50,7 @@ pub fn run(options: &arguments::Change, printer: &mut Printer<'_>) -> Result<Ver
                 let text = serde_json::to_string_pretty(&changes).context(JsonSnafu)?;
                 printer.data(text).context(OutputSnafu)?;
             } else {
-                tell(&changes, printer)?;
+                print_changes(&changes, printer)?;
             }
             match changes.refused() {
                 0 => Ok(Verdict::Done),
@@ -64,7 +67,7 @@ pub fn run(options: &arguments::Change, printer: &mut Printer<'_>) -> Result<Ver
 }
 
 /// Returns the name to use in error messages, and the new values with the `--set` flags applied.
-fn new_values(options: &arguments::Change, old: &str) -> Result<(String, String), Error> {
+fn new_values(options: &arguments::ChangeOptions, old: &str) -> Result<(String, String), Error> {
     let (path, text) = match &options.new {
         Some(path) => (path, read_text(path)?),
         None => (&options.old, old.to_owned()),
@@ -111,7 +114,7 @@ pub(super) fn describe(changes: &[Change], risks: &[Risk]) -> Vec<String> {
     lines
 }
 
-fn tell(changes: &Changes, printer: &mut Printer<'_>) -> Result<(), Error> {
+fn print_changes(changes: &Changes, printer: &mut Printer<'_>) -> Result<(), Error> {
     for line in describe(&changes.changes, &changes.risks) {
         printer.data(line).context(OutputSnafu)?;
     }

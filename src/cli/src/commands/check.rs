@@ -6,7 +6,7 @@ use midships_generate::{Finding, Release, Report, Severity, ValuesFiles, decode,
 use serde_json::Value;
 use snafu::{ResultExt, ensure};
 
-use super::offering::Target;
+use super::offering::TargetChart;
 use super::output::shell_word;
 use super::{
     BothInputSnafu, Error, JsonSnafu, OutputSnafu, RefusedBeforeSnafu, Verdict, counted,
@@ -19,7 +19,7 @@ use crate::printer::Printer;
 const FLAGS: &str = "--set";
 
 /// A values file and the findings located in it.
-struct File {
+struct CheckedFile {
     name: String,
     bytes: Vec<u8>,
     findings: Vec<Finding>,
@@ -29,7 +29,7 @@ struct File {
 ///
 /// # Errors
 /// When a file cannot be read or the chart is unknown.
-pub fn run(options: &arguments::Check, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(options: &arguments::CheckOptions, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
     let paths = options.values.iter().chain(&options.values_flags);
     let from_stdin = paths
         .clone()
@@ -38,7 +38,7 @@ pub fn run(options: &arguments::Check, printer: &mut Printer<'_>) -> Result<Verd
     ensure!(from_stdin.count() <= 1, BothInputSnafu);
     let mut files = Vec::new();
     for path in paths {
-        files.push(File {
+        files.push(CheckedFile {
             name: path.display().to_string(),
             bytes: read_given(path)?,
             findings: Vec::new(),
@@ -49,14 +49,14 @@ pub fn run(options: &arguments::Check, printer: &mut Printer<'_>) -> Result<Verd
         name: name.clone(),
         namespace: options.namespace.clone(),
     });
-    let target = Target::of(&options.target, printer)?;
+    let target = TargetChart::of(&options.target, printer)?;
     let chart = target.chart();
     let before = match &options.before {
-        Some(before) => Some(good(&target, before, printer)?),
+        Some(before) => Some(read_valid_values(&target, before, printer)?),
         None => None,
     };
     for (index, finding) in validate_files(&files, |text| {
-        found(&target, text, before.as_deref(), release.as_ref())
+        collect_findings(&target, text, before.as_deref(), release.as_ref())
     })? {
         let file = &mut files[index];
         file.findings.push(if file.name == FLAGS {
@@ -121,7 +121,10 @@ pub fn run(options: &arguments::Check, printer: &mut Printer<'_>) -> Result<Verd
 }
 
 /// The values of the `--set` flags as one more file, so that findings can point into them.
-fn from_flags(options: &arguments::Check, files: &[File]) -> Result<Option<File>, Error> {
+fn from_flags(
+    options: &arguments::CheckOptions,
+    files: &[CheckedFile],
+) -> Result<Option<CheckedFile>, Error> {
     let settings = set_flags::settings(&options.flags)?;
     if settings.is_empty() && !files.is_empty() {
         return Ok(None);
@@ -131,7 +134,7 @@ fn from_flags(options: &arguments::Check, files: &[File]) -> Result<Option<File>
         .iter()
         .filter_map(|file| decode(&file.bytes).ok())
         .collect();
-    Ok(Some(File {
+    Ok(Some(CheckedFile {
         name: FLAGS.to_owned(),
         bytes: set_flags::file(&settings, &texts).into_bytes(),
         findings: Vec::new(),
@@ -157,7 +160,7 @@ fn with_flag_hint(mut finding: Finding) -> Finding {
 }
 
 /// Recognizes a file for another chart or an operator, whose fields should be translated instead of removed.
-fn point_to_import(file: &mut File) -> Option<String> {
+fn point_to_import(file: &mut CheckedFile) -> Option<String> {
     let is_foreign =
         |finding: &Finding| ["unknown-field", "yaml-documents"].contains(&finding.rule.as_str());
     if !file.findings.iter().any(is_foreign) {
@@ -178,7 +181,7 @@ fn point_to_import(file: &mut File) -> Option<String> {
 
 /// Validates the merged files. Returns each finding with the index of its file.
 fn validate_files(
-    files: &[File],
+    files: &[CheckedFile],
     validate: impl Fn(&str) -> Result<Vec<Finding>, Error>,
 ) -> Result<Vec<(usize, Finding)>, Error> {
     let mut texts = Vec::new();
@@ -206,7 +209,7 @@ fn validate_files(
 }
 
 /// One JSON report. With several files, the report names the last one and each finding names its own.
-fn report(files: &[File], chart: &str) -> Result<Value, Error> {
+fn report(files: &[CheckedFile], chart: &str) -> Result<Value, Error> {
     let mut combined = Value::Null;
     for file in files {
         let mut report = serde_json::to_value(Report::new(&file.name, chart, &file.findings))
@@ -227,7 +230,11 @@ fn report(files: &[File], chart: &str) -> Result<Value, Error> {
 }
 
 /// Reads the release's current values (`--before`). They must be valid, because a change from invalid values cannot be assessed.
-fn good(target: &Target, path: &Path, printer: &mut Printer<'_>) -> Result<String, Error> {
+fn read_valid_values(
+    target: &TargetChart,
+    path: &Path,
+    printer: &mut Printer<'_>,
+) -> Result<String, Error> {
     let text = read_text(path)?;
     let findings = target.validate(&text, None)?;
     if findings.is_empty() {
@@ -243,8 +250,8 @@ fn good(target: &Target, path: &Path, printer: &mut Printer<'_>) -> Result<Strin
 
 /// Collects the validation errors or, if there are none, the forbidden changes from `before`. Then adds rejected Redis directives, and
 /// warnings about ineffective values and end-of-life versions.
-fn found(
-    target: &Target,
+fn collect_findings(
+    target: &TargetChart,
     text: &str,
     before: Option<&str>,
     release: Option<&Release>,

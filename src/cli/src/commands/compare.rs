@@ -7,7 +7,7 @@ use snafu::ResultExt;
 
 use super::change::describe;
 use super::install::version_numbers;
-use super::offering::{of_options, sound};
+use super::offering::{of_options, read_valid_offering};
 use super::{Error, JsonSnafu, OutputSnafu, ValidateSnafu, Verdict, read_text};
 use crate::arguments::{self, Format};
 use crate::printer::Printer;
@@ -18,13 +18,13 @@ use crate::printer::Printer;
 /// When a file cannot be read, or the previous offering is invalid.
 pub fn run(
     previous: &Path,
-    options: &arguments::Offering,
+    options: &arguments::OfferingOptions,
     printer: &mut Printer<'_>,
 ) -> Result<Verdict, Error> {
     let Some(offering) = of_options(options, printer)? else {
         return Ok(Verdict::Refused);
     };
-    let previous = sound(previous, &[], None, printer)?;
+    let previous = read_valid_offering(previous, &[], None, printer)?;
     let mut releases = Vec::new();
     for file in &options.values {
         releases.push((file.display().to_string(), read_text(file)?));

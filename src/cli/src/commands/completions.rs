@@ -7,14 +7,14 @@ use midships_generate::models;
 use snafu::ResultExt;
 
 use super::{Error, OutputSnafu, Verdict};
-use crate::arguments::{Arguments, Completions};
+use crate::arguments::{Arguments, CompletionsOptions};
 use crate::printer::Printer;
 
 /// Writes the script to standard output.
 ///
 /// # Errors
 /// When standard output is closed or full.
-pub fn run(options: &Completions, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(options: &CompletionsOptions, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
     let charts: Vec<&'static str> = models().map(|model| model.chart).collect();
     // Only the scripts get the names as possible values. The commands keep their own errors and exit codes for an unknown chart.
     let mut program = Arguments::command().mut_subcommands(|command| {

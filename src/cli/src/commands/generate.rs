@@ -14,12 +14,15 @@ use crate::printer::Printer;
 ///
 /// # Errors
 /// When the chart is unknown, a user's file would be overwritten, or a file cannot be read or written.
-pub fn run(options: &arguments::Generate, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(
+    options: &arguments::GenerateOptions,
+    printer: &mut Printer<'_>,
+) -> Result<Verdict, Error> {
     let root = if let Some(out) = &options.out {
         out.clone()
     } else {
         let current = env::current_dir().context(DirectorySnafu)?;
-        checkout(&current)
+        workspace_root(&current)
             .filter(|root| *root != current)
             .unwrap_or_else(|| ".".into())
     };
@@ -47,7 +50,7 @@ pub fn run(options: &arguments::Generate, printer: &mut Printer<'_>) -> Result<V
 }
 
 /// The nearest directory at or above `start` whose Cargo.toml is that of a workspace.
-fn checkout(start: &Path) -> Option<PathBuf> {
+fn workspace_root(start: &Path) -> Option<PathBuf> {
     start
         .ancestors()
         .find(|directory| {

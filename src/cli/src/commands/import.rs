@@ -13,7 +13,10 @@ use crate::printer::Printer;
 ///
 /// # Errors
 /// When a file cannot be read or holds nothing to import.
-pub fn run(arguments: &arguments::Import, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(
+    arguments: &arguments::ImportOptions,
+    printer: &mut Printer<'_>,
+) -> Result<Verdict, Error> {
     let from_stdin = arguments
         .files
         .iter()

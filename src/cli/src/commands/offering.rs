@@ -18,21 +18,29 @@ use crate::printer::Printer;
 use crate::{arguments, input};
 
 /// The chart that values are validated against.
-pub enum Target {
+pub enum TargetChart {
     /// A built-in chart, by name.
     Chart(String),
     /// A chart defined by an offering file.
     Offering(Box<Offering>),
 }
 
-impl Target {
+impl TargetChart {
     /// Resolves `--chart` or `--offering`.
     ///
     /// # Errors
     /// When neither is given, or the offering file is unreadable or invalid.
-    pub fn of(options: &arguments::Target, printer: &mut Printer<'_>) -> Result<Self, Error> {
+    pub fn of(
+        options: &arguments::TargetOptions,
+        printer: &mut Printer<'_>,
+    ) -> Result<Self, Error> {
         match (&options.offering, &options.chart) {
-            (Some(file), _) => Ok(Self::Offering(Box::new(sound(file, &[], None, printer)?))),
+            (Some(file), _) => Ok(Self::Offering(Box::new(read_valid_offering(
+                file,
+                &[],
+                None,
+                printer,
+            )?))),
             (None, Some(chart)) => Ok(Self::Chart(chart.clone())),
             (None, None) => NoTargetSnafu.fail(),
         }
@@ -116,7 +124,10 @@ impl Target {
 ///
 /// # Errors
 /// When a file cannot be read or written, or the output would replace a chart that was not generated from an offering.
-pub fn run(options: &arguments::Offering, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(
+    options: &arguments::OfferingOptions,
+    printer: &mut Printer<'_>,
+) -> Result<Verdict, Error> {
     let Some(offering) = of_options(options, printer)? else {
         return Ok(Verdict::Refused);
     };
@@ -156,7 +167,7 @@ pub fn run(options: &arguments::Offering, printer: &mut Printer<'_>) -> Result<V
 /// # Errors
 /// When the file cannot be read.
 pub fn of_options(
-    options: &arguments::Offering,
+    options: &arguments::OfferingOptions,
     printer: &mut Printer<'_>,
 ) -> Result<Option<Offering>, Error> {
     let offering = match read(&options.file, &[], None)? {
@@ -199,14 +210,14 @@ pub fn warn(offering: &Offering, path: &Path, printer: &mut Printer<'_>) -> Resu
 const MARK: &str = "templates/_offering.tpl";
 
 /// The errors of an invalid offering file.
-pub struct Refusal {
+pub struct InvalidOffering {
     /// The findings, rendered for the terminal.
     shown: String,
     file: String,
     count: usize,
 }
 
-impl Refusal {
+impl InvalidOffering {
     /// A one-line summary with the file name and the number of errors.
     fn sum(&self) -> String {
         let count = counted(self.count, "error");
@@ -218,7 +229,7 @@ impl Refusal {
 ///
 /// # Errors
 /// When the file is unreadable or invalid.
-pub fn sound(
+pub fn read_valid_offering(
     path: &Path,
     images: &[OwnImage],
     docs: Option<&DocsUrl>,
@@ -236,12 +247,12 @@ fn read(
     path: &Path,
     images: &[OwnImage],
     docs: Option<&DocsUrl>,
-) -> Result<Result<Offering, Refusal>, Error> {
+) -> Result<Result<Offering, InvalidOffering>, Error> {
     let bytes = input::read(path, input::LIMIT_MIB).context(ReadSnafu { path })?;
     let findings = match generate::decode(&bytes) {
         Err(finding) => vec![*finding],
         Ok(text) => {
-            let icon = picture(path, text)?;
+            let icon = read_icon(path, text)?;
             match Offering::read_with_docs(text, icon.as_ref(), images, docs)
                 .context(OfferingSnafu)?
             {
@@ -252,7 +263,7 @@ fn read(
     };
     let (text, file) = (String::from_utf8_lossy(&bytes), path.display().to_string());
     let shown = generate::render(&findings, &text, &file, is_coloured());
-    Ok(Err(Refusal {
+    Ok(Err(InvalidOffering {
         shown: format!("{shown}\n"),
         file,
         count: findings.len(),
@@ -260,7 +271,7 @@ fn read(
 }
 
 /// Reads the icon next to the offering file. Returns `None` if none is named or its file is missing; validation reports the latter.
-fn picture(path: &Path, text: &str) -> Result<Option<Icon>, Error> {
+fn read_icon(path: &Path, text: &str) -> Result<Option<Icon>, Error> {
     let Some(name) = generate::icon_of(text) else {
         return Ok(None);
     };

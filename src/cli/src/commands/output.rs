@@ -31,7 +31,7 @@ pub(super) fn check(
         ));
     }
     if !plan.kept.is_empty() {
-        printer.note(format_args!("error: move or delete these files, which Helm would render as part of a generated chart: {}", abridged(&plan.kept)));
+        printer.note(format_args!("error: move or delete these files, which Helm would render as part of a generated chart: {}", abbreviate_paths(&plan.kept)));
     }
     Ok(Verdict::Refused)
 }
@@ -50,13 +50,13 @@ pub(super) fn write(
     if !plan.edited.is_empty() {
         printer.note(format_args!(
             "warning: overwrote manual edits to {}",
-            abridged(&plan.edited)
+            abbreviate_paths(&plan.edited)
         ));
     }
     if !plan.kept.is_empty() {
         printer.note(format_args!(
             "warning: kept files that are not generated, which Helm will render with the chart: {}",
-            abridged(&plan.kept)
+            abbreviate_paths(&plan.kept)
         ));
     }
     let charts = plan
@@ -102,7 +102,7 @@ pub(super) fn shell_word(word: impl AsRef<OsStr>) -> String {
     }
 }
 
-fn abridged(paths: &[String]) -> String {
+fn abbreviate_paths(paths: &[String]) -> String {
     match paths.split_at_checked(3) {
         Some((first, rest)) if !rest.is_empty() => {
             format!("{} and {} more", first.join(", "), rest.len())

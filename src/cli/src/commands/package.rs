@@ -8,7 +8,7 @@ use midships_generate::{Chart, OwnImage, portal_charts};
 use midships_publish::{Package, Timestamp};
 use snafu::{OptionExt, ResultExt, ensure};
 
-use super::offering::{sound, warn};
+use super::offering::{read_valid_offering, warn};
 use super::{
     ChartsSnafu, Error, ForeignArchiveSnafu, NoChartSnafu, OutputSnafu, PackageSnafu,
     SameChartSnafu, Verdict, write,
@@ -20,13 +20,16 @@ use crate::printer::Printer;
 ///
 /// # Errors
 /// When a chart cannot be packed or a file cannot be written.
-pub fn run(options: &arguments::Package, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(
+    options: &arguments::PackageOptions,
+    printer: &mut Printer<'_>,
+) -> Result<Verdict, Error> {
     let images = options
         .hook_image_ref
         .iter()
         .chain(&options.console_image_ref);
     let images: Vec<OwnImage> = images.cloned().collect();
-    let charts = chosen(&options.charts, &images, printer)?;
+    let charts = selected_charts(&options.charts, &images, printer)?;
     let packages = pack(&charts, options.created.timestamp)?;
     for package in &packages {
         let path = options.out.join(package.file_name());
@@ -77,8 +80,8 @@ fn is_midships_chart(path: &Path) -> bool {
 ///
 /// # Errors
 /// When a chart name is unknown, an offering file is unreadable or invalid, or a chart cannot be generated.
-pub fn chosen(
-    options: &arguments::Charts,
+pub fn selected_charts(
+    options: &arguments::ChartSelection,
     images: &[OwnImage],
     printer: &mut Printer<'_>,
 ) -> Result<Vec<Chart>, Error> {
@@ -100,7 +103,7 @@ pub fn chosen(
         chosen.retain(|chart| options.names.contains(&chart.name));
     }
     for file in &options.offerings {
-        let offering = sound(file, images, docs, printer)?;
+        let offering = read_valid_offering(file, images, docs, printer)?;
         warn(&offering, file, printer)?;
         let chart = offering.for_portal(portal).chart().context(ChartsSnafu)?;
         ensure!(

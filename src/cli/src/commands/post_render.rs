@@ -16,7 +16,10 @@ use crate::{arguments, input};
 ///
 /// # Errors
 /// When the policy or lock file is unreadable or invalid, or the manifests are not valid YAML or violate the policy.
-pub fn run(options: &arguments::PostRender, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(
+    options: &arguments::PostRenderOptions,
+    printer: &mut Printer<'_>,
+) -> Result<Verdict, Error> {
     let path = &options.policy;
     let policy = Policy::read(&read_text(path)?).context(PolicySnafu { path })?;
     let lock = match &options.lock {

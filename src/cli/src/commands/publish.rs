@@ -32,7 +32,10 @@ const HELM_CONFIG: &str = if cfg!(target_os = "macos") {
 ///
 /// # Errors
 /// When an input is invalid, a tag already has different content (nothing is pushed in that case), or the registry does not respond.
-pub fn run(options: &arguments::Publish, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(
+    options: &arguments::PublishOptions,
+    printer: &mut Printer<'_>,
+) -> Result<Verdict, Error> {
     let destination = Destination::parse(&options.destination).context(PushSnafu)?;
     let artifacts = artifacts(options, &destination, printer)?;
     let key = signing_key(options)?;
@@ -76,7 +79,7 @@ pub(super) fn connection(plain_http: bool, ca_file: Option<&Path>) -> Result<Con
 }
 
 /// The registry credentials: `--username` with a password from standard input, or else a stored Helm or Docker login.
-fn login(options: &arguments::Publish) -> Result<Login, Error> {
+fn login(options: &arguments::PublishOptions) -> Result<Login, Error> {
     let Some(user) = &options.username else {
         return Ok(Login::Stored(login_files()));
     };
@@ -108,7 +111,7 @@ pub(super) fn login_files() -> Vec<PathBuf> {
 }
 
 /// Loads the signing key, so that a wrong key or password fails before anything is pushed.
-fn signing_key(options: &arguments::Publish) -> Result<Option<SigningKey>, Error> {
+fn signing_key(options: &arguments::PublishOptions) -> Result<Option<SigningKey>, Error> {
     let Some(path) = &options.sign_key else {
         return Ok(None);
     };
@@ -128,7 +131,7 @@ fn signing_key(options: &arguments::Publish) -> Result<Option<SigningKey>, Error
 
 /// Builds the artifacts in push order: images, then charts.
 fn artifacts(
-    options: &arguments::Publish,
+    options: &arguments::PublishOptions,
     destination: &Destination,
     printer: &mut Printer<'_>,
 ) -> Result<Vec<Artifact>, Error> {
@@ -151,7 +154,7 @@ fn artifacts(
         artifacts.extend(built);
         images.extend(default);
     }
-    let charts = package::chosen(&options.charts, &images, printer)?;
+    let charts = package::selected_charts(&options.charts, &images, printer)?;
     artifacts.extend(package::pack(&charts, created)?.iter().map(Artifact::from));
     Ok(artifacts)
 }

@@ -4,7 +4,7 @@ use midships_generate::{ValuesFiles, read_yaml, write_yaml};
 
 use super::Error;
 use crate::arguments::SetFlags;
-use crate::set_values::{self, Setting, Syntax};
+use crate::set_values::{self, Setting, ValueSyntax};
 
 /// The settings, in the order in which Helm applies them.
 ///
@@ -13,9 +13,9 @@ use crate::set_values::{self, Setting, Syntax};
 pub(super) fn settings(flags: &SetFlags) -> Result<Vec<Setting>, Error> {
     let mut settings = Vec::new();
     for (flag, arguments, syntax) in [
-        ("--set-json", &flags.set_json, Syntax::Json),
-        ("--set", &flags.set, Syntax::Typed),
-        ("--set-string", &flags.set_string, Syntax::Text),
+        ("--set-json", &flags.set_json, ValueSyntax::Json),
+        ("--set", &flags.set, ValueSyntax::Typed),
+        ("--set-string", &flags.set_string, ValueSyntax::Text),
     ] {
         for argument in arguments {
             let parsed = set_values::parse(argument, syntax);

@@ -12,11 +12,11 @@ use midships_publish::{
 };
 use snafu::ResultExt;
 
-use super::loader::{LOADED_PREFIX, Loader};
+use super::loader::{ImageLoader, LOADED_PREFIX};
 use super::nodes::Nodes;
-use super::tools::{Tools, attempt, problem};
-use crate::arguments::Install;
-use crate::commands::offering::sound;
+use super::tools::{ClusterClients, problem, try_output};
+use crate::arguments::InstallOptions;
+use crate::commands::offering::read_valid_offering;
 use crate::commands::output::shell_word;
 use crate::commands::{
     ChartsSnafu, Error, GenerateSnafu, ImageSnafu, PushSnafu, own_images, package, publish, write,
@@ -26,17 +26,17 @@ use crate::printer::Printer;
 const CONSOLE_CHART: &str = "midships-console";
 
 /// Where Helm will find the charts, and what must happen first. Preparing it changes nothing.
-pub struct Delivery {
+pub struct ChartDelivery {
     /// The registry path or the directory that has each chart under its name.
     pub charts: String,
     /// The flags that Helm needs to read a chart there.
     pub flags: Vec<OsString>,
     /// The generated charts; none if the registry has the requested one.
     pub generated: Vec<Chart>,
-    work: Work,
+    work: DeliveryAction,
 }
 
-enum Work {
+enum DeliveryAction {
     None,
     Publish {
         registry: Box<Registry>,
@@ -44,17 +44,17 @@ enum Work {
     },
     Load {
         nodes: Nodes,
-        loader: Loader,
+        loader: ImageLoader,
         /// Each image with its name on the nodes.
         images: Vec<(String, Image)>,
         directory: PathBuf,
     },
 }
 
-impl Delivery {
+impl ChartDelivery {
     pub fn prepare(
-        tools: &Tools,
-        options: &Install,
+        tools: &ClusterClients,
+        options: &InstallOptions,
         printer: &mut Printer<'_>,
     ) -> Result<Self, Error> {
         match &options.registry {
@@ -65,8 +65,8 @@ impl Delivery {
 
     fn through_registry(
         address: &str,
-        tools: &Tools,
-        options: &Install,
+        tools: &ClusterClients,
+        options: &InstallOptions,
         printer: &mut Printer<'_>,
     ) -> Result<Self, Error> {
         let destination = Destination::parse(address).context(PushSnafu)?;
@@ -76,7 +76,7 @@ impl Delivery {
             charts: address.trim_end_matches('/').to_owned(),
             flags: vec!["--version".into(), version.into()],
             generated: Vec::new(),
-            work: Work::None,
+            work: DeliveryAction::None,
         };
         delivery
             .flags
@@ -86,7 +86,7 @@ impl Delivery {
         }
         // Query through Helm, so that a pull-only registry account can install a published chart.
         let chart = delivery.chart(options);
-        match attempt(
+        match try_output(
             Command::new("helm")
                 .args(["show", "chart", &chart])
                 .args(&delivery.flags),
@@ -117,13 +117,13 @@ impl Delivery {
         let login = Login::Stored(publish::login_files());
         let registry = Box::new(Registry::new(destination, connection, login).context(PushSnafu)?);
         delivery.generated = generate(&defaults, options, printer)?;
-        delivery.work = Work::Publish { registry, images };
+        delivery.work = DeliveryAction::Publish { registry, images };
         Ok(delivery)
     }
 
     fn into_nodes(
-        tools: &Tools,
-        options: &Install,
+        tools: &ClusterClients,
+        options: &InstallOptions,
         printer: &mut Printer<'_>,
     ) -> Result<Self, Error> {
         const USE_REGISTRY: &str =
@@ -133,7 +133,7 @@ impl Delivery {
                 "{error}\nIf you may not list nodes, {USE_REGISTRY}"
             ))
         })?;
-        let loader = options.load_command.clone().map(Loader::Shell);
+        let loader = options.load_command.clone().map(ImageLoader::Shell);
         let context = tools.context.as_deref().unwrap_or_default();
         let loader = loader.or_else(|| nodes.loader(context)).ok_or_else(|| {
             let command = nodes.suggested_command(context);
@@ -177,7 +177,7 @@ impl Delivery {
             charts: directory.join("charts").display().to_string(),
             flags: Vec::new(),
             generated: generate(&defaults, options, printer)?,
-            work: Work::Load {
+            work: DeliveryAction::Load {
                 nodes,
                 loader,
                 images,
@@ -187,19 +187,19 @@ impl Delivery {
     }
 
     /// The chart reference to pass to Helm after [`Self::deliver`].
-    pub fn chart(&self, options: &Install) -> String {
+    pub fn chart(&self, options: &InstallOptions) -> String {
         format!("{}/{}", self.charts, options.chart)
     }
 
     /// What [`Self::deliver`] would do, if anything.
     pub fn summary(&self) -> Option<String> {
         match &self.work {
-            Work::None => None,
-            Work::Publish { .. } => Some(format!(
+            DeliveryAction::None => None,
+            DeliveryAction::Publish { .. } => Some(format!(
                 "publish the missing images and charts to {}",
                 self.charts
             )),
-            Work::Load { images, .. } => {
+            DeliveryAction::Load { images, .. } => {
                 let names: Vec<&str> = images.iter().map(|(name, _)| name.as_str()).collect();
                 let (names, charts) = (names.join(" and "), &self.charts);
                 Some(format!(
@@ -212,21 +212,21 @@ impl Delivery {
     /// Publishes or loads what is missing. `scratch` is a directory for temporary files.
     pub fn deliver(&self, scratch: &Path, printer: &mut Printer<'_>) -> Result<(), Error> {
         match &self.work {
-            Work::None => Ok(()),
-            Work::Publish { registry, images } => {
+            DeliveryAction::None => Ok(()),
+            DeliveryAction::Publish { registry, images } => {
                 printer.note(format_args!("Publishing to {}", self.charts));
                 let charts = package::pack(&self.generated, Timestamp::DEFAULT)?;
                 let charts = charts.iter().map(Artifact::from).collect();
                 publish::block_on(push_missing(registry, images, charts))?
             }
-            Work::Load {
+            DeliveryAction::Load {
                 nodes,
                 loader,
                 images,
                 directory,
             } => {
                 for (name, image) in images {
-                    let lacking = nodes.lacking(name);
+                    let lacking = nodes.without_image(name);
                     if !lacking.is_empty() {
                         printer.note(format_args!("Loading {name} into the nodes"));
                         let archive = scratch.join("image.tar");
@@ -272,7 +272,7 @@ async fn push_missing(
 }
 
 /// The programs whose images are delivered, starting with the hook.
-fn programs(options: &Install) -> impl Iterator<Item = Program> {
+fn programs(options: &InstallOptions) -> impl Iterator<Item = Program> {
     let console = (options.chart == CONSOLE_CHART).then_some(Program::Console);
     [Program::Hook].into_iter().chain(console)
 }
@@ -281,7 +281,7 @@ fn programs(options: &Install) -> impl Iterator<Item = Program> {
 fn build(
     program: Program,
     wanted: &BTreeSet<&str>,
-    options: &Install,
+    options: &InstallOptions,
     printer: &mut Printer<'_>,
 ) -> Result<Vec<Image>, Error> {
     let name = program.repository();
@@ -313,11 +313,11 @@ fn build(
 /// The offering's chart, or else every chart that works with these images, so that later `helm install` commands find them too.
 fn generate(
     defaults: &[OwnImage],
-    options: &Install,
+    options: &InstallOptions,
     printer: &mut Printer<'_>,
 ) -> Result<Vec<Chart>, Error> {
     if let Some(file) = &options.offering {
-        let offering = sound(file, defaults, None, printer)?;
+        let offering = read_valid_offering(file, defaults, None, printer)?;
         return Ok(vec![offering.chart().context(ChartsSnafu)?]);
     }
     let mut charts = published_charts(defaults, None).context(ChartsSnafu)?;

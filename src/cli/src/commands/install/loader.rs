@@ -7,7 +7,7 @@ use std::process::Command;
 
 use snafu::ResultExt;
 
-use super::tools::{attempt, not_started, problem, shown};
+use super::tools::{not_started, problem, shell_command_line, try_output};
 use crate::commands::{Error, ReadSnafu};
 use crate::printer::Printer;
 
@@ -17,7 +17,7 @@ const CTR_IMPORT: [&str; 5] = ["ctr", "--namespace", "k8s.io", "images", "import
 
 /// How an image archive gets into the nodes.
 #[derive(Debug, Eq, PartialEq)]
-pub enum Loader {
+pub enum ImageLoader {
     /// The name of a kind cluster.
     Kind(String),
     /// A minikube profile.
@@ -34,7 +34,7 @@ pub enum Loader {
     Shell(String),
 }
 
-impl Loader {
+impl ImageLoader {
     /// Loads the archive of an image into these nodes, or into all.
     pub fn load(
         &self,
@@ -63,7 +63,7 @@ impl Loader {
                 return nodes.iter().try_for_each(|node| {
                     let mut exec = docker(context, &["exec", "--interactive", node])?;
                     exec.args(CTR_IMPORT).arg("-").stdin(input()?);
-                    printer.note(format_args!("  {}", shown(&exec)));
+                    printer.note(format_args!("  {}", shell_command_line(&exec)));
                     run(&mut exec)
                 });
             }
@@ -75,15 +75,15 @@ impl Loader {
                 });
             }
         };
-        printer.note(format_args!("  {}", shown(load.arg(archive))));
+        printer.note(format_args!("  {}", shell_command_line(load.arg(archive))));
         run(&mut load)?;
         // minikube exits with code 0 after a failed load.
         if let Self::Minikube(profile) = self {
             let mut list = minikube("ls", profile);
-            if !attempt(&mut list)?.is_ok_and(|images| images.lines().any(|it| it == image)) {
+            if !try_output(&mut list)?.is_ok_and(|images| images.lines().any(|it| it == image)) {
                 return Err(not_loaded(&format!(
                     "`{}` does not list {image}; check the free disk space of the nodes",
-                    shown(&list)
+                    shell_command_line(&list)
                 )));
             }
         }
@@ -107,7 +107,7 @@ fn minikube(verb: &str, profile: &str) -> Command {
 
 /// Builds a `docker` command. It falls back to the default context, because a desktop app that owns the default socket creates none.
 fn docker(context: &str, arguments: &[&str]) -> Result<Command, Error> {
-    let exists = attempt(&mut command(&["docker", "context", "inspect", context]))?.is_ok();
+    let exists = try_output(&mut command(&["docker", "context", "inspect", context]))?.is_ok();
     let context = flag("context", if exists { context } else { "default" });
     Ok(command(&[&["docker", &context], arguments].concat()))
 }
@@ -115,7 +115,7 @@ fn docker(context: &str, arguments: &[&str]) -> Result<Command, Error> {
 fn run(command: &mut Command) -> Result<(), Error> {
     let why = match command.stdout(io::stderr()).status() {
         Ok(status) if status.success() => return Ok(()),
-        Ok(status) => format!("`{}` failed ({status})", shown(command)),
+        Ok(status) => format!("`{}` failed ({status})", shell_command_line(command)),
         Err(error) => not_started(command, &error).to_string(),
     };
     Err(not_loaded(&why))

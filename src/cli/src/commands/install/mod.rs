@@ -19,50 +19,52 @@ use midships_publish::Timestamp;
 use serde_json::Value;
 use snafu::ResultExt;
 
-use self::delivery::Delivery;
-use self::release::Existing;
+use self::delivery::ChartDelivery;
+use self::release::ReleaseState;
 pub(super) use self::tools::version_numbers;
-use self::tools::{Tools, attempt, output, parsed, problem, shown};
-use super::offering::sound;
+use self::tools::{
+    ClusterClients, output, parse_json_output, problem, shell_command_line, try_output,
+};
+use super::offering::read_valid_offering;
 use super::output::shell_word;
 use super::{Error, OutputSnafu, ReadSnafu, Verdict, WriteSnafu, package, write};
-use crate::arguments::Install;
+use crate::arguments::InstallOptions;
 use crate::printer::Printer;
 
 /// Installs or upgrades the release, then prints its notes and the plain Helm commands to standard output.
 ///
 /// # Errors
 /// When an input is refused, the release may not be changed, or a program fails.
-pub fn run(options: &Install, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(options: &InstallOptions, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
     let options = &with_chart(options, printer)?;
     check_arguments(options)?;
-    let tools = Tools::select(options)?;
+    let tools = ClusterClients::select(options)?;
     let name = options.release.as_str();
     printer.note(format_args!(
         "Release {name}, namespace {}, context {}",
         tools.namespace,
         tools.context.as_deref().unwrap_or("of this pod")
     ));
-    let existing = Existing::read(&tools, options)?;
+    let existing = ReleaseState::read(&tools, options)?;
     require_namespace(&tools, options)?;
-    let delivery = Delivery::prepare(&tools, options, printer)?;
+    let delivery = ChartDelivery::prepare(&tools, options, printer)?;
     let path = env::temp_dir();
     let scratch = tempfile::tempdir().context(WriteSnafu { path })?;
-    let plan = Plan {
+    let plan = InstallPlan {
         options,
         tools: &tools,
         existing: &existing,
         delivery: &delivery,
     };
     let planned = plan.preview(scratch.path())?;
-    if matches!(existing, Existing::None { .. }) {
+    if matches!(existing, ReleaseState::None { .. }) {
         storage::check(&tools, &planned)?;
     }
     let is_needed = plan.is_needed(&planned, printer)?;
     let mut helm = plan.helm(&delivery.chart(options));
     helm.args(&delivery.flags);
     if options.dry_run {
-        let run = is_needed.then(|| format!("run {}", shown(&helm)));
+        let run = is_needed.then(|| format!("run {}", shell_command_line(&helm)));
         for step in delivery.summary().into_iter().chain(run) {
             printer
                 .data(format_args!("Would {step}"))
@@ -74,7 +76,7 @@ pub fn run(options: &Install, printer: &mut Printer<'_>) -> Result<Verdict, Erro
     // Delete the temporary directory now, because an interrupt during the long wait for Helm would leak it.
     drop(scratch);
     if is_needed {
-        printer.note(format_args!("Running {}", shown(&helm)));
+        printer.note(format_args!("Running {}", shell_command_line(&helm)));
         if !progress::follow(&mut helm, &tools, name, printer)? {
             return Err(problem(format!(
                 "Helm failed; see its error above, and `{}`. Fix the cause and run this command again",
@@ -90,17 +92,20 @@ pub fn run(options: &Install, printer: &mut Printer<'_>) -> Result<Verdict, Erro
 }
 
 /// The options, with the name and version of the offering's chart if there is one.
-fn with_chart(options: &Install, printer: &mut Printer<'_>) -> Result<Install, Error> {
+fn with_chart(
+    options: &InstallOptions,
+    printer: &mut Printer<'_>,
+) -> Result<InstallOptions, Error> {
     let mut options = options.clone();
     if let Some(file) = &options.offering {
-        let offering = sound(file, &[], None, printer)?;
+        let offering = read_valid_offering(file, &[], None, printer)?;
         offering.name().clone_into(&mut options.chart);
         offering.version().clone_into(&mut options.chart_version);
     }
     Ok(options)
 }
 
-fn check_arguments(options: &Install) -> Result<(), Error> {
+fn check_arguments(options: &InstallOptions) -> Result<(), Error> {
     let known: Vec<&str> = models().map(|model| model.chart).collect();
     if options.offering.is_none() && !known.contains(&options.chart.as_str()) {
         let (name, known) = (options.chart.clone(), known.join(", "));
@@ -117,10 +122,10 @@ fn check_arguments(options: &Install) -> Result<(), Error> {
     Ok(())
 }
 
-fn require_namespace(tools: &Tools, options: &Install) -> Result<(), Error> {
+fn require_namespace(tools: &ClusterClients, options: &InstallOptions) -> Result<(), Error> {
     let namespace = &tools.namespace;
     // An account that may not read namespaces can still install.
-    let found = attempt(tools.kubectl().args(["get", "namespace", namespace]))?;
+    let found = try_output(tools.kubectl().args(["get", "namespace", namespace]))?;
     if !options.create_namespace && found.is_err_and(|why| why.contains("(NotFound)")) {
         return Err(problem(format!(
             "namespace {namespace} does not exist; correct the name, or pass --create-namespace"
@@ -130,24 +135,24 @@ fn require_namespace(tools: &Tools, options: &Install) -> Result<(), Error> {
 }
 
 /// Everything that determines the Helm command.
-struct Plan<'a> {
-    options: &'a Install,
-    tools: &'a Tools,
-    existing: &'a Existing,
-    delivery: &'a Delivery,
+struct InstallPlan<'a> {
+    options: &'a InstallOptions,
+    tools: &'a ClusterClients,
+    existing: &'a ReleaseState,
+    delivery: &'a ChartDelivery,
 }
 
-impl Plan<'_> {
+impl InstallPlan<'_> {
     fn helm(&self, chart: &str) -> Command {
         let options = self.options;
         let mut helm = match self.existing {
-            Existing::None { has_history } => {
+            ReleaseState::None { has_history } => {
                 let mut helm = self.tools.helm(&["install", &options.release, chart]);
                 helm.args(has_history.then_some("--replace"));
                 helm.args(options.create_namespace.then_some("--create-namespace"));
                 helm
             }
-            Existing::FailedInstall | Existing::Deployed(_) => self.upgrade(chart),
+            ReleaseState::FailedInstall | ReleaseState::Deployed(_) => self.upgrade(chart),
         };
         for path in &options.values {
             helm.arg("--values").arg(path);
@@ -176,15 +181,15 @@ impl Plan<'_> {
         if delivery.generated.is_empty() {
             helm.args(&delivery.flags);
         } else {
-            let chart = package::named(&delivery.generated, &options.chart)?;
+            let chart = package::paths_set_by_flags(&delivery.generated, &options.chart)?;
             let path = scratch.join("chart.tgz");
             for package in package::pack(slice::from_ref(chart), Timestamp::DEFAULT)? {
                 write(&path, package.archive().bytes())?;
             }
             helm = self.helm(&path.display().to_string());
         }
-        let release = attempt(helm.args(["--dry-run=server", "--output=json"]))?;
-        parsed(&release.map_err(|why| {
+        let release = try_output(helm.args(["--dry-run=server", "--output=json"]))?;
+        parse_json_output(&release.map_err(|why| {
             problem(format!(
                 "nothing was changed, because Helm's dry run failed:\n{why}"
             ))
@@ -195,16 +200,16 @@ impl Plan<'_> {
     fn is_needed(&self, planned: &Value, printer: &mut Printer<'_>) -> Result<bool, Error> {
         let name = &self.options.release;
         let deployed = match self.existing {
-            Existing::None { .. } => return Ok(true),
-            Existing::FailedInstall => {
+            ReleaseState::None { .. } => return Ok(true),
+            ReleaseState::FailedInstall => {
                 printer.note(format_args!(
                     "The install of {name} has failed before; trying again, with its values unless you override them"
                 ));
                 return Ok(true);
             }
-            Existing::Deployed(deployed) => deployed,
+            ReleaseState::Deployed(deployed) => deployed,
         };
-        let named = release::named(self.options);
+        let named = release::paths_set_by_flags(self.options);
         let reverted = deployed.reverted(planned, &named).join(", ");
         if !reverted.is_empty() {
             return Err(problem(format!(
@@ -234,7 +239,8 @@ impl Plan<'_> {
         upgrade
             .args(&self.delivery.flags)
             .args(["--timeout", &options.timeout]);
-        let upgrade = shown(&upgrade).replace(CHART, &format!("\"$CHARTS/{}\"", options.chart));
+        let upgrade =
+            shell_command_line(&upgrade).replace(CHART, &format!("\"$CHARTS/{}\"", options.chart));
         let cluster = if options.kubeconfig.is_some() || options.kube_context.is_some() {
             "\nThe commands above use your current context. Add the context and kubeconfig flags of the command below."
         } else {

@@ -5,15 +5,15 @@ use std::fs;
 
 use serde_json::Value;
 
-use super::loader::Loader;
-use super::tools::{Tools, problem, text};
+use super::loader::ImageLoader;
+use super::tools::{ClusterClients, problem, text};
 use crate::commands::Error;
 
 /// The Linux nodes, as the API server describes them.
 pub struct Nodes(Vec<Value>);
 
 impl Nodes {
-    pub fn read(tools: &Tools) -> Result<Self, Error> {
+    pub fn read(tools: &ClusterClients) -> Result<Self, Error> {
         let nodes = tools.list(&["nodes", "--selector=kubernetes.io/os=linux"])?;
         if nodes.is_empty() {
             return Err(problem("the cluster has no Linux node; add one"));
@@ -31,15 +31,15 @@ impl Nodes {
     }
 
     /// Recognizes a local cluster.
-    pub fn loader(&self, context: &str) -> Option<Loader> {
+    pub fn loader(&self, context: &str) -> Option<ImageLoader> {
         let machine = fs::read_to_string("/etc/machine-id").unwrap_or_default();
         let is_root = std::env::var("USER").is_ok_and(|user| user == "root");
         self.desktop_loader(context)
-            .or_else(|| self.tool(machine.trim(), is_root))
+            .or_else(|| self.detect_loader(machine.trim(), is_root))
     }
 
     /// Desktop programs run the cluster in a virtual machine, and name the kubeconfig context after themselves.
-    fn desktop_loader(&self, context: &str) -> Option<Loader> {
+    fn desktop_loader(&self, context: &str) -> Option<ImageLoader> {
         let docker = match context {
             "docker-desktop" => "desktop-linux",
             "rancher-desktop" | "orbstack" | "colima" => context,
@@ -48,21 +48,21 @@ impl Nodes {
         };
         let node = self.0.first()?;
         if text(node, "/spec/providerID").starts_with("kind://docker/desktop/") {
-            return Some(Loader::DockerNodes(docker.to_owned()));
+            return Some(ImageLoader::DockerNodes(docker.to_owned()));
         }
         let runtime = text(node, "/status/nodeInfo/containerRuntimeVersion");
         (runtime.starts_with("docker://") && self.0.len() == 1)
-            .then(|| Loader::Docker(docker.to_owned()))
+            .then(|| ImageLoader::Docker(docker.to_owned()))
     }
 
-    fn tool(&self, machine: &str, is_root: bool) -> Option<Loader> {
+    fn detect_loader(&self, machine: &str, is_root: bool) -> Option<ImageLoader> {
         let node = self.0.first()?;
         // kind://RUNTIME/CLUSTER/NODE
         if let Some(id) = text(node, "/spec/providerID").strip_prefix("kind://") {
-            return Some(Loader::Kind(id.split('/').nth(1)?.to_owned()));
+            return Some(ImageLoader::Kind(id.split('/').nth(1)?.to_owned()));
         }
         if let Some(profile) = node["metadata"]["labels"]["minikube.k8s.io/name"].as_str() {
-            return Some(Loader::Minikube(profile.to_owned()));
+            return Some(ImageLoader::Minikube(profile.to_owned()));
         }
         if !text(node, "/status/nodeInfo/kubeletVersion").contains("+k3s") {
             return None;
@@ -73,10 +73,10 @@ impl Nodes {
             Some(name.rsplit_once("-server-")?.0)
         });
         if let Some(cluster) = k3d {
-            return Some(Loader::K3d(cluster.to_owned()));
+            return Some(ImageLoader::K3d(cluster.to_owned()));
         }
         let is_here = !machine.is_empty() && text(node, "/status/nodeInfo/machineID") == machine;
-        (is_here && self.0.len() == 1).then_some(Loader::K3s { is_root })
+        (is_here && self.0.len() == 1).then_some(ImageLoader::K3s { is_root })
     }
 
     /// A `--load-command` for a single containerd node that is recognized, but whose tool may need other options or `sudo`.
@@ -94,7 +94,7 @@ impl Nodes {
     }
 
     /// The names of the nodes that do not report an image. A kubelet reports only its largest images, so they may have it.
-    pub fn lacking(&self, reference: &str) -> Vec<&str> {
+    pub fn without_image(&self, reference: &str) -> Vec<&str> {
         let has_it = |node: &Value| {
             let images = node["status"]["images"].as_array().into_iter().flatten();
             let mut names = images
@@ -119,21 +119,21 @@ mod tests {
 
     #[test]
     fn local_clusters_are_recognized_by_their_nodes() {
-        let tool = |nodes: &[Value], machine| Nodes(nodes.to_vec()).tool(machine, false);
+        let tool = |nodes: &[Value], machine| Nodes(nodes.to_vec()).detect_loader(machine, false);
         for (nodes, expected) in [
             (
                 vec![json!({"spec": {"providerID": "kind://docker/my-lab/my-lab-worker"}})],
-                Loader::Kind("my-lab".to_owned()),
+                ImageLoader::Kind("my-lab".to_owned()),
             ),
             (
                 vec![json!({"metadata": {"labels": {"minikube.k8s.io/name": "lab"}}})],
-                Loader::Minikube("lab".to_owned()),
+                ImageLoader::Minikube("lab".to_owned()),
             ),
             (
                 vec![k3s("k3d-my-lab-agent-0"), k3s("k3d-my-lab-server-0")],
-                Loader::K3d("my-lab".to_owned()),
+                ImageLoader::K3d("my-lab".to_owned()),
             ),
-            (vec![k3s("laptop")], Loader::K3s { is_root: false }),
+            (vec![k3s("laptop")], ImageLoader::K3s { is_root: false }),
         ] {
             assert_eq!(tool(&nodes, "here"), Some(expected));
         }
@@ -158,7 +158,7 @@ mod tests {
             ("colima", "colima"),
             ("colima-work", "colima-work"),
         ] {
-            let expected = Some(Loader::Docker(docker.to_owned()));
+            let expected = Some(ImageLoader::Docker(docker.to_owned()));
             assert_eq!(running("docker://28.1.1", 1).loader(context), expected);
             assert_eq!(running("docker://28.1.1", 2).loader(context), None);
             assert_eq!(running("containerd://2.1.1", 1).loader(context), None);

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use super::loader::LOADED_PREFIX;
-use super::tools::{Tools, not_started, text};
+use super::tools::{ClusterClients, not_started, text};
 use crate::commands::Error;
 use crate::printer::Printer;
 
@@ -20,7 +20,7 @@ const HEARTBEAT: Duration = Duration::from_secs(30);
 /// Runs Helm, and returns whether it has succeeded.
 pub fn follow(
     helm: &mut Command,
-    tools: &Tools,
+    tools: &ClusterClients,
     release: &str,
     printer: &mut Printer<'_>,
 ) -> Result<bool, Error> {

@@ -6,26 +6,29 @@ use std::fs;
 use midships_generate::read_yaml;
 use serde_json::Value;
 
-use super::tools::{Tools, attempt, items, json, output, parsed, problem, text, version_numbers};
-use crate::arguments::Install;
+use super::tools::{
+    ClusterClients, items, json, output, parse_json_output, problem, text, try_output,
+    version_numbers,
+};
+use crate::arguments::InstallOptions;
 use crate::commands::Error;
-use crate::set_values::{self, Syntax};
+use crate::set_values::{self, ValueSyntax};
 
 /// Where the values of a chart name the image of the hook or the console.
 const OWN_IMAGES: [&str; 2] = ["/hook/image", "/console/image"];
 
 /// What Helm has recorded under the release's name.
-pub enum Existing {
+pub enum ReleaseState {
     /// Nothing, or only the history of an uninstalled release.
     None { has_history: bool },
     /// An install that has never succeeded.
     FailedInstall,
     /// A release that has been deployed.
-    Deployed(Box<Deployed>),
+    Deployed(Box<DeployedRevision>),
 }
 
 /// The last successful revision.
-pub struct Deployed {
+pub struct DeployedRevision {
     version: String,
     /// The chart version that is to be installed.
     wanted_version: String,
@@ -37,12 +40,12 @@ pub struct Deployed {
     failed: Option<Value>,
 }
 
-impl Existing {
+impl ReleaseState {
     /// Reads the release from Helm's history. Fails if it must not be changed, whatever flags are given.
-    pub fn read(tools: &Tools, options: &Install) -> Result<Self, Error> {
+    pub fn read(tools: &ClusterClients, options: &InstallOptions) -> Result<Self, Error> {
         let name = options.release.as_str();
-        let history = match attempt(&mut tools.helm(&["history", name, "--output=json"]))? {
-            Ok(history) => items(parsed(&history)?),
+        let history = match try_output(&mut tools.helm(&["history", name, "--output=json"]))? {
+            Ok(history) => items(parse_json_output(&history)?),
             Err(why) if why.ends_with("release: not found") => Vec::new(),
             Err(why) => {
                 let hint = tools.kubeconfig_hint(&why);
@@ -88,7 +91,7 @@ impl Existing {
         if successful.is_none() {
             return Ok(Self::FailedInstall);
         }
-        Ok(Self::Deployed(Box::new(Deployed {
+        Ok(Self::Deployed(Box::new(DeployedRevision {
             version,
             wanted_version: options.chart_version.clone(),
             supplied: values(base, &[])?,
@@ -101,7 +104,11 @@ impl Existing {
 }
 
 /// Whether midships has generated the release's chart. Other projects have charts named redis or rabbitmq too.
-fn is_generated(tools: &Tools, computed: &Value, options: &Install) -> Result<bool, Error> {
+fn is_generated(
+    tools: &ClusterClients,
+    computed: &Value,
+    options: &InstallOptions,
+) -> Result<bool, Error> {
     let has_image = OWN_IMAGES.iter().any(|at| computed.pointer(at).is_some());
     if has_image || options.offering.is_none() {
         return Ok(has_image || options.chart == "nfs-storage");
@@ -112,7 +119,7 @@ fn is_generated(tools: &Tools, computed: &Value, options: &Install) -> Result<bo
 }
 
 /// The chart version of a revision. Fails if the revision uses another chart, or a newer version than the one being installed.
-fn own_version(revision: &Value, is_ours: bool, options: &Install) -> Result<String, Error> {
+fn own_version(revision: &Value, is_ours: bool, options: &InstallOptions) -> Result<String, Error> {
     let (name, chart, installed) = (&options.release, &options.chart, text(revision, "/chart"));
     let version = installed.strip_prefix(&format!("{chart}-"));
     let Some(version) = version.filter(|it| is_ours && it.starts_with(char::is_numeric)) else {
@@ -134,10 +141,10 @@ fn own_version(revision: &Value, is_ours: bool, options: &Install) -> Result<Str
     Ok(version.to_owned())
 }
 
-impl Deployed {
+impl DeployedRevision {
     /// What an upgrade would change, given the release of its dry run.
     pub fn changes(&self, planned: &Value) -> Vec<String> {
-        let mut changes = differing(&self.supplied, &planned["config"]);
+        let mut changes = differing_paths(&self.supplied, &planned["config"]);
         for at in OWN_IMAGES {
             let is_changed = |key| {
                 let at = format!("{at}/{key}");
@@ -165,21 +172,21 @@ impl Deployed {
         let Some(failed) = &self.failed else {
             return Vec::new();
         };
-        let changed = differing(&self.supplied, &planned["config"]);
-        let mut reverted = differing(&self.supplied, failed);
+        let changed = differing_paths(&self.supplied, &planned["config"]);
+        let mut reverted = differing_paths(&self.supplied, failed);
         reverted.retain(|path| !changed.contains(path) && !named.contains(path));
         reverted
     }
 }
 
 /// The dotted paths of the values that the command line sets. Helm has already accepted them.
-pub fn named(options: &Install) -> Vec<String> {
+pub fn paths_set_by_flags(options: &InstallOptions) -> Vec<String> {
     let settings = options.flags.set.iter().chain(&options.flags.set_string);
     let json_settings = options
         .flags
         .set_json
         .iter()
-        .filter_map(|text| set_values::parse(text, Syntax::Json).ok());
+        .filter_map(|text| set_values::parse(text, ValueSyntax::Json).ok());
     let json_layers = json_settings.map(|settings| set_values::layer(&settings, &Value::Null));
     let files = options
         .values
@@ -187,18 +194,18 @@ pub fn named(options: &Install) -> Vec<String> {
         .filter_map(|path| read_yaml(&fs::read_to_string(path).ok()?).ok())
         .flat_map(|(documents, _)| documents);
     settings
-        .flat_map(|text| set_values::parse(text, Syntax::Text).unwrap_or_default())
+        .flat_map(|text| set_values::parse(text, ValueSyntax::Text).unwrap_or_default())
         .map(|setting| setting.field())
         .chain(
             files
                 .chain(json_layers)
-                .flat_map(|values| differing(&Value::Null, &values)),
+                .flat_map(|values| differing_paths(&Value::Null, &values)),
         )
         .collect()
 }
 
 /// The dotted paths of the values that differ. An absent table equals an empty one.
-fn differing(old: &Value, new: &Value) -> Vec<String> {
+fn differing_paths(old: &Value, new: &Value) -> Vec<String> {
     fn walk(path: &str, old: Option<&Value>, new: Option<&Value>, found: &mut Vec<String>) {
         let is_table = |side: Option<&Value>| side.is_none_or(Value::is_object);
         if path.is_empty() || (is_table(old) && is_table(new)) {
@@ -230,8 +237,8 @@ mod tests {
 
     const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-    fn deployed(supplied: Value, failed: Option<Value>) -> Deployed {
-        Deployed {
+    fn deployed(supplied: Value, failed: Option<Value>) -> DeployedRevision {
+        DeployedRevision {
             version: VERSION.to_owned(),
             wanted_version: VERSION.to_owned(),
             supplied,
@@ -276,7 +283,7 @@ mod tests {
         );
         let named: Vec<_> = set_values::parse(
             r"users[0].name=a,shards.count=3,labels.a\.b={x,y}",
-            Syntax::Text,
+            ValueSyntax::Text,
         )
         .unwrap()
         .iter()

@@ -4,7 +4,7 @@ use midships_generate::read_yaml;
 use serde_json::Value;
 
 use super::nodes::Nodes;
-use super::tools::{Tools, problem, text};
+use super::tools::{ClusterClients, problem, text};
 use crate::commands::Error;
 
 /// The default provisioner of minikube. It creates a directory only on the first node, and sets no node affinity on the volume.
@@ -12,7 +12,7 @@ const MINIKUBE_PROVISIONER: &str = "k8s.io/minikube-hostpath";
 const IS_DEFAULT: &str = "storageclass.kubernetes.io/is-default-class";
 
 /// Checks the release that Helm has planned. An account that may not list nodes or storage classes can still install.
-pub fn check(tools: &Tools, planned: &Value) -> Result<(), Error> {
+pub fn check(tools: &ClusterClients, planned: &Value) -> Result<(), Error> {
     let classes = tools.list(&["storageclasses"]).unwrap_or_default();
     let classes: Vec<&Value> = classes
         .iter()
@@ -25,7 +25,11 @@ pub fn check(tools: &Tools, planned: &Value) -> Result<(), Error> {
     for workload in objects.iter().filter(|object| may_move(object)) {
         let claims = workload["spec"]["volumeClaimTemplates"].as_array();
         let mut claims = claims.into_iter().flatten();
-        let used = claims.find_map(|claim| classes.iter().find(|class| serves(class, claim)));
+        let used = claims.find_map(|claim| {
+            classes
+                .iter()
+                .find(|class| class_matches_claim(class, claim))
+        });
         if let Some(class) = used {
             return Err(problem(format!(
                 "StatefulSet {} would use the StorageClass {}, whose volumes work only on minikube's first node. Run `minikube addons \
@@ -48,7 +52,7 @@ fn may_move(workload: &Value) -> bool {
         && keys.all(|key| ["kubernetes.io/os", "kubernetes.io/arch"].contains(&key.as_str()))
 }
 
-fn serves(class: &Value, claim: &Value) -> bool {
+fn class_matches_claim(class: &Value, claim: &Value) -> bool {
     match &claim["spec"]["storageClassName"] {
         Value::Null => class["metadata"]["annotations"][IS_DEFAULT] == "true",
         name => *name == class["metadata"]["name"],

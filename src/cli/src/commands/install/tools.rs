@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-use crate::arguments::Install;
+use crate::arguments::InstallOptions;
 use crate::commands::Error;
 use crate::commands::output::shell_word;
 
@@ -16,16 +16,16 @@ const OLDEST_HELM: [u64; 3] = [3, 14, 0];
 const K3S_KUBECONFIG: &str = "/etc/rancher/k3s/k3s.yaml";
 
 /// The cluster and namespace of an install.
-pub struct Tools {
+pub struct ClusterClients {
     kubeconfig: Option<PathBuf>,
     /// `None` in a pod that uses its own token.
     pub context: Option<String>,
     pub namespace: String,
 }
 
-impl Tools {
+impl ClusterClients {
     /// Checks Helm and kubectl, and pins the context so that `kubectl config use-context` cannot redirect a later step.
-    pub fn select(options: &Install) -> Result<Self, Error> {
+    pub fn select(options: &InstallOptions) -> Result<Self, Error> {
         let version = output(Command::new("helm").args(["version", "--short"]))?;
         if version_numbers(&version) < OLDEST_HELM {
             return Err(problem(format!(
@@ -44,7 +44,7 @@ impl Tools {
             namespace: options.namespace.clone().unwrap_or_default(),
         };
         if tools.context.is_none() {
-            match attempt(tools.kubectl().args(["config", "current-context"]))? {
+            match try_output(tools.kubectl().args(["config", "current-context"]))? {
                 Ok(context) => tools.context = Some(context),
                 Err(_) if env::var_os("KUBERNETES_SERVICE_HOST").is_some() => {}
                 Err(why) => {
@@ -83,14 +83,14 @@ impl Tools {
     pub fn helm(&self, arguments: &[&str]) -> Command {
         let mut helm = Command::new("helm");
         helm.args(arguments);
-        self.aim(&mut helm, "--kube-context");
+        self.add_cluster_flags(&mut helm, "--kube-context");
         helm
     }
 
     /// A kubectl command that still needs its verb.
     pub fn kubectl(&self) -> Command {
         let mut kubectl = Command::new("kubectl");
-        self.aim(&mut kubectl, "--context");
+        self.add_cluster_flags(&mut kubectl, "--context");
         kubectl
     }
 
@@ -104,11 +104,11 @@ impl Tools {
     /// Formats a `kubectl midships` command for the user to paste into a shell.
     pub fn plugin_command(&self, verb: &str, release: &str) -> String {
         let mut kubectl = Command::new("kubectl");
-        self.aim(kubectl.args(["midships", verb, release]), "--context");
-        shown(&kubectl)
+        self.add_cluster_flags(kubectl.args(["midships", verb, release]), "--context");
+        shell_command_line(&kubectl)
     }
 
-    fn aim(&self, command: &mut Command, context_flag: &str) {
+    fn add_cluster_flags(&self, command: &mut Command, context_flag: &str) {
         if !self.namespace.is_empty() {
             command.args(["-n", &self.namespace]);
         }
@@ -138,7 +138,7 @@ pub fn not_started(command: &Command, error: &io::Error) -> Error {
 }
 
 /// Runs a command that may fail. Returns its standard output, or else its standard error.
-pub fn attempt(command: &mut Command) -> Result<Result<String, String>, Error> {
+pub fn try_output(command: &mut Command) -> Result<Result<String, String>, Error> {
     let ended = command.stdin(Stdio::inherit()).output();
     let ended = ended.map_err(|error| not_started(command, &error))?;
     let text = |bytes| String::from_utf8_lossy(bytes).trim().to_owned();
@@ -151,16 +151,17 @@ pub fn attempt(command: &mut Command) -> Result<Result<String, String>, Error> {
 
 /// The standard output of a command that must succeed.
 pub fn output(command: &mut Command) -> Result<String, Error> {
-    attempt(command)?.map_err(|why| problem(format!("`{}` failed: {why}", shown(command))))
+    try_output(command)?
+        .map_err(|why| problem(format!("`{}` failed: {why}", shell_command_line(command))))
 }
 
 /// The JSON output of a command that must succeed.
 pub fn json(command: &mut Command) -> Result<Value, Error> {
-    parsed(&output(command)?)
+    parse_json_output(&output(command)?)
 }
 
 /// Parses a program's JSON output, skipping the `Pulled:` and `Digest:` lines that Helm prints for an OCI chart.
-pub fn parsed(text: &str) -> Result<Value, Error> {
+pub fn parse_json_output(text: &str) -> Result<Value, Error> {
     let is_preamble = |line: &&str| line.starts_with("Pulled: ") || line.starts_with("Digest: ");
     let lines: Vec<&str> = text.lines().skip_while(is_preamble).collect();
     serde_json::from_str(&lines.concat())
@@ -182,7 +183,7 @@ pub fn text<'a>(document: &'a Value, pointer: &str) -> &'a str {
 }
 
 /// A command as it is typed in a shell.
-pub fn shown(command: &Command) -> String {
+pub fn shell_command_line(command: &Command) -> String {
     let words = [command.get_program()]
         .into_iter()
         .chain(command.get_args());
