@@ -34,7 +34,7 @@ impl Deployment {
     }
 
     /// Next steps that ask the user to confirm what detection had to guess.
-    pub fn doubts(&self) -> Vec<String> {
+    pub fn confirmation_steps(&self) -> Vec<String> {
         let name = self.source.name();
         let other = self.source.bitnami_chart().filter(|_| self.is_ambiguous);
         let source = other.map(|other| {

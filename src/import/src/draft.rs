@@ -211,7 +211,7 @@ impl Draft {
 
     /// Reports a setting that cannot be imported, whether the input sets it in `key` or it is a
     /// default of the source.
-    pub fn lose(&mut self, key: &Key, path: &str, note: &str) {
+    pub fn report_lost(&mut self, key: &Key, path: &str, note: &str) {
         let path = format!("{path} (default)");
         key.unsupported(note);
         if !key.is_given() && self.lost.iter().all(|entry| entry.key != path) {

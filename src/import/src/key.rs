@@ -9,25 +9,25 @@ use serde_json::Value;
 use crate::report::{KeyEntry, Status};
 
 #[derive(Clone, PartialEq)]
-struct Verdict {
+struct KeyVerdict {
     status: Status,
     field: String,
     note: String,
 }
 
 #[derive(Default)]
-struct Node {
+struct KeyNode {
     /// `None` for a key that the input does not have.
     file: Option<Rc<str>>,
     path: String,
     value: Value,
     children: RefCell<Vec<(String, Key)>>,
-    verdict: RefCell<Option<Verdict>>,
+    verdict: RefCell<Option<KeyVerdict>>,
 }
 
 /// A shared handle to an input key. The default is an absent key, which reads as null and is never reported.
 #[derive(Clone, Default)]
-pub(crate) struct Key(Rc<Node>);
+pub(crate) struct Key(Rc<KeyNode>);
 
 impl Key {
     pub fn document(file: &str, value: Value) -> Self {
@@ -59,7 +59,7 @@ impl Key {
                 .collect(),
             _ => Vec::new(),
         };
-        Self(Rc::new(Node {
+        Self(Rc::new(KeyNode {
             file,
             path,
             value,
@@ -70,7 +70,7 @@ impl Key {
 
     /// Builds a mapping from existing keys. They are still reported at their paths in the input.
     fn regrouped(&self, children: Vec<(String, Self)>) -> Self {
-        Self(Rc::new(Node {
+        Self(Rc::new(KeyNode {
             file: self.0.file.clone(),
             path: self.0.path.clone(),
             value: children
@@ -302,11 +302,14 @@ impl Key {
     pub fn mark(&self, status: Status, field: &str, note: &str) {
         for leaf in self.leaves() {
             if status != Status::Unsupported || !leaf.is_empty() {
-                leaf.0.verdict.borrow_mut().get_or_insert_with(|| Verdict {
-                    status,
-                    field: field.to_owned(),
-                    note: note.to_owned(),
-                });
+                leaf.0
+                    .verdict
+                    .borrow_mut()
+                    .get_or_insert_with(|| KeyVerdict {
+                        status,
+                        field: field.to_owned(),
+                        note: note.to_owned(),
+                    });
             }
         }
     }
@@ -335,7 +338,7 @@ impl Key {
                 && (status != Status::NotNeeded || verdict.field == field)
             {
                 let field = if status == Status::Changed { field } else { "" };
-                *verdict = Verdict {
+                *verdict = KeyVerdict {
                     status,
                     field: field.to_owned(),
                     note: note.to_owned(),
@@ -344,14 +347,14 @@ impl Key {
         }
     }
 
-    fn verdict(&self) -> Verdict {
+    fn verdict(&self) -> KeyVerdict {
         self.0.verdict.borrow().clone().unwrap_or_else(|| {
             let (status, note) = if self.is_empty() {
                 (Status::NotNeeded, "empty")
             } else {
                 (Status::Unsupported, UNKNOWN)
             };
-            Verdict {
+            KeyVerdict {
                 status,
                 field: String::new(),
                 note: note.to_owned(),
@@ -370,7 +373,7 @@ impl Key {
             verdicts.dedup();
             if let Ok(
                 [
-                    Verdict {
+                    KeyVerdict {
                         status,
                         field,
                         note,

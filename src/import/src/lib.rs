@@ -92,15 +92,15 @@ pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<Imported
         Source::RedisConf => redis::plain::import(&context),
     }?;
     table::finish(&deployment.root);
-    let intended = protection::Intended::of(&draft);
-    repair::withhold(&mut draft, &secrets::Passwords::of(&input.documents));
+    let intended = protection::IntendedAuthentication::of(&draft);
+    repair::remove_unsafe_values(&mut draft, &secrets::Passwords::of(&input.documents));
     protection::inspect(&mut draft, deployment, &input);
     input.finish(options);
     repair::until_valid(&mut draft)?;
     intended.keep(&mut draft)?;
 
     let values = draft.text();
-    let mut steps = deployment.doubts();
+    let mut steps = deployment.confirmation_steps();
     steps.extend(input.warnings.clone());
     steps.extend(draft.next_steps());
     let report = Report {

@@ -86,12 +86,12 @@ pub(crate) fn inspect(draft: &mut Draft, deployment: &Deployment, input: &Input)
 }
 
 /// The authentication settings that the tables chose, recorded before validation can remove them.
-pub(crate) struct Intended {
+pub(crate) struct IntendedAuthentication {
     has_secret: bool,
     has_access_control: bool,
 }
 
-impl Intended {
+impl IntendedAuthentication {
     pub fn of(draft: &Draft) -> Self {
         Self {
             has_secret: draft.get(SOURCE) == "Secret",

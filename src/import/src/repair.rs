@@ -24,7 +24,7 @@ const ADVISORIES: &str =
     "configuration-key-is-known configuration-value-parses image-matches-version values-fit-helm";
 
 /// Removes the values that may hold a password, or that only the source's tooling can evaluate.
-pub(crate) fn withhold(draft: &mut Draft, passwords: &Passwords) {
+pub(crate) fn remove_unsafe_values(draft: &mut Draft, passwords: &Passwords) {
     let mut steps = Vec::new();
     draft.assignments.retain(|assignment| {
         // RabbitMQ expands these itself in LDAP patterns.
@@ -263,7 +263,7 @@ fn remove(
             assignment.revise(status, &note);
             if status == Status::Unsupported && !assignment.key.is_given() {
                 let label = assignment.label();
-                draft.lose(&Key::default(), &label, &note);
+                draft.report_lost(&Key::default(), &label, &note);
             }
         }
     }

@@ -1,8 +1,8 @@
 //! Recognizes the source of a resource or of Helm values.
 
 use super::evidence::{
-    Evidence, bitnami_chart, distinctive, is_unmistakable, is_unrelated, last_segment, likely,
-    mentions, of_reference, product, strength,
+    ChartEvidence, best_match, bitnami_chart, guess_chart, identify_by_distinctive_keys,
+    is_unmistakable, is_unrelated, last_segment, mentions, of_reference, product,
 };
 use super::wrappers::Release;
 use crate::deployment::Deployment;
@@ -44,20 +44,20 @@ const SECTIONS: &str = "global master primary replica slave sentinel metrics ser
 const APPLICATION: &str = "config configuration settings env environment secrets external* spring";
 
 /// The path of a block of values, its source, and whether another chart has the same keys.
-type Block = (String, Source, bool);
+type ValuesBlock = (String, Source, bool);
 
 /// Identifies a block's source by its distinctive keys, or else by the best match. The flag tells
 /// whether the result is ambiguous.
 fn identify(values: &Key, name: &str) -> Option<(Source, bool)> {
-    match distinctive(values) {
-        Some(Evidence::For(source)) => Some((source, false)),
-        Some(Evidence::Against) => None,
-        None => likely(values, name),
+    match identify_by_distinctive_keys(values) {
+        Some(ChartEvidence::For(source)) => Some((source, false)),
+        Some(ChartEvidence::Against) => None,
+        None => guess_chart(values, name),
     }
 }
 
 /// Finds the blocks of subcharts. With `forced`, a block only needs the name of the same product.
-fn subcharts(values: &Key, prefix: &str, forced: Option<Source>, found: &mut Vec<Block>) {
+fn subcharts(values: &Key, prefix: &str, forced: Option<Source>, found: &mut Vec<ValuesBlock>) {
     for (name, block) in values
         .fields()
         .into_iter()
@@ -69,7 +69,7 @@ fn subcharts(values: &Key, prefix: &str, forced: Option<Source>, found: &mut Vec
             && block.at("master sentinel replica").is_given();
         // Only Bitnami's keys are distinctive enough for a block of any name.
         let identified = identify(&block, &name).filter(|(source, _)| {
-            product(&name).is_some() && distinctive(&block).is_some()
+            product(&name).is_some() && identify_by_distinctive_keys(&block).is_some()
                 || named.is_some()
                 || is_aliased
                 || (source.bitnami_chart().is_some() && is_unmistakable(&block, &name))
@@ -90,19 +90,19 @@ fn subcharts(values: &Key, prefix: &str, forced: Option<Source>, found: &mut Vec
 /// Whether the values are an umbrella chart's. A subchart must outweigh the top-level keys, because
 /// an application's own keys can resemble those of any chart.
 fn is_umbrella(values: &Key) -> bool {
-    let proof = strength(values).map_or(0, |fit| fit.proof);
+    let proof = best_match(values).map_or(0, |fit| fit.proof);
     let mut found = Vec::new();
     subcharts(values, "", None, &mut found);
     // Sections of redis-ha and of Bitnami's charts are named like subcharts, but have none of these keys.
     found.iter().map(|(path, ..)| values.at(path)).any(|block| {
         block.at("enabled install deploy").is_given()
             || (block.at("architecture auth cluster").is_given()
-                && strength(&block).is_some_and(|fit| fit.score > proof))
+                && best_match(&block).is_some_and(|fit| fit.score > proof))
     })
 }
 
 /// The blocks of a release that are values of a supported chart. The empty path is the release's own chart.
-fn blocks(release: &Release, options: &Options) -> Vec<Block> {
+fn blocks(release: &Release, options: &Options) -> Vec<ValuesBlock> {
     let values = &release.values;
     let forced = options.from.filter(|source| source.is_chart());
     let at = |path: &str, found: Option<(Source, bool)>| {
@@ -134,10 +134,11 @@ fn blocks(release: &Release, options: &Options) -> Vec<Block> {
         &release.chart
     };
     let is_related = forced.is_some() || !is_unrelated(values, name);
-    let by_keys = || distinctive(values).filter(|_| is_related && !is_umbrella(values));
+    let by_keys =
+        || identify_by_distinctive_keys(values).filter(|_| is_related && !is_umbrella(values));
     match of_reference(&release.repository, &release.chart).or_else(by_keys) {
-        Some(Evidence::For(source)) => return at("", Some(corrected(proven(source)))),
-        Some(Evidence::Against) => return at("", forced.map(proven)),
+        Some(ChartEvidence::For(source)) => return at("", Some(corrected(proven(source)))),
+        Some(ChartEvidence::Against) => return at("", forced.map(proven)),
         None => {}
     }
     // Other projects publish charts of the same names, most of them still at version 0.
@@ -146,7 +147,7 @@ fn blocks(release: &Release, options: &Options) -> Vec<Block> {
     if let Some(source) = named.filter(|_| is_bitnami_version) {
         return at("", Some(corrected(proven(source))));
     }
-    let own = likely(values, name)
+    let own = guess_chart(values, name)
         .filter(|_| is_related && (release.chart.is_empty() || product(name).is_some()));
     let is_other_version =
         named.is_some() && release.version.is_given() && !release.chart.contains("valkey");
@@ -185,7 +186,7 @@ fn blocks(release: &Release, options: &Options) -> Vec<Block> {
 }
 
 pub(super) fn deployments(release: &Release, options: &Options) -> Vec<Deployment> {
-    let deployment = |(path, source, is_ambiguous): Block| {
+    let deployment = |(path, source, is_ambiguous): ValuesBlock| {
         let (root, alias, chart_version) = if path.is_empty() {
             let chart = Some(last_segment(&release.chart))
                 .filter(|name| bitnami_chart(name).is_some() || *name == "redis-ha");

@@ -1,13 +1,13 @@
 //! Infers from keys, images and chart references which chart a block of values is for.
 
-use super::vocabulary::{self, Fit};
+use super::vocabulary::{self, MatchScore};
 use crate::key::Key;
 use crate::options::Source;
 use crate::table::is_one_of;
 
 /// The chart that a block of values is shown to be for.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Evidence {
+pub(super) enum ChartEvidence {
     For(Source),
     /// It is for an unsupported chart, or fits several equally.
     Against,
@@ -80,7 +80,7 @@ pub(super) fn bitnami_chart(reference: &str) -> Option<Source> {
 }
 
 /// Identifies a chart by its publisher and name.
-pub(super) fn of_reference(repository: &str, chart: &str) -> Option<Evidence> {
+pub(super) fn of_reference(repository: &str, chart: &str) -> Option<ChartEvidence> {
     let (origin, name) = (
         format!("{repository} {chart}").to_lowercase(),
         last_segment(chart),
@@ -96,9 +96,9 @@ pub(super) fn of_reference(repository: &str, chart: &str) -> Option<Evidence> {
     } else {
         return (bitnami_chart(chart).is_some()
             && is_one_of(&origin, "*groundhog2k* *pascaliske*"))
-        .then_some(Evidence::Against);
+        .then_some(ChartEvidence::Against);
     };
-    Some(Evidence::For(source))
+    Some(ChartEvidence::For(source))
 }
 
 /// Bitnami's chart for the product that an alias or file name suggests.
@@ -182,7 +182,7 @@ pub(super) fn is_unrelated(values: &Key, name: &str) -> bool {
         )
         && !has_bitnami_image(values)
         && !values.at(OF_OWN_LAYOUT).is_given()
-        && strength(values).is_none_or(|fit| !fit.has_several_proofs())
+        && best_match(values).is_none_or(|fit| !fit.has_several_proofs())
 }
 
 /// The chart that a block's image belongs to, if that is Bitnami's.
@@ -214,26 +214,26 @@ fn is_client(values: &Key) -> bool {
     ]
     .map(|path| values.at(path));
     !values.at(OF_SERVERS).is_given()
-        && strength(values).is_none_or(|fit| !fit.is_conclusive())
+        && best_match(values).is_none_or(|fit| !fit.is_conclusive())
         && ((has_address(values) && !is_switched) || sections.iter().any(has_address))
 }
 
 /// The best-scoring chart for a block. On a tie, the one with the most distinctive keys wins.
-pub(super) fn strength(values: &Key) -> Option<Fit> {
+pub(super) fn best_match(values: &Key) -> Option<MatchScore> {
     let best = vocabulary::best(values, chart_of_image(values));
     best.into_iter().rev().max_by_key(|fit| fit.proof)
 }
 
 /// Whether a block is certainly for a Bitnami chart, whatever the block is named.
 pub(super) fn is_unmistakable(values: &Key, name: &str) -> bool {
-    let is_proven = strength(values).is_some_and(|fit| fit.is_bitnami() && fit.is_conclusive());
+    let is_proven = best_match(values).is_some_and(|fit| fit.is_bitnami() && fit.is_conclusive());
     chart_of_image(values).is_some()
         || ((is_proven || is_old_rabbitmq(values)) && !is_other_product(name))
 }
 
 /// Identifies a block by its image or its distinctive keys. Those keys do not count if another
 /// chart matches more of the block.
-pub(super) fn distinctive(values: &Key) -> Option<Evidence> {
+pub(super) fn identify_by_distinctive_keys(values: &Key) -> Option<ChartEvidence> {
     if is_client(values) || is_other_product(&values.at("image.repository").text()) {
         return None;
     }
@@ -250,15 +250,15 @@ pub(super) fn distinctive(values: &Key) -> Option<Evidence> {
             .iter()
             .filter(|fit| is_outweighed && fit.is_conclusive());
         let sibling = conclusive.filter_map(|fit| fit.source).find(is_sibling);
-        return Some(Evidence::For(sibling.unwrap_or(image)));
+        return Some(ChartEvidence::For(sibling.unwrap_or(image)));
     }
     if is_old_rabbitmq(values) {
-        return Some(Evidence::For(Source::BitnamiRabbitmq));
+        return Some(ChartEvidence::For(Source::BitnamiRabbitmq));
     }
     let first = proven
         .first()
         .filter(|fit| fit.is_conclusive() || !has_other_image(values))?;
-    // Leave it to `likely`, which uses the name and typical keys, to choose among Bitnami's charts,
+    // Leave it to `guess_chart`, which uses the name and typical keys, to choose among Bitnami's charts,
     // or between one of them and weak evidence for another chart.
     if best.iter().any(|fit| fit.proof == 0 && fit.is_bitnami())
         && (first.is_bitnami() || !first.is_conclusive())
@@ -275,13 +275,13 @@ pub(super) fn distinctive(values: &Key) -> Option<Evidence> {
         first
             .source
             .filter(|_| is_clear)
-            .map_or(Evidence::Against, Evidence::For),
+            .map_or(ChartEvidence::Against, ChartEvidence::For),
     )
 }
 
 /// Guesses the chart of a block without distinctive keys, and returns whether another chart has the
 /// same keys. `name` is the block's alias or file name.
-pub(super) fn likely(values: &Key, name: &str) -> Option<(Source, bool)> {
+pub(super) fn guess_chart(values: &Key, name: &str) -> Option<(Source, bool)> {
     let image = values.at("image.repository").text();
     let named = product(name).or_else(|| product(&image));
     let is_other = has_other_image(values)
@@ -322,7 +322,7 @@ pub(super) fn likely(values: &Key, name: &str) -> Option<(Source, bool)> {
         .collect();
     let fitting = typical.iter().copied().filter(|source| fits_best(*source));
     let fitting = fitting.min_by_key(|source| Some(*source) != named);
-    let is_outweighed = best.iter().any(Fit::is_bitnami)
+    let is_outweighed = best.iter().any(MatchScore::is_bitnami)
         && named.is_none_or(|named| {
             typical
                 .iter()

@@ -16,10 +16,10 @@ use crate::error::{Error, NoMatchSnafu, UndetectedSnafu};
 use crate::key::{Key, printable};
 use crate::options::{Options, Source};
 use crate::rabbitmq::definitions::is_definitions;
-use crate::rabbitmq::references::Cluster;
+use crate::rabbitmq::references::ClusterReference;
 use crate::redis::files::{CONFIGURATION, has_directives};
 use crate::table::is_one_of;
-use wrappers::{Release, Unwrapper};
+use wrappers::{Release, ReleaseExtractor};
 
 #[derive(Default)]
 pub(crate) struct Input {
@@ -51,7 +51,7 @@ impl Input {
         let plain = layers
             .iter()
             .fold(Key::default(), |values, layer| values.merged(layer));
-        let mut unwrapper = Unwrapper {
+        let mut unwrapper = ReleaseExtractor {
             objects: &input.objects,
             plain: &plain,
             plain_count: layers.len(),
@@ -183,9 +183,9 @@ impl Input {
             .objects
             .iter()
             .filter(|object| object.child("kind").is("RabbitmqCluster"))
-            .map(Cluster::defined_by)
+            .map(ClusterReference::defined_by)
             .collect();
-        for cluster in self.objects.iter().filter_map(Cluster::of) {
+        for cluster in self.objects.iter().filter_map(ClusterReference::of) {
             if !has_values && !clusters.iter().any(|known| known.may_be(&cluster)) {
                 add(
                     &Key::implied(
@@ -261,7 +261,7 @@ impl Input {
                 object.changed("the chart creates its own PodDisruptionBudget");
             } else if options.key.is_some() {
                 object.not_needed("not selected by --key");
-            } else if let Some(cluster) = Cluster::of(object) {
+            } else if let Some(cluster) = ClusterReference::of(object) {
                 let mut all = self.deployments.iter();
                 let own = all.find(|one| one.source.is_rabbitmq() && cluster.is(one));
                 object.unsupported(&own.map_or_else(

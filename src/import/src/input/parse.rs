@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::directives::lines;
 use crate::error::{Error, SyntaxSnafu};
 use crate::key::{Key, printable};
-use crate::rabbitmq::definitions::abridge;
+use crate::rabbitmq::definitions::replace_oversized_lists;
 use crate::redis::files::{CONFIGURATION, is_server_configuration};
 
 /// Decodes UTF-8, or the UTF-16 that output redirection produces in Windows `PowerShell`.
@@ -115,7 +115,7 @@ pub(super) fn file(
         )]);
     }
     let mut documents = mappings(name, text, warnings)?;
-    documents.iter_mut().for_each(abridge);
+    documents.iter_mut().for_each(replace_oversized_lists);
     let has_several = documents.len() > 1;
     let keys = documents.into_iter().enumerate().map(|(index, document)| {
         let label = match document["kind"].as_str() {

@@ -8,7 +8,7 @@ use crate::options::Source;
 use crate::table::is_one_of;
 
 /// The keys of one chart, as paths separated by spaces.
-struct Vocabulary {
+struct ChartKeys {
     /// `None` stands for the unsupported charts.
     source: Option<Source>,
     /// Distinctive keys, which identify this chart without a name or an image.
@@ -45,8 +45,8 @@ const SENTINEL: &str = "sentinel.enabled sentinel.quorum";
 const FLAT: &str = "resources nodeSelector tolerations affinity podAnnotations";
 const WORKLOAD: &str = "replicaCount persistence service";
 
-const VOCABULARIES: &[Vocabulary] = &[
-    Vocabulary {
+const VOCABULARIES: &[ChartKeys] = &[
+    ChartKeys {
         source: Some(Source::BitnamiRedis),
         proof: "master.disableCommands cluster.slaveCount",
         typical: &[MASTER, OF_BITNAMI_REDIS, OF_BITNAMI],
@@ -56,13 +56,13 @@ const VOCABULARIES: &[Vocabulary] = &[
             "replica.persistence cluster.enabled password existingSecret",
         ],
     },
-    Vocabulary {
+    ChartKeys {
         source: Some(Source::BitnamiValkey),
         proof: "sentinel.primarySet primary.disableCommands",
         typical: &[PRIMARY, OF_BITNAMI_REDIS, OF_BITNAMI],
         common: &[PASSWORD, SENTINEL, "replica.persistence"],
     },
-    Vocabulary {
+    ChartKeys {
         source: Some(Source::BitnamiRedisCluster),
         proof: "cluster.nodes cluster.replicas cluster.init cluster.update redis.useAOFPersistence valkey.useAOFPersistence",
         typical: &["usePassword global.redis global.valkey", OF_BITNAMI],
@@ -71,7 +71,7 @@ const VOCABULARIES: &[Vocabulary] = &[
             redis.podAntiAffinityPreset valkey.resources valkey.resourcesPreset valkey.configmap cluster.externalAccess",
         ],
     },
-    Vocabulary {
+    ChartKeys {
         source: Some(Source::BitnamiRabbitmq),
         proof: "auth.existingErlangSecret auth.existingPasswordSecret auth.securePassword auth.tls clustering.partitionHandling \
             memoryHighWatermark loadDefinition communityPlugins extraPlugins ulimitNofiles rabbitmq.clustering.address_type",
@@ -85,7 +85,7 @@ const VOCABULARIES: &[Vocabulary] = &[
             WORKLOAD,
         ],
     },
-    Vocabulary {
+    ChartKeys {
         source: Some(Source::ValkeyHelm),
         proof: "dataStorage auth.aclUsers auth.aclConfig auth.usersExistingSecret replica.replicas replica.replicationUser \
             replica.disklessSync replica.minReplicasToWrite tls.serverPublicKey tls.requireClientCertificate valkeyLogLevel \
@@ -97,7 +97,7 @@ const VOCABULARIES: &[Vocabulary] = &[
             FLAT,
         ],
     },
-    Vocabulary {
+    ChartKeys {
         source: Some(Source::RedisHa),
         proof: "hardAntiAffinity additionalAffinities ro_replicas splitBrainDetection configmapTest redis.masterGroupName \
             redis.config.maxmemory redis.config.maxmemory-policy redis.config.save redis.config.min-replicas-to-write redis.tlsPort \
@@ -108,20 +108,20 @@ const VOCABULARIES: &[Vocabulary] = &[
             "replicas exporter haproxy existingSecret redis.resources redis.config sentinel.quorum nodeSelector tolerations",
         ],
     },
-    Vocabulary {
+    ChartKeys {
         source: Some(Source::CloudPiratesRedis),
         proof: "config.content config.existingConfigmapKey clusterReplicaCount clusterInitJob useDeployment cluster.config \
             cluster.announceHostnames auth.acl.existingSecretACLKey tls.client service.clusterPort sentinel.monitorTarget",
         typical: &["architecture sentinel.masterName"],
         common: &[PASSWORD, SENTINEL, FLAT, WORKLOAD, "extraConfig"],
     },
-    Vocabulary {
+    ChartKeys {
         source: Some(Source::CloudPiratesValkey),
         proof: "config.maxMemory config.maxMemoryPolicy config.save config.extraConfig externalReplica sentinel.masterProxy",
         typical: &["architecture sentinel.masterName"],
         common: &[PASSWORD, SENTINEL, FLAT, WORKLOAD],
     },
-    Vocabulary {
+    ChartKeys {
         source: Some(Source::CloudPiratesRabbitmq),
         proof: "peerDiscoveryK8sPlugin additionalPlugins installPlugins queueBalancing definitions.enabled config.memoryHighWatermark \
             config.extraConfiguration config.advancedConfiguration auth.existingPasswordKey auth.existingErlangCookieKey \
@@ -133,7 +133,7 @@ const VOCABULARIES: &[Vocabulary] = &[
             WORKLOAD,
         ],
     },
-    Vocabulary {
+    ChartKeys {
         source: None,
         proof: "haMode storage.requestedSize storage.persistentVolumeClaimName redisConfig sentinelConfig useDeploymentWhenNonHA \
             service.serverPort k8sPeerDiscoveryPlugin prometheusPlugin customAdvancedConfig service.mgmt redisExporter",
@@ -144,7 +144,7 @@ const VOCABULARIES: &[Vocabulary] = &[
 
 /// How well a chart fits a block of values.
 #[derive(Clone, Copy)]
-pub(super) struct Fit {
+pub(super) struct MatchScore {
     /// `None` for an unsupported chart.
     pub source: Option<Source>,
     pub score: usize,
@@ -152,7 +152,7 @@ pub(super) struct Fit {
     pub proof: usize,
 }
 
-impl Fit {
+impl MatchScore {
     pub fn is_bitnami(&self) -> bool {
         self.source.is_some_and(|one| one.bitnami_chart().is_some())
     }
@@ -169,7 +169,7 @@ impl Fit {
 
 /// The charts with the highest score, or none if no key matches. `image` is the chart that the
 /// block's image belongs to.
-pub(super) fn best(values: &Key, image: Option<Source>) -> Vec<Fit> {
+pub(super) fn best(values: &Key, image: Option<Source>) -> Vec<MatchScore> {
     // A client's settings can have a list named cluster.nodes.
     let has = |path: &&str| match *path {
         "cluster.nodes" => values.at(path).text().parse::<u32>().is_ok(),
@@ -188,14 +188,14 @@ pub(super) fn best(values: &Key, image: Option<Source>) -> Vec<Fit> {
         _ if is_one_of(path, "master.* primary.*") => TYPICAL,
         _ => PROOF,
     };
-    let fit = |chart: &Vocabulary| {
+    let fit = |chart: &ChartKeys| {
         let proof = chart.proof.split(' ').filter(has).map(weight).sum();
         let of_image = if image.is_some() && image == chart.source {
             IMAGE
         } else {
             0
         };
-        Fit {
+        MatchScore {
             source: chart.source,
             score: proof + of_image + hits(chart.typical) * TYPICAL + hits(chart.common) * COMMON,
             proof,

@@ -24,7 +24,7 @@ const MISSING: &str = "these values are not in the input; pass them as another f
 const PATCHES: &str = "patches target the source's manifests; see docs/platform/post-render.md";
 
 /// Reads wrappers, resolving their references against the rest of the input.
-pub(super) struct Unwrapper<'a> {
+pub(super) struct ReleaseExtractor<'a> {
     pub objects: &'a [Key],
     /// The merged plain values files, which are used in place of the files that a wrapper
     /// references.
@@ -33,7 +33,7 @@ pub(super) struct Unwrapper<'a> {
     pub warnings: &'a mut Vec<String>,
 }
 
-impl Unwrapper<'_> {
+impl ReleaseExtractor<'_> {
     pub fn releases(&mut self, object: &Key) -> Result<Vec<Release>, Error> {
         let spec = object.at("spec.template.spec spec");
         match object.child("kind").text().as_str() {

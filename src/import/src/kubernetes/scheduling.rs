@@ -61,7 +61,7 @@ pub(crate) fn affinity(draft: &mut Draft, key: &Key, component: &str) {
             .at("podAffinityTerm.topologyKey topologyKey")
             .is(HOSTNAME)
     {
-        return strictness(
+        return set_anti_affinity(
             draft,
             &group,
             if anti.child(REQUIRED).is_empty() {
@@ -94,7 +94,7 @@ pub(crate) fn affinity(draft: &mut Draft, key: &Key, component: &str) {
     }
 }
 
-pub(crate) fn strictness(draft: &mut Draft, group: &str, value: &str, key: &Key) {
+pub(crate) fn set_anti_affinity(draft: &mut Draft, group: &str, value: &str, key: &Key) {
     let note = if is_one_of(group, "shards brokers.pod") && key.is_given() {
         "applies within each shard or broker group"
     } else {
@@ -155,9 +155,9 @@ pub(crate) fn presets(draft: &mut Draft, key: &Key, component: &str) {
             );
         }
         (_, "soft") if !anti.is_given() => {}
-        (Some(group), "hard") => strictness(draft, &group, "Hard", &anti),
-        (Some(group), "soft") => strictness(draft, &group, "Soft", &anti),
-        (Some(group), _) => strictness(draft, &group, "None", &anti),
+        (Some(group), "hard") => set_anti_affinity(draft, &group, "Hard", &anti),
+        (Some(group), "soft") => set_anti_affinity(draft, &group, "Soft", &anti),
+        (Some(group), _) => set_anti_affinity(draft, &group, "None", &anti),
     }
 }
 

@@ -241,9 +241,9 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
         &server.child("extraConfiguration"),
         "",
     ));
-    conf::conclude(&mut draft);
+    conf::resolve_dependent_settings(&mut draft);
     let is_loaded = load_definition(&mut draft, context, &server.child("loadDefinition"));
-    definitions::accompanying(&mut draft, context, &loaders, is_loaded);
+    definitions::add_from_input(&mut draft, context, &loaders, is_loaded);
     directory(&mut draft, context, &server);
     apply(&mut draft, root, ROOT, "");
     release.common(&mut draft);

@@ -100,9 +100,9 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     }
     apply(&mut draft, root, ROOT, "");
     let loaders = conf::text(&mut draft, &root.at("config.extraConfiguration"), "");
-    conf::conclude(&mut draft);
+    conf::resolve_dependent_settings(&mut draft);
     let is_loaded = load(&mut draft, &root.child("definitions"));
-    definitions::accompanying(&mut draft, context, &loaders, is_loaded);
+    definitions::add_from_input(&mut draft, context, &loaders, is_loaded);
     release.common(&mut draft);
     keep_name(&mut draft, &release.full_name, "Client");
     Ok(draft)

@@ -141,7 +141,7 @@ pub(super) fn setting(draft: &mut Draft, key: &Key, name: &str) {
 
 /// Resolves the settings that depend on each other. Call it after all settings are mapped, so that
 /// their order does not matter.
-pub(super) fn conclude(draft: &mut Draft) {
+pub(super) fn resolve_dependent_settings(draft: &mut Draft) {
     let default = draft.get("tuning.configuration/default_queue_type").clone();
     for one in draft
         .assignments

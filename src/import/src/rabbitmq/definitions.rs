@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::entry::{Entry, Fields, IN_FILE, exchange_plugin, secret_key, vhosts};
+use super::entry::{FieldMappings, IN_FILE, TopologyEntry, exchange_plugin, secret_key, vhosts};
 use super::{nodes, topology};
 use crate::prelude::*;
 use crate::version::{Product, numbers};
@@ -17,7 +17,7 @@ const LONG_LISTS: [&str; 3] = ["bindings", "queues", "exchanges"];
 
 /// Replaces each list that is too large for Helm values with its length, which is later reported as
 /// unsupported. This avoids building a key for each of the list's leaves.
-pub(crate) fn abridge(document: &mut Value) {
+pub(crate) fn replace_oversized_lists(document: &mut Value) {
     let size = |name: &str| {
         document[name].as_array().map_or(0, |items| {
             items.iter().map(|item| item.to_string().len()).sum()
@@ -41,21 +41,21 @@ const REST: Table = &[
     ("bindings queues exchanges", Unsupported(TOO_LARGE)),
 ];
 
-const PERMISSION: Fields = &[
+const PERMISSION: FieldMappings = &[
     ("user", "user"),
     ("exchange", "exchange"),
     ("configure", "configure"),
     ("write", "write"),
     ("read", "read"),
 ];
-const POLICY: Fields = &[
+const POLICY: FieldMappings = &[
     ("name", "name"),
     ("pattern", "pattern"),
     ("apply-to", "applyTo"),
     ("priority", "priority"),
     ("definition", "definition"),
 ];
-const EXCHANGE: Fields = &[
+const EXCHANGE: FieldMappings = &[
     ("name", "name"),
     ("type", "type"),
     ("durable", "durable"),
@@ -63,19 +63,19 @@ const EXCHANGE: Fields = &[
     ("internal", "internal"),
     ("arguments", "arguments"),
 ];
-const QUEUE: Fields = &[
+const QUEUE: FieldMappings = &[
     ("name", "name"),
     ("arguments.x-queue-type type", "type"),
     ("arguments", "arguments"),
 ];
-const BINDING: Fields = &[
+const BINDING: FieldMappings = &[
     ("source", "source"),
     ("destination", "destination"),
     ("destination_type", "destinationType"),
     ("routing_key", "routingKey"),
     ("arguments", "arguments"),
 ];
-const UPSTREAM: Fields = &[
+const UPSTREAM: FieldMappings = &[
     ("name", "name"),
     ("value.exchange", "exchange"),
     ("value.queue", "queue"),
@@ -83,7 +83,7 @@ const UPSTREAM: Fields = &[
     ("value.max-hops", "maxHops"),
     ("value.prefetch-count", "prefetchCount"),
 ];
-const SHOVEL: Fields = &[
+const SHOVEL: FieldMappings = &[
     ("name", "name"),
     ("value.src-queue", "sourceQueue"),
     ("value.dest-queue", "destinationQueue"),
@@ -140,7 +140,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
             nodes::ASSUMED
         },
     );
-    accompanying(&mut draft, context, &[], false);
+    add_from_input(&mut draft, context, &[], false);
     draft.step("Set replicas, resources and storage, or import the definitions together with the source's values or RabbitmqCluster.");
     Ok(draft)
 }
@@ -160,7 +160,7 @@ pub(super) fn exports<'a>(context: &Context<'a>) -> Vec<&'a Key> {
 
 /// Adds the input's definitions files and topology resources to `topology`. Also gives a verdict to
 /// `loaders`, the `rabbitmq.conf` settings that load such a file.
-pub(super) fn accompanying(
+pub(super) fn add_from_input(
     draft: &mut Draft,
     context: &Context<'_>,
     loaders: &[Key],
@@ -198,7 +198,7 @@ pub(super) fn declare(draft: &mut Draft, file: &Key) {
             if key.value()["user"] == administrator {
                 key.changed("the administrator has all permissions");
             } else {
-                Entry::new(&key, list, PERMISSION).add(draft);
+                TopologyEntry::new(&key, list, PERMISSION).add(draft);
             }
         }
     }
@@ -214,13 +214,13 @@ pub(super) fn declare(draft: &mut Draft, file: &Key) {
             continue;
         }
         exchange_plugin(draft, &key.child("type"));
-        Entry::new(&key, "exchanges", EXCHANGE).add(draft);
+        TopologyEntry::new(&key, "exchanges", EXCHANGE).add(draft);
     }
     for key in items("queues") {
         queue(draft, &key, &queue_types);
     }
     for key in items("bindings") {
-        Entry::new(&key, "bindings", BINDING).add(draft);
+        TopologyEntry::new(&key, "bindings", BINDING).add(draft);
     }
     apply(draft, file, REST, "");
     finish(file);
@@ -251,7 +251,7 @@ fn user(draft: &mut Draft, key: &Key) {
             "the definitions have their own user named admin",
         );
     }
-    let mut entry = Entry::new(key, "users", &[("name", "name")]);
+    let mut entry = TopologyEntry::new(key, "users", &[("name", "name")]);
     entry.value["tags"] = json!(tags);
     entry.covers("tags");
     if key.at("password password_hash").is_empty() {
@@ -287,7 +287,7 @@ fn policy(draft: &mut Draft, key: &Key) {
     if kept.is_empty() {
         return key.not_needed("the policy has no remaining keys");
     }
-    let mut entry = Entry::new(key, "policies", POLICY);
+    let mut entry = TopologyEntry::new(key, "policies", POLICY);
     entry.value["definition"] = kept
         .into_iter()
         .map(|(name, key)| (name, key.value().clone()))
@@ -304,7 +304,7 @@ fn queue(draft: &mut Draft, key: &Key, types: &BTreeMap<String, Value>) {
             "topology has only durable queues without auto-delete; let the client declare this one",
         );
     }
-    let mut entry = Entry::new(key, "queues", QUEUE);
+    let mut entry = TopologyEntry::new(key, "queues", QUEUE);
     entry.covers("durable auto_delete");
     if entry.value["type"].is_null() {
         entry.value["type"] = types
@@ -316,25 +316,26 @@ fn queue(draft: &mut Draft, key: &Key, types: &BTreeMap<String, Value>) {
 }
 
 fn parameter(draft: &mut Draft, key: &Key) {
-    let (mut entry, plugin, uris): (_, _, Fields) = match key.child("component").text().as_str() {
-        "federation-upstream" => (
-            Entry::new(key, "federationUpstreams", UPSTREAM),
-            "rabbitmq_federation",
-            &[("uri", "secret")],
-        ),
-        "shovel" if key.at("value.src-queue").is_empty() => {
-            return key.unsupported(topology::EXCHANGE_SHOVEL);
-        }
-        "shovel" => (
-            Entry::new(key, "shovels", SHOVEL),
-            "rabbitmq_shovel",
-            &[
-                ("src-uri", "sourceSecret"),
-                ("dest-uri", "destinationSecret"),
-            ],
-        ),
-        _ => return key.unsupported(IN_FILE),
-    };
+    let (mut entry, plugin, uris): (_, _, FieldMappings) =
+        match key.child("component").text().as_str() {
+            "federation-upstream" => (
+                TopologyEntry::new(key, "federationUpstreams", UPSTREAM),
+                "rabbitmq_federation",
+                &[("uri", "secret")],
+            ),
+            "shovel" if key.at("value.src-queue").is_empty() => {
+                return key.unsupported(topology::EXCHANGE_SHOVEL);
+            }
+            "shovel" => (
+                TopologyEntry::new(key, "shovels", SHOVEL),
+                "rabbitmq_shovel",
+                &[
+                    ("src-uri", "sourceSecret"),
+                    ("dest-uri", "destinationSecret"),
+                ],
+            ),
+            _ => return key.unsupported(IN_FILE),
+        };
     draft.assume("plugins[]", plugin, "a parameter needs it");
     entry.covers("component");
     entry.seconds(&[

@@ -8,9 +8,9 @@ pub(super) const IN_FILE: &str =
     "topology cannot declare this; keep it in a file for topology.definitions";
 
 /// Paths in the source, and the field of the `topology` entry for each.
-pub(super) type Fields = &'static [(&'static str, &'static str)];
+pub(super) type FieldMappings = &'static [(&'static str, &'static str)];
 
-const VHOST: Fields = &[
+const VHOST: FieldMappings = &[
     ("name", "name"),
     ("description metadata.description", "description"),
     (
@@ -28,14 +28,14 @@ const EXCHANGE_PLUGINS: [(&str, &str); 5] = [
 ];
 
 /// An entry of a `topology` list under construction.
-pub(super) struct Entry<'a> {
+pub(super) struct TopologyEntry<'a> {
     key: &'a Key,
     field: String,
     pub value: Value,
 }
 
-impl<'a> Entry<'a> {
-    pub fn new(key: &'a Key, list: &str, fields: Fields) -> Self {
+impl<'a> TopologyEntry<'a> {
+    pub fn new(key: &'a Key, list: &str, fields: FieldMappings) -> Self {
         let mut entry = Self {
             key,
             field: format!("topology.{list}"),
@@ -68,7 +68,7 @@ impl<'a> Entry<'a> {
     }
 
     /// Copies durations, converted from milliseconds to seconds and rounded up.
-    pub fn seconds(&mut self, fields: Fields) {
+    pub fn seconds(&mut self, fields: FieldMappings) {
         for (path, field) in fields {
             if let Some(milliseconds) = self.key.at(path).value().as_u64() {
                 self.value[field] = milliseconds.div_ceil(1000).into();
@@ -128,7 +128,7 @@ pub(super) fn vhosts(draft: &mut Draft, file: &Key) -> BTreeMap<String, Value> {
             key.child("limits").unsupported(IN_FILE);
             key.not_needed("this virtual host always exists");
         }
-        let mut entry = Entry::new(&key, "vhosts", VHOST);
+        let mut entry = TopologyEntry::new(&key, "vhosts", VHOST);
         if entry.value["defaultQueueType"].is_null() {
             entry.value["defaultQueueType"] = default.as_str().into();
         }

@@ -137,10 +137,10 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
         "vm_memory_high_watermark.relative",
     );
     let loaders = conf::text(&mut draft, &settings, "");
-    conf::conclude(&mut draft);
+    conf::resolve_dependent_settings(&mut draft);
     remove_headroom(&mut draft);
     credentials(&mut draft, context, &name);
-    definitions::accompanying(&mut draft, context, &loaders, false);
+    definitions::add_from_input(&mut draft, context, &loaders, false);
     keep_name(&mut draft, &name, "Client");
     Ok(draft)
 }

@@ -9,13 +9,13 @@ pub(super) const KINDS: &str = "Vhost User Permission TopicPermission Policy Ope
 const ALLOWED_NAMESPACES: &str = "rabbitmq.com/topology-allowed-namespaces";
 
 /// A `RabbitmqCluster`, or the connection Secret of another cluster.
-pub(crate) struct Cluster {
+pub(crate) struct ClusterReference {
     pub name: String,
     /// Empty if the manifests do not state it.
     pub namespace: String,
 }
 
-impl Cluster {
+impl ClusterReference {
     pub fn defined_by(object: &Key) -> Self {
         Self {
             name: object.at("metadata.name").text(),
@@ -47,7 +47,7 @@ pub(super) fn accepted<'a>(context: &Context<'a>) -> Vec<&'a Key> {
     let deployment = context.deployment;
     let all = context.objects.iter();
     let mut resources: Vec<_> = all
-        .filter_map(|one| Some((Cluster::of(one)?, one)))
+        .filter_map(|one| Some((ClusterReference::of(one)?, one)))
         .collect();
     if matches!(
         deployment.source,
@@ -66,7 +66,7 @@ pub(super) fn accepted<'a>(context: &Context<'a>) -> Vec<&'a Key> {
                     .is_none_or(|name| !cluster.name.contains(name)),
             )
         });
-        let own = likeliest.and_then(|(_, object)| Cluster::of(object));
+        let own = likeliest.and_then(|(_, object)| ClusterReference::of(object));
         resources.retain(|(cluster, _)| own.as_ref().is_some_and(|own| own.may_be(cluster)));
     }
     let own = resolve(
@@ -97,7 +97,7 @@ pub(super) fn accepted<'a>(context: &Context<'a>) -> Vec<&'a Key> {
 /// The namespace of a resource if it differs from the release's, which cannot read Secrets there.
 fn foreign_namespace(context: &Context<'_>, object: &Key) -> Option<String> {
     let home = Some(context.deployment.namespace.clone()).filter(|own| !own.is_empty());
-    let home = home.or_else(|| Some(Cluster::of(object)?.namespace))?;
+    let home = home.or_else(|| Some(ClusterReference::of(object)?.namespace))?;
     Some(namespace_of(object)).filter(|namespace| !may_be_same(namespace, &home))
 }
 

@@ -2,46 +2,46 @@
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 
-use super::entry::{Entry, Fields, IN_FILE, exchange_plugin, vhosts};
+use super::entry::{FieldMappings, IN_FILE, TopologyEntry, exchange_plugin, vhosts};
 use super::references::{self, KINDS};
 use crate::deployment::{namespace_of, resolve};
 use crate::prelude::*;
 
 pub(super) const EXCHANGE_SHOVEL: &str = "topology has only shovels that read from a queue; keep this one in a file for topology.definitions";
 
-const PERMISSION: Fields = &[
+const PERMISSION: FieldMappings = &[
     ("permissions.exchange", "exchange"),
     ("permissions.configure", "configure"),
     ("permissions.write", "write"),
     ("permissions.read", "read"),
 ];
-const POLICY: Fields = &[
+const POLICY: FieldMappings = &[
     ("name", "name"),
     ("pattern", "pattern"),
     ("applyTo", "applyTo"),
     ("priority", "priority"),
     ("definition", "definition"),
 ];
-const EXCHANGE: Fields = &[
+const EXCHANGE: FieldMappings = &[
     ("name", "name"),
     ("type", "type"),
     ("durable", "durable"),
     ("autoDelete", "autoDelete"),
     ("arguments", "arguments"),
 ];
-const QUEUE: Fields = &[
+const QUEUE: FieldMappings = &[
     ("name", "name"),
     ("type arguments.x-queue-type", "type"),
     ("arguments", "arguments"),
 ];
-const BINDING: Fields = &[
+const BINDING: FieldMappings = &[
     ("source", "source"),
     ("destination", "destination"),
     ("destinationType", "destinationType"),
     ("routingKey", "routingKey"),
     ("arguments", "arguments"),
 ];
-const UPSTREAM: Fields = &[
+const UPSTREAM: FieldMappings = &[
     ("name", "name"),
     ("uriSecret.name", "secretName"),
     ("exchange", "exchange"),
@@ -50,7 +50,7 @@ const UPSTREAM: Fields = &[
     ("maxHops", "maxHops"),
     ("prefetch-count", "prefetchCount"),
 ];
-const SHOVEL: Fields = &[
+const SHOVEL: FieldMappings = &[
     ("name", "name"),
     ("uriSecret.name", "sourceSecretName"),
     ("uriSecret.name", "destinationSecretName"),
@@ -117,15 +117,15 @@ pub(super) fn declare(draft: &mut Draft, context: &Context<'_>) {
             "User" => user(draft, context, object),
             "Permission" => permission(draft, context, object, "permissions"),
             "TopicPermission" => permission(draft, context, object, "topicPermissions"),
-            "Policy" => Entry::new(&spec, "policies", POLICY).add(draft),
+            "Policy" => TopologyEntry::new(&spec, "policies", POLICY).add(draft),
             "Exchange" => {
                 exchange_plugin(draft, &spec.child("type"));
                 let defaults = Key::implied(json!({"type": "direct", "durable": false}));
-                Entry::new(&defaults.merged(&spec), "exchanges", EXCHANGE).add(draft);
+                TopologyEntry::new(&defaults.merged(&spec), "exchanges", EXCHANGE).add(draft);
             }
             "Queue" => queue(draft, &spec, types.get(&spec.child("vhost").or("/").text())),
             "SuperStream" => super_stream(draft, object),
-            "Binding" => Entry::new(&spec, "bindings", BINDING).add(draft),
+            "Binding" => TopologyEntry::new(&spec, "bindings", BINDING).add(draft),
             "Federation" => upstream(draft, context, object),
             "Shovel" => shovel(draft, context, object),
             _ => {}
@@ -165,7 +165,7 @@ fn user(draft: &mut Draft, context: &Context<'_>, object: &Key) {
     let Some(name) = user_name(context, object) else {
         return object.at("spec metadata.name").unsupported(UNNAMED);
     };
-    let mut entry = Entry::new(&spec, "users", &[("tags", "tags")]);
+    let mut entry = TopologyEntry::new(&spec, "users", &[("tags", "tags")]);
     entry.value["name"] = name.as_str().into();
     let (reference, secret) = (
         spec.at("importCredentialsSecret.name"),
@@ -212,7 +212,7 @@ fn permission(draft: &mut Draft, context: &Context<'_>, object: &Key, list: &str
         json!({"write": "", "read": ""})
     };
     let spec = Key::implied(json!({"permissions": none})).merged(&spec);
-    let mut entry = Entry::new(&spec, list, PERMISSION);
+    let mut entry = TopologyEntry::new(&spec, list, PERMISSION);
     entry.value["user"] = name.into();
     entry.covers("user userReference");
     entry.add(draft);
@@ -224,7 +224,7 @@ fn queue(draft: &mut Draft, spec: &Key, default: Option<&Value>) {
             "topology has only durable queues without auto-delete; let the client declare this one",
         );
     }
-    let mut entry = Entry::new(spec, "queues", QUEUE);
+    let mut entry = TopologyEntry::new(spec, "queues", QUEUE);
     entry.covers("durable autoDelete");
     if entry.value["type"].as_str().is_none_or(str::is_empty) {
         entry.value["type"] = default.cloned().unwrap_or_default();
@@ -271,7 +271,7 @@ const LINKS: &str = "Shovels and federation links start at install, and then com
 
 fn upstream(draft: &mut Draft, context: &Context<'_>, object: &Key) {
     let spec = &object.child("spec");
-    let mut entry = Entry::new(spec, "federationUpstreams", UPSTREAM);
+    let mut entry = TopologyEntry::new(spec, "federationUpstreams", UPSTREAM);
     references::localize(draft, context, object, &mut entry.value["secretName"]);
     entry.seconds(&[
         ("expires", "expiresSeconds"),
@@ -288,7 +288,7 @@ fn shovel(draft: &mut Draft, context: &Context<'_>, object: &Key) {
         return spec.unsupported(EXCHANGE_SHOVEL);
     }
     apply(draft, spec, &[("ackMode", Only("on-confirm", IN_FILE))], "");
-    let mut entry = Entry::new(spec, "shovels", SHOVEL);
+    let mut entry = TopologyEntry::new(spec, "shovels", SHOVEL);
     for field in ["sourceSecretName", "destinationSecretName"] {
         references::localize(draft, context, object, &mut entry.value[field]);
     }

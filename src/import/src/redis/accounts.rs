@@ -28,7 +28,7 @@ pub(super) fn has_all_rights(rules: &str) -> bool {
 
 /// The state of a user after the server has applied the rules of a `user` line in order.
 #[derive(Default)]
-pub(super) struct Account {
+pub(super) struct AclUser {
     name: String,
     is_on: bool,
     accepts_any_password: bool,
@@ -37,7 +37,7 @@ pub(super) struct Account {
     permissions: Vec<String>,
 }
 
-impl Account {
+impl AclUser {
     pub fn of(key: &Key) -> Self {
         let mut words = words(key).into_iter();
         let name = words.next().unwrap_or_default();
@@ -81,7 +81,7 @@ impl Account {
 /// `file` can also be the section with which a chart or operator mounts an ACL file.
 pub(super) fn import(draft: &mut Draft, required: &Key, users: &[Key], file: &Key) {
     let is_set = |key: &Key| words(key).iter().any(|word| !word.is_empty());
-    let accounts: Vec<_> = users.iter().map(|key| (Account::of(key), key)).collect();
+    let accounts: Vec<_> = users.iter().map(|key| (AclUser::of(key), key)).collect();
     let (mut is_required, mut is_open) = (is_set(required), false);
     for (index, (account, key)) in accounts.iter().enumerate() {
         let mut later = accounts[index + 1..].iter();
@@ -109,7 +109,7 @@ pub(super) fn import(draft: &mut Draft, required: &Key, users: &[Key], file: &Ke
     required.not_needed("empty, or replaced by the ACL rules of the default user");
 }
 
-fn default_user(draft: &mut Draft, account: &Account, key: &Key) {
+fn default_user(draft: &mut Draft, account: &AclUser, key: &Key) {
     if account.closes_server() {
         draft.protection = Some("the source restricts clients that do not log in");
     }
@@ -128,7 +128,7 @@ fn default_user(draft: &mut Draft, account: &Account, key: &Key) {
     key.not_needed("this is the default");
 }
 
-fn user(draft: &mut Draft, account: &Account, key: &Key) {
+fn user(draft: &mut Draft, account: &AclUser, key: &Key) {
     if !account.is_on {
         key.not_needed("the user is disabled");
     } else if account.passwords.is_empty() || split(&key.text()).is_none() {

@@ -1,6 +1,6 @@
 //! Bitnami's `redis` and `valkey` charts, including the key names before `redis` chart 14.
 
-use super::conf::{Conf, rename_command};
+use super::conf::{RedisConfig, rename_command};
 use super::{security, sentinel};
 use crate::bitnami::{self, IGNORED, PARENTS, Release};
 use crate::kubernetes::service::{FIXED_PORTS, keep_name, service};
@@ -97,7 +97,7 @@ const SENTINEL: Table = &[
 ];
 
 /// The keys that decide the topology.
-struct Layout {
+struct TopologyKeys {
     is_legacy: bool,
     product: &'static str,
     /// `master` or `primary`.
@@ -127,7 +127,7 @@ fn stated_series(context: &Context<'_>) -> Option<Series> {
 
 /// Requires a password and asks for the chart version if old keys appear with Redis 6.2 or later.
 /// Both chart generations shipped 6.2, and the newer one ignores those keys.
-fn doubt_generation(draft: &mut Draft, context: &Context<'_>) {
+fn handle_ambiguous_chart_version(draft: &mut Draft, context: &Context<'_>) {
     if context.chart_version.is_empty()
         && has_legacy_keys(context.root())
         && stated_series(context).is_some_and(|series| series >= (6, 2))
@@ -137,7 +137,7 @@ fn doubt_generation(draft: &mut Draft, context: &Context<'_>) {
     }
 }
 
-impl Layout {
+impl TopologyKeys {
     fn of(context: &Context<'_>) -> Self {
         let root = context.root();
         let product = context.deployment.source.bitnami_chart().unwrap_or("redis");
@@ -184,7 +184,7 @@ impl Layout {
 }
 
 pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
-    let (root, layout) = (context.root(), Layout::of(context));
+    let (root, layout) = (context.root(), TopologyKeys::of(context));
     let has_sentinel = layout.is_replicated && root.at("sentinel.enabled").switch(false);
     let mut draft = Draft::new(
         sentinel::chart(context, has_sentinel, layout.replicas),
@@ -196,7 +196,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
         layout.product,
         layout.is_legacy.then_some((6, 2)),
     );
-    doubt_generation(&mut draft, context);
+    handle_ambiguous_chart_version(&mut draft, context);
     let (auth, enabled) = if layout.is_legacy {
         apply(&mut draft, root, LEGACY, "");
         for name in ["securityContext", "containerSecurityContext"] {
@@ -241,7 +241,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
 fn configuration(
     draft: &mut Draft,
     context: &Context<'_>,
-    layout: &Layout,
+    layout: &TopologyKeys,
     servers: &Key,
     has_sentinel: bool,
 ) {
@@ -282,7 +282,7 @@ fn configuration(
     if has_sentinel {
         files.reverse();
     }
-    let mut conf = Conf::default();
+    let mut conf = RedisConfig::default();
     for file in &files {
         conf.text(file);
     }
@@ -290,7 +290,7 @@ fn configuration(
     conf.apply(draft);
 }
 
-fn without_sentinel(draft: &mut Draft, release: &Release<'_>, layout: &Layout) {
+fn without_sentinel(draft: &mut Draft, release: &Release<'_>, layout: &TopologyKeys) {
     let root = release.context.root();
     let path = if layout.is_legacy {
         "cluster.slaveCount"
@@ -346,7 +346,7 @@ fn without_sentinel(draft: &mut Draft, release: &Release<'_>, layout: &Layout) {
     }
 }
 
-fn with_sentinel(draft: &mut Draft, release: &Release<'_>, layout: &Layout) {
+fn with_sentinel(draft: &mut Draft, release: &Release<'_>, layout: &TopologyKeys) {
     let root = release.context.root();
     let (section, master) = (root.child("sentinel"), root.child(layout.role));
     for key in [&layout.architecture, &section.child("enabled")] {

@@ -1,6 +1,6 @@
 //! Bitnami's `redis-cluster` and `valkey-cluster` charts.
 
-use super::conf::Conf;
+use super::conf::RedisConfig;
 use super::security;
 use crate::bitnami::{self, IGNORED, Release};
 use crate::kubernetes::pod;
@@ -52,7 +52,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     let servers = root.child(product);
     release.workload(&mut draft, &servers);
     bitnami::persistence(&mut draft, root, "persistence.storage");
-    let mut conf = Conf::default();
+    let mut conf = RedisConfig::default();
     let base = servers.child("defaultConfigOverride");
     conf.text(&if base.is_empty() {
         Key::implied("save 900 1 300 10 60 10000")

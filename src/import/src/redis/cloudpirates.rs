@@ -1,6 +1,6 @@
 //! The `redis` and `valkey` charts of `CloudPirates`. Their `replicaCount` includes the masters.
 
-use super::conf::Conf;
+use super::conf::RedisConfig;
 use super::{security, sentinel};
 use crate::bitnami::{self, Release};
 use crate::kubernetes::pod;
@@ -99,7 +99,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
             "redis-password"
         },
     );
-    let mut conf = Conf::default();
+    let mut conf = RedisConfig::default();
     let mut group = "outside";
     if chart == "redis-cluster" {
         cluster(&mut draft, root, &mut conf);
@@ -165,7 +165,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     Ok(draft)
 }
 
-fn cluster(draft: &mut Draft, root: &Key, conf: &mut Conf) {
+fn cluster(draft: &mut Draft, root: &Key, conf: &mut RedisConfig) {
     let (nodes, replicas) = (
         root.child("replicaCount"),
         root.child("clusterReplicaCount"),
@@ -185,7 +185,7 @@ fn cluster(draft: &mut Draft, root: &Key, conf: &mut Conf) {
 }
 
 /// Adds the directives in the order in which the source's server reads them.
-fn configuration(context: &Context<'_>, is_valkey: bool, conf: &mut Conf) {
+fn configuration(context: &Context<'_>, is_valkey: bool, conf: &mut RedisConfig) {
     let (root, section) = (context.root(), context.root().child("config"));
     let existing = section.child("existingConfigmap");
     if !existing.is_empty() {

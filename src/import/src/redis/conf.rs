@@ -84,9 +84,9 @@ const DIRECTIVES: Table = &[
 
 /// The directives of a server, in the order in which it reads them.
 #[derive(Default)]
-pub(super) struct Conf(Vec<(String, Key)>);
+pub(super) struct RedisConfig(Vec<(String, Key)>);
 
-impl Conf {
+impl RedisConfig {
     /// Adds a directive, with its name and value normalized.
     pub fn push(&mut self, name: &str, key: Key) {
         let name = name

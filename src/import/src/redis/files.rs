@@ -3,7 +3,7 @@
 use midships_model::redis::directives::{exists, split};
 
 use super::accounts::words;
-use super::conf::{BEGIN_INCLUDE, Conf, END_INCLUDE};
+use super::conf::{BEGIN_INCLUDE, END_INCLUDE, RedisConfig};
 use crate::directives::{self, Directive, lines, unquoted};
 use crate::key::Key;
 use crate::table::is_one_of;
@@ -81,11 +81,11 @@ fn included_path(directive: &Directive) -> Option<String> {
 }
 
 /// The server files of the input, each parsed once.
-struct Files<'a>(Vec<(&'a str, Vec<Directive>)>);
+struct ConfigFiles<'a>(Vec<(&'a str, Vec<Directive>)>);
 
-impl Files<'_> {
+impl ConfigFiles<'_> {
     /// The number of trailing segments that a path has in common with that of a file.
-    fn likeness(&self, path: &str, index: usize) -> usize {
+    fn common_suffix_length(&self, path: &str, index: usize) -> usize {
         let names = self.0[index].0.rsplit(['/', '\\']);
         path.rsplit(['/', '\\'])
             .zip(names)
@@ -105,7 +105,8 @@ impl Files<'_> {
             && paths.any(|other| {
                 other != path
                     && is_exact(&other)
-                    && self.likeness(&other, index) >= self.likeness(path, index)
+                    && self.common_suffix_length(&other, index)
+                        >= self.common_suffix_length(path, index)
             })
     }
 
@@ -117,7 +118,7 @@ impl Files<'_> {
         let Some(path) = included_path(directive) else {
             return Vec::new();
         };
-        let likeness = |index: &usize| self.likeness(&path, *index);
+        let likeness = |index: &usize| self.common_suffix_length(&path, *index);
         let others = (0..self.0.len()).filter(|index| *index != from);
         let best = others
             .clone()
@@ -134,7 +135,13 @@ impl Files<'_> {
 
     /// Adds a file's directives, and expands its includes. `open` is the stack of files being read,
     /// and `seen` holds all files read so far.
-    fn read(&self, index: usize, conf: &mut Conf, open: &mut Vec<usize>, seen: &mut Vec<usize>) {
+    fn read(
+        &self,
+        index: usize,
+        conf: &mut RedisConfig,
+        open: &mut Vec<usize>,
+        seen: &mut Vec<usize>,
+    ) {
         open.push(index);
         seen.push(index);
         for directive in &self.0[index].1 {
@@ -160,18 +167,18 @@ impl Files<'_> {
 }
 
 /// Reads the top-level files in the given order, and expands each `include` in place.
-pub(super) fn read(servers: &[Key]) -> Conf {
+pub(super) fn read(servers: &[Key]) -> RedisConfig {
     let parsed = servers
         .iter()
         .map(|file| (file.file(), directives::parse(file, &[' ', '\t'])));
-    let files = Files(parsed.collect());
+    let files = ConfigFiles(parsed.collect());
     let mut included = Vec::new();
     for (index, (_, directives)) in files.0.iter().enumerate() {
         included.extend(directives.iter().flat_map(|one| files.included(index, one)));
     }
     let mut order: Vec<_> = (0..servers.len()).collect();
     order.sort_by_key(|index| included.contains(index));
-    let (mut conf, mut seen) = (Conf::default(), Vec::new());
+    let (mut conf, mut seen) = (RedisConfig::default(), Vec::new());
     for index in order {
         if !seen.contains(&index) {
             files.read(index, &mut conf, &mut Vec::new(), &mut seen);

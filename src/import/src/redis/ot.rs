@@ -1,6 +1,6 @@
 //! The `Redis`, `RedisReplication`, `RedisSentinel` and `RedisCluster` resources of the OT-CONTAINER-KIT operator.
 
-use super::conf::Conf;
+use super::conf::RedisConfig;
 use super::{security, sentinel};
 use crate::kubernetes::service::{FIXED_PORTS, keep_name, service};
 use crate::kubernetes::{image, pod, storage};
@@ -169,7 +169,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
 
 fn configuration(draft: &mut Draft, context: &Context<'_>, has_storage: bool) {
     let (spec, is_cluster) = (context.root(), draft.chart == "redis-cluster");
-    let mut conf = Conf::default();
+    let mut conf = RedisConfig::default();
     let mut persistent = spec
         .child("persistenceEnabled")
         .or(has_storage && !is_cluster);

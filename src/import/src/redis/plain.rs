@@ -3,7 +3,7 @@
 use midships_model::redis::directives::{exists, is_known};
 use midships_model::redis::version::Version;
 
-use super::conf::{self, Conf};
+use super::conf::{self, RedisConfig};
 use super::files::{self, CONFIGURATION};
 use super::{accounts, security, sentinel};
 use crate::prelude::*;
@@ -37,7 +37,8 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     let protected_mode = conf.take_last("protected-mode");
     // With only a `sentinel.conf`, the servers' configuration is unknown. They cannot be isolated,
     // because the Sentinels reach them.
-    let isolation = isolation(&conf, &protected_mode, series).filter(|_| !servers.is_empty());
+    let isolation =
+        local_only_reason(&conf, &protected_mode, series).filter(|_| !servers.is_empty());
     conf.apply(&mut draft);
     if isolation.is_some() && draft.get("authentication.source") == "None" {
         draft.protection = draft.protection.or(isolation);
@@ -65,7 +66,11 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
 
 /// The reason why the source, without a password, accepts only local clients. The chart's servers
 /// accept other pods, so such a source needs a password after the import.
-fn isolation(conf: &Conf, protected_mode: &Key, series: Series) -> Option<&'static str> {
+fn local_only_reason(
+    conf: &RedisConfig,
+    protected_mode: &Key,
+    series: Series,
+) -> Option<&'static str> {
     let addresses = conf.last_words("bind");
     let is_loopback =
         |address: &String| is_one_of(address.trim_start_matches('-'), "127.* ::1 localhost");
@@ -88,7 +93,12 @@ fn isolation(conf: &Conf, protected_mode: &Key, series: Series) -> Option<&'stat
 
 /// Sets the version, and returns the source's series. Unless the user states it, this is the first
 /// version from Redis 8.2 or Valkey 9.0 on that knows the most of the file's directives.
-fn version(draft: &mut Draft, context: &Context<'_>, servers: &[Key], conf: &Conf) -> Series {
+fn version(
+    draft: &mut Draft,
+    context: &Context<'_>,
+    servers: &[Key],
+    conf: &RedisConfig,
+) -> Series {
     let stated = context
         .options
         .source_version
@@ -141,7 +151,7 @@ fn version(draft: &mut Draft, context: &Context<'_>, servers: &[Key], conf: &Con
 }
 
 /// Handles `replicaof` and `masterauth`, with which a replica's file refers to its master.
-fn replication(draft: &mut Draft, conf: &mut Conf) {
+fn replication(draft: &mut Draft, conf: &mut RedisConfig) {
     let (master, password) = (conf.take_last("replicaof"), conf.take_last("masterauth"));
     if draft.chart != "redis" {
         master.changed("the chart connects its own replicas");
@@ -157,7 +167,7 @@ fn replication(draft: &mut Draft, conf: &mut Conf) {
     password.not_needed("the chart configures how replicas log in");
 }
 
-fn tls(draft: &mut Draft, conf: &mut Conf) {
+fn tls(draft: &mut Draft, conf: &mut RedisConfig) {
     let port = conf.take_last("tls-port");
     if !port.is_given() || port.is("0") {
         return port.not_needed("TLS is off");

@@ -1,6 +1,6 @@
 //! The `redis-ha` chart, whose pods each run a server and a Sentinel.
 
-use super::conf::{Conf, rename_command};
+use super::conf::{RedisConfig, rename_command};
 use super::{security, sentinel};
 use crate::bitnami::{self, Release};
 use crate::kubernetes::service::{FIXED_PORTS, keep_name, service};
@@ -79,7 +79,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     let hard = root.child("hardAntiAffinity").or(true);
     if root.child("affinity").is_empty() {
         for group in ["servers", "sentinels.pod"] {
-            scheduling::strictness(
+            scheduling::set_anti_affinity(
                 &mut draft,
                 group,
                 if hard.switch(true) { "Hard" } else { "Soft" },
@@ -210,8 +210,8 @@ fn volume(draft: &mut Draft, root: &Key) {
     }
 }
 
-fn configuration(draft: &mut Draft, root: &Key) -> Conf {
-    let (mut conf, custom) = (Conf::default(), root.at("redis.customConfig"));
+fn configuration(draft: &mut Draft, root: &Key) -> RedisConfig {
+    let (mut conf, custom) = (RedisConfig::default(), root.at("redis.customConfig"));
     if !custom.is_empty() {
         apply(
             draft,

@@ -183,7 +183,7 @@ pub(super) fn tls(draft: &mut Draft, key: &Key, _: &str) {
 /// Reports that the source admits only clients with a certificate, which the chart cannot verify.
 pub(super) fn client_certificates(draft: &mut Draft, key: &Key, path: &str) {
     draft.protection = Some(CERTIFICATES);
-    draft.lose(
+    draft.report_lost(
         key,
         path,
         "client certificates are not verified; use a password",

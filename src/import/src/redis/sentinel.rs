@@ -1,6 +1,6 @@
 //! Server and Sentinel counts, and `sentinel.conf` settings.
 
-use super::accounts::{self, Account};
+use super::accounts::{self, AclUser};
 use crate::directives;
 use crate::kubernetes::pod;
 use crate::prelude::*;
@@ -120,7 +120,7 @@ pub(super) fn plain_replicas(
     }
     if replicas > 0 {
         switch.changed(DROPPED);
-        draft.lose(count, path, DROPPED);
+        draft.report_lost(count, path, DROPPED);
         draft.step(format!(
             "Decide whether you need the source's read replicas ({replicas}): {DROPPED}."
         ));
@@ -155,7 +155,7 @@ pub(super) fn place_like_servers(draft: &mut Draft, section: &Key) -> Key {
 /// require it, so the clients must change.
 pub(super) fn require_password(draft: &mut Draft, key: &Key, path: &str, default: bool) {
     if !key.switch(default) && draft.get("authentication.source") != "None" {
-        draft.lose(key, path, SENTINEL_PASSWORD);
+        draft.report_lost(key, path, SENTINEL_PASSWORD);
     }
     key.not_needed("Sentinels authenticate like the servers");
 }
@@ -187,7 +187,7 @@ pub(super) fn count(draft: &mut Draft, wanted: u32, key: &Key) {
 pub(super) fn configuration(draft: &mut Draft, key: &Key, _: &str) {
     for directive in directives::parse(key, &[' ', '\t']) {
         if directive.name.eq_ignore_ascii_case("user")
-            && Account::of(&directive.key).closes_server()
+            && AclUser::of(&directive.key).closes_server()
         {
             draft.protection = Some(PROTECTED);
         }

@@ -1,6 +1,6 @@
 //! The `RedisFailover` resource of the Spotahome operator.
 
-use super::conf::{Conf, rename_command};
+use super::conf::{RedisConfig, rename_command};
 use super::{security, sentinel};
 use crate::kubernetes::service::{FIXED_PORTS, keep_name};
 use crate::kubernetes::{image, pod, storage};
@@ -98,7 +98,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     apply(&mut draft, spec, SPEC, "");
     draft.copy("sentinels.metrics", &spec.at("sentinel.exporter.enabled"));
 
-    let mut conf = Conf::default();
+    let mut conf = RedisConfig::default();
     conf.text(&Key::implied("tcp-keepalive 60\nsave 900 1 300 10"));
     conf.dynamic(&spec.at("redis.customConfig"));
     conf.apply(&mut draft);

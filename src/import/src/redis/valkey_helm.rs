@@ -1,6 +1,6 @@
 //! The Valkey project's chart. Version 1.0 renamed several keys, added Sentinel, and counts the master among the replicas.
 
-use super::conf::Conf;
+use super::conf::RedisConfig;
 use super::{accounts, security, sentinel};
 use crate::bitnami::Release;
 use crate::kubernetes::service::{keep_name, service};
@@ -108,7 +108,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     )?;
     let release = Release::other(&mut draft, context, "valkey", (9, 1));
     let name = &release.full_name;
-    let mut conf = Conf::default();
+    let mut conf = RedisConfig::default();
     users(&mut draft, &release, &mut conf);
     let group = if has_sentinel {
         let section = root.child("sentinel");
@@ -200,7 +200,7 @@ fn volume(draft: &mut Draft, root: &Key, is_new: bool, has_replicas: bool) {
     }
 }
 
-fn users(draft: &mut Draft, release: &Release<'_>, conf: &mut Conf) {
+fn users(draft: &mut Draft, release: &Release<'_>, conf: &mut RedisConfig) {
     let auth = release.context.root().child("auth");
     let (enabled, existing) = (auth.child("enabled"), auth.child("usersExistingSecret"));
     if !enabled.condition(false) {

@@ -95,7 +95,7 @@ pub(super) fn import(context: &Context<'_>) -> Result<Draft, Error> {
         spec_of("Controller").unsupported("controllers belong to the release of their brokers; import them together with the Broker");
         draft.assume("brokers.enabled", false, "no Broker is imported");
     }
-    conclude_versions(&mut draft);
+    raise_versions_for_acl(&mut draft);
     let console = spec_of("Console");
     if console.is_given() {
         let secret = format!("{}-console-users", draft.name);
@@ -121,7 +121,7 @@ pub(super) fn import(context: &Context<'_>) -> Result<Draft, Error> {
 }
 
 /// Raises all components to 5.4.0 if the chart cannot enforce the source's ACL on their version.
-fn conclude_versions(draft: &mut Draft) {
+fn raise_versions_for_acl(draft: &mut Draft) {
     let tags = ["nameServers", "controllers", "brokers"].map(|name| format!("{name}.image.tag"));
     let version = |draft: &Draft, tag: &str| numbers(draft.get(tag).as_str().unwrap_or_default());
     let has_acl = match version(draft, "brokers.image.tag")[..] {
