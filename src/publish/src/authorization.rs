@@ -102,7 +102,7 @@ pub enum Error {
 }
 
 /// The authentication to send with registry requests.
-pub(crate) enum Proof {
+pub(crate) enum RequestAuth {
     /// Requests are sent anonymously.
     None,
     /// HTTP Basic authentication.
@@ -142,7 +142,7 @@ enum Challenge {
 
 /// A token server's response body.
 #[derive(Deserialize)]
-struct Answer {
+struct TokenResponse {
     #[serde(default)]
     token: String,
     #[serde(default)]
@@ -151,7 +151,7 @@ struct Answer {
     expires_in: u64,
 }
 
-impl Answer {
+impl TokenResponse {
     /// The token lifetime if `expires_in` is absent ("Token Authentication Specification").
     fn default_seconds() -> u64 {
         60
@@ -203,7 +203,7 @@ impl Authorizer {
     }
 
     /// Obtains the authentication for pulling from and pushing to a repository.
-    pub(crate) async fn prove(&self, repository: &str) -> Result<Proof, Error> {
+    pub(crate) async fn authenticate(&self, repository: &str) -> Result<RequestAuth, Error> {
         let registry = &self.registry;
         let scheme = self.connection.protocol().scheme();
         let answer = self
@@ -214,7 +214,7 @@ impl Authorizer {
             .map_err(|source| self.no_answer("registry", registry, source))?;
         match answer.status() {
             StatusCode::UNAUTHORIZED => {}
-            status if status.is_success() => return Ok(Proof::None),
+            status if status.is_success() => return Ok(RequestAuth::None),
             status => return NoRegistrySnafu { registry, status }.fail(),
         }
         let credentials = self
@@ -225,14 +225,16 @@ impl Authorizer {
         match (challenge(answer.headers()), credentials) {
             (None, _) => ChallengeSnafu { registry }.fail(),
             (Some(Challenge::Bearer { realm, service }), credentials) => {
-                let realm = self.judge(&realm)?;
+                let realm = self.validate_realm(&realm)?;
                 self.token(realm, service, repository, credentials).await
             }
-            (Some(Challenge::Basic), Credentials::Basic { user, password }) => Ok(Proof::Basic {
-                user: user.clone(),
-                password: password.clone(),
-            }),
-            (Some(Challenge::Basic), Credentials::Anonymous) => Ok(Proof::None),
+            (Some(Challenge::Basic), Credentials::Basic { user, password }) => {
+                Ok(RequestAuth::Basic {
+                    user: user.clone(),
+                    password: password.clone(),
+                })
+            }
+            (Some(Challenge::Basic), Credentials::Anonymous) => Ok(RequestAuth::None),
             (Some(Challenge::Basic), Credentials::Identity { .. }) => {
                 IdentityOnlySnafu { registry }.fail()
             }
@@ -251,7 +253,7 @@ impl Authorizer {
     }
 
     /// Parses the token server's URL, and checks that it is safe to send credentials to it.
-    fn judge(&self, realm: &str) -> Result<Url, Error> {
+    fn validate_realm(&self, realm: &str) -> Result<Url, Error> {
         let registry = &self.registry;
         let refusal = |shown: String, problem| RealmSnafu {
             registry,
@@ -290,7 +292,7 @@ impl Authorizer {
         service: Option<String>,
         repository: &str,
         credentials: &Credentials,
-    ) -> Result<Proof, Error> {
+    ) -> Result<RequestAuth, Error> {
         let server = match realm.port() {
             Some(port) => format!("{}:{port}", realm.host_str().unwrap_or_default()),
             None => realm.host_str().unwrap_or_default().to_owned(),
@@ -358,7 +360,7 @@ impl Authorizer {
             problem,
         };
         // Drop the parser's error, because it could quote the token.
-        let answer: Answer = serde_json::from_slice(&bytes)
+        let answer: TokenResponse = serde_json::from_slice(&bytes)
             .ok()
             .context(problem("it is not JSON with a `token`"))?;
         let token = if answer.token.is_empty() {
@@ -373,7 +375,7 @@ impl Authorizer {
         );
         // Renew at half the lifetime, which leaves the other half for a request in flight.
         let good_for = answer.expires_in.min(MAXIMUM_TOKEN_SECONDS);
-        Ok(Proof::Bearer {
+        Ok(RequestAuth::Bearer {
             token,
             renew: asked + Duration::from_secs(good_for) / 2,
         })

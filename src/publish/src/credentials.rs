@@ -165,7 +165,8 @@ impl Credentials {
     /// When a file or the registry's entry is unreadable, or a configured credential helper fails.
     pub fn find(files: &[PathBuf], registry: &str) -> Result<Self, Error> {
         for path in files {
-            if let Some(found) = File::read(path)?.and_then(|file| file.find(registry).transpose())
+            if let Some(found) =
+                ConfigFile::read(path)?.and_then(|file| file.find(registry).transpose())
             {
                 return found;
             }
@@ -210,17 +211,17 @@ pub fn without_line_end(text: &str) -> &str {
 }
 
 /// A parsed Docker or Helm registry configuration file.
-struct File<'a> {
+struct ConfigFile<'a> {
     path: &'a Path,
-    content: Content,
+    content: ConfigContent,
 }
 
 /// The fields of the configuration file that hold or locate credentials.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Content {
+struct ConfigContent {
     #[serde(default)]
-    auths: BTreeMap<String, Entry>,
+    auths: BTreeMap<String, AuthEntry>,
     #[serde(default)]
     cred_helpers: BTreeMap<String, String>,
     #[serde(default)]
@@ -230,7 +231,7 @@ struct Content {
 /// One registry's entry in `auths`.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Entry {
+struct AuthEntry {
     auth: String,
     username: String,
     password: String,
@@ -240,7 +241,7 @@ struct Entry {
 /// The output of a credential helper's `get` command.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct HelperAnswer {
+struct HelperOutput {
     username: String,
     secret: String,
 }
@@ -258,7 +259,7 @@ fn server(registry: &str) -> &str {
 
 /// Whether a configuration key refers to `registry`. Older clients wrote keys with a URL scheme and
 /// an API path.
-fn names(key: &str, registry: &str) -> bool {
+fn key_matches_registry(key: &str, registry: &str) -> bool {
     fn bare(key: &str) -> &str {
         let key = key.strip_prefix("https://").unwrap_or(key);
         let key = key.strip_prefix("http://").unwrap_or(key);
@@ -269,7 +270,7 @@ fn names(key: &str, registry: &str) -> bool {
     bare(key) == bare(server(registry))
 }
 
-impl<'a> File<'a> {
+impl<'a> ConfigFile<'a> {
     fn read(path: &'a Path) -> Result<Option<Self>, Error> {
         let text = match fs::read(path) {
             Ok(text) => text,
@@ -293,12 +294,12 @@ impl<'a> File<'a> {
 
     /// Gets a registry's credentials from its credential helper, or else from its `auths` entry.
     fn find(&self, registry: &str) -> Result<Option<Credentials>, Error> {
-        let Content {
+        let ConfigContent {
             auths,
             cred_helpers,
             creds_store,
         } = &self.content;
-        let named = |keys: &&String| names(keys, registry);
+        let named = |keys: &&String| key_matches_registry(keys, registry);
         let helper = cred_helpers
             .keys()
             .find(named)
@@ -306,17 +307,20 @@ impl<'a> File<'a> {
             .or(Some(creds_store))
             .filter(|name| !name.is_empty());
         if let Some(name) = helper
-            && let Some(found) = self.ask(name, server(registry))?
+            && let Some(found) = self.run_helper(name, server(registry))?
         {
             return Ok(Some(found));
         }
-        match auths.iter().find(|(key, _)| names(key, registry)) {
+        match auths
+            .iter()
+            .find(|(key, _)| key_matches_registry(key, registry))
+        {
             Some((key, entry)) => self.entry(key, entry),
             None => Ok(None),
         }
     }
 
-    fn entry(&self, key: &str, entry: &Entry) -> Result<Option<Credentials>, Error> {
+    fn entry(&self, key: &str, entry: &AuthEntry) -> Result<Option<Credentials>, Error> {
         let problem = |problem| EntrySnafu {
             path: self.path,
             key,
@@ -349,7 +353,7 @@ impl<'a> File<'a> {
     }
 
     /// Runs a credential helper's `get` command (the docker-credential-helpers protocol).
-    fn ask(&self, name: &str, server: &str) -> Result<Option<Credentials>, Error> {
+    fn run_helper(&self, name: &str, server: &str) -> Result<Option<Credentials>, Error> {
         let allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
         ensure!(
             name.bytes().all(allowed),
@@ -389,7 +393,7 @@ impl<'a> File<'a> {
             ensure!(none, problem("failed"));
             return Ok(None);
         }
-        let answer: HelperAnswer = serde_json::from_slice(&answer.stdout)
+        let answer: HelperOutput = serde_json::from_slice(&answer.stdout)
             .ok()
             .context(problem("did not return JSON with `Username` and `Secret`"))?;
         // Helpers mark an identity token with this username.

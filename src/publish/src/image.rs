@@ -96,7 +96,7 @@ impl Program {
     }
 
     /// The value of the `org.opencontainers.image.description` annotation.
-    fn about(self) -> &'static str {
+    fn description(self) -> &'static str {
         match self {
             Self::Hook => "Runs the hook Jobs of midships charts",
             Self::Console => "Web console for midships releases",
@@ -251,7 +251,7 @@ impl Image {
         });
         let annotations: BTreeMap<String, String> = [
             ("created", created.rfc3339()),
-            ("description", program.about().to_owned()),
+            ("description", program.description().to_owned()),
             ("licenses", "Apache-2.0".to_owned()),
             ("title", program.name().to_owned()),
             ("version", version.to_owned()),

@@ -21,7 +21,7 @@ pub use self::error::Error;
 use self::error::{ClientSnafu, LostSnafu, SignaturesSnafu};
 pub use self::tag::{Existing, Outcome, Pushed, Standing};
 use crate::artifact::digest;
-use crate::authorization::{Authorizer, Proof};
+use crate::authorization::{Authorizer, RequestAuth};
 use crate::connection::NoAnswer;
 use crate::credentials::Login;
 use crate::signature::{SigningKey, signatures_tag};
@@ -172,12 +172,12 @@ impl Registry {
             artifact.tag().to_owned(),
         );
         let mut renew = None;
-        let authentication = match self.authorizer.prove(&repository).await? {
-            Proof::Bearer { token, renew: when } => {
+        let authentication = match self.authorizer.authenticate(&repository).await? {
+            RequestAuth::Bearer { token, renew: when } => {
                 renew = Some(when);
                 RegistryAuth::Bearer(token)
             }
-            Proof::Basic { user, password } => {
+            RequestAuth::Basic { user, password } => {
                 // Put the password in the token cache. Given it as `RegistryAuth::Basic`, the
                 // client would request the challenge again, and send the password to an unvalidated
                 // URL.
@@ -187,7 +187,7 @@ impl Registry {
                 }
                 RegistryAuth::Anonymous
             }
-            Proof::None => RegistryAuth::Anonymous,
+            RequestAuth::None => RegistryAuth::Anonymous,
         };
         client
             .store_auth_if_needed(reference.resolve_registry(), &authentication)

@@ -48,23 +48,23 @@ pub struct SigningKey(ecdsa::SigningKey);
 
 /// An encrypted key as cosign writes it (go-securesystemslib, `encrypted`).
 #[derive(Deserialize)]
-struct Sealed {
-    kdf: Derivation,
+struct EncryptedKey {
+    kdf: KeyDerivation,
     cipher: Cipher,
     ciphertext: String,
 }
 
 /// The key derivation function, which turns the password into the encryption key.
 #[derive(Deserialize)]
-struct Derivation {
+struct KeyDerivation {
     name: String,
-    params: Parameters,
+    params: ScryptParameters,
     salt: String,
 }
 
 /// The scrypt cost parameters.
 #[derive(Deserialize)]
-struct Parameters {
+struct ScryptParameters {
     #[serde(rename = "N")]
     cost: u64,
     #[serde(rename = "r")]
@@ -96,7 +96,7 @@ impl SigningKey {
             .context(problem("not a PEM-encoded key"))?;
         let key = match block.tag() {
             "ENCRYPTED SIGSTORE PRIVATE KEY" | "ENCRYPTED COSIGN PRIVATE KEY" => {
-                open(block.contents(), password.context(NoPasswordSnafu)?)?
+                decrypt_key(block.contents(), password.context(NoPasswordSnafu)?)?
             }
             "PRIVATE KEY" => block.into_contents(),
             other => {
@@ -198,17 +198,17 @@ fn layers(manifest: &[u8]) -> Result<Vec<Value>, PresentError> {
 }
 
 /// Decrypts a cosign key, and returns it as PKCS#8 DER.
-fn open(text: &[u8], password: &str) -> Result<Vec<u8>, Error> {
+fn decrypt_key(text: &[u8], password: &str) -> Result<Vec<u8>, Error> {
     let problem = |problem: &'static str| KeySnafu { problem };
     let decode = |text: &str| {
         let bytes = STANDARD.decode(text).ok();
         bytes.context(problem("the encrypted key contains invalid base64"))
     };
     // Drop the parser's error, because it could quote key material.
-    let sealed: Sealed = serde_json::from_slice(text)
+    let sealed: EncryptedKey = serde_json::from_slice(text)
         .ok()
         .context(problem("the encrypted key is not in cosign format"))?;
-    let Parameters {
+    let ScryptParameters {
         cost,
         block_size,
         parallel,
