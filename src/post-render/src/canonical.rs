@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use granit_parser::ScalarStyle;
 use snafu::{OptionExt, Snafu, ensure};
 
-use crate::document::{Content, Document, Id, MERGE, MOST_LEVELS, Node, TagKind};
+use crate::document::{Content, Document, MERGE, MOST_LEVELS, Node, NodeId, TagKind};
 use crate::scalar;
 
 /// The size limit of a document with its aliases expanded. Kubernetes accepts objects of less than
@@ -19,7 +19,7 @@ const MOST_WORK: usize = 4_000_000;
 
 /// Which value wins when a mapping sets a key and a later `<<` merges the same key.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Precedence {
+pub(crate) enum MergePrecedence {
     /// The later one, as in Helm and kubectl.
     Helm,
     /// The mapping's own, as the YAML merge key specification says.
@@ -43,8 +43,8 @@ pub(crate) enum Error {
 }
 
 /// Serializes the document in canonical form, without a trailing newline.
-pub(crate) fn write(document: &Document<'_>, precedence: Precedence) -> Result<String, Error> {
-    let mut writer = Writer {
+pub(crate) fn write(document: &Document<'_>, precedence: MergePrecedence) -> Result<String, Error> {
+    let mut writer = CanonicalWriter {
         document,
         precedence,
         text: String::new(),
@@ -54,29 +54,29 @@ pub(crate) fn write(document: &Document<'_>, precedence: Precedence) -> Result<S
         let tag = writer.tag(root)?;
         writer.text.push_str(&tag);
         let separator = if tag.is_empty() { "" } else { " " };
-        writer.value(root, 0, 0, Place::Root, separator)?;
+        writer.value(root, 0, 0, ValuePosition::Root, separator)?;
     }
     Ok(writer.text)
 }
 
 /// The position of a value: the document root, a mapping's value, or a list item.
 #[derive(Clone, Copy, Eq, PartialEq)]
-enum Place {
+enum ValuePosition {
     Root,
     Entry,
     Item,
 }
 
-struct Writer<'d, 't> {
+struct CanonicalWriter<'d, 't> {
     document: &'d Document<'t>,
     text: String,
     work: Cell<usize>,
-    precedence: Precedence,
+    precedence: MergePrecedence,
 }
 
-impl<'d, 't> Writer<'d, 't> {
+impl<'d, 't> CanonicalWriter<'d, 't> {
     /// Follows aliases to the anchored node.
-    fn resolved(&self, mut id: Id) -> Result<(Id, &'d Node<'t>), Error> {
+    fn resolved(&self, mut id: NodeId) -> Result<(NodeId, &'d Node<'t>), Error> {
         for _ in 0..MOST_LEVELS {
             let node = self.document.node(id).context(AliasSnafu)?;
             match node.content {
@@ -100,7 +100,7 @@ impl<'d, 't> Writer<'d, 't> {
         Ok(())
     }
 
-    fn tag(&self, id: Id) -> Result<String, Error> {
+    fn tag(&self, id: NodeId) -> Result<String, Error> {
         let (_, node) = self.resolved(id)?;
         Ok(node
             .tag
@@ -118,10 +118,10 @@ impl<'d, 't> Writer<'d, 't> {
     /// Writes a value. The caller has already written its key or dash, and its tag.
     fn value(
         &mut self,
-        id: Id,
+        id: NodeId,
         indent: usize,
         level: usize,
-        place: Place,
+        place: ValuePosition,
         separator: &str,
     ) -> Result<(), Error> {
         self.visit(level)?;
@@ -146,7 +146,7 @@ impl<'d, 't> Writer<'d, 't> {
                         self.text.push(' ');
                         self.text.push_str(&tag);
                     }
-                    self.value(item, indent + 2, level + 1, Place::Item, " ")?;
+                    self.value(item, indent + 2, level + 1, ValuePosition::Item, " ")?;
                 }
             }
             Content::Mapping { .. } => {
@@ -155,7 +155,7 @@ impl<'d, 't> Writer<'d, 't> {
                     self.text.push_str(separator);
                     self.text.push_str("{}");
                 }
-                let mut compact = place == Place::Item && node.tag.is_none();
+                let mut compact = place == ValuePosition::Item && node.tag.is_none();
                 for (key, value) in entries {
                     if compact {
                         self.text.push_str(separator);
@@ -170,7 +170,7 @@ impl<'d, 't> Writer<'d, 't> {
                         self.text.push(' ');
                         self.text.push_str(&tag);
                     }
-                    self.value(value, indent + 2, level + 1, Place::Entry, " ")?;
+                    self.value(value, indent + 2, level + 1, ValuePosition::Entry, " ")?;
                 }
             }
             Content::Alias(_) => return AliasSnafu.fail(),
@@ -178,7 +178,7 @@ impl<'d, 't> Writer<'d, 't> {
         Ok(())
     }
 
-    fn key(&mut self, key: Id) -> Result<(), Error> {
+    fn key(&mut self, key: NodeId) -> Result<(), Error> {
         let (_, node) = self.resolved(key)?;
         let Content::Scalar { text, style } = &node.content else {
             return KeySnafu.fail();
@@ -195,7 +195,7 @@ impl<'d, 't> Writer<'d, 't> {
     }
 
     /// The entries of a mapping with its merges applied. Within one merge list the first mapping wins.
-    fn entries(&self, id: Id, level: usize) -> Result<Vec<(Id, Id)>, Error> {
+    fn entries(&self, id: NodeId, level: usize) -> Result<Vec<(NodeId, NodeId)>, Error> {
         self.visit(level)?;
         let is_merge = |key| self.document.node(key).is_some_and(Node::is_merge_key);
         let (merges, own): (Vec<_>, Vec<_>) = self
@@ -203,7 +203,7 @@ impl<'d, 't> Writer<'d, 't> {
             .entries(id)
             .enumerate()
             .partition(|(_, (key, _))| is_merge(*key));
-        let mut entries: Vec<(Id, Id)> = own.iter().map(|(_, entry)| *entry).collect();
+        let mut entries: Vec<(NodeId, NodeId)> = own.iter().map(|(_, entry)| *entry).collect();
         if merges.is_empty() {
             return Ok(entries);
         }
@@ -211,8 +211,8 @@ impl<'d, 't> Writer<'d, 't> {
         let mut winners = BTreeMap::new();
         for (index, &(position, (key, _))) in own.iter().enumerate() {
             let position = match self.precedence {
-                Precedence::Helm => position,
-                Precedence::Specification => usize::MAX,
+                MergePrecedence::Helm => position,
+                MergePrecedence::Specification => usize::MAX,
             };
             winners.insert(self.name(key)?, (index, (position, Reverse(0))));
         }
@@ -243,7 +243,7 @@ impl<'d, 't> Writer<'d, 't> {
         Ok(entries)
     }
 
-    fn name(&self, key: Id) -> Result<&'d str, Error> {
+    fn name(&self, key: NodeId) -> Result<&'d str, Error> {
         let (key, _) = self.resolved(key)?;
         self.document.text(key).context(KeySnafu)
     }
@@ -268,7 +268,7 @@ mod tests {
 
     fn anew(text: &str) -> Result<String, String> {
         let document = Reader::new(text).next_document().unwrap().unwrap();
-        write(&document, Precedence::Helm).map_err(|error| error.to_string())
+        write(&document, MergePrecedence::Helm).map_err(|error| error.to_string())
     }
 
     #[test]

@@ -2,12 +2,12 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::deny::Fault;
-use crate::document::{Document, Id};
-use crate::edit::{Editor, OddLayout};
+use crate::deny::RuleFailure;
+use crate::document::{Document, NodeId};
+use crate::edit::{Editor, UneditableLayout};
 use crate::image::Reference;
 use crate::lock::Lock;
-use crate::object::{Identity, Object};
+use crate::object::{Object, SelectorAttributes};
 use crate::policy::{Policy, Selector, Unlocked};
 
 /// The annotation that stops Helm from deleting an object.
@@ -24,8 +24,8 @@ pub(crate) fn change(
     document: &Document<'_>,
     object: &Object<'_>,
     editor: &mut Editor<'_, '_>,
-) -> Result<Vec<Fault>, OddLayout> {
-    let patch = object.identified(document, namespace, |identity| {
+) -> Result<Vec<RuleFailure>, UneditableLayout> {
+    let patch = object.with_selector_attributes(document, namespace, |identity| {
         patch(policy, document, object, identity)
     });
     if !patch.is_empty() {
@@ -39,7 +39,7 @@ fn patch(
     policy: &Policy,
     document: &Document<'_>,
     object: &Object<'_>,
-    identity: &Identity<'_>,
+    identity: &SelectorAttributes<'_>,
 ) -> Map<String, Value> {
     let mut patch = Map::new();
     let template = object.template_path().filter(|keys| {
@@ -99,8 +99,8 @@ fn patch(
 fn pull_secrets(
     policy: &Policy,
     document: &Document<'_>,
-    pod: Id,
-    identity: &Identity<'_>,
+    pod: NodeId,
+    identity: &SelectorAttributes<'_>,
     keys: &[&str],
     patch: &mut Map<String, Value>,
 ) {
@@ -118,8 +118,8 @@ fn pull_secrets(
 fn placement(
     policy: &Policy,
     document: &Document<'_>,
-    pod: Id,
-    identity: &Identity<'_>,
+    pod: NodeId,
+    identity: &SelectorAttributes<'_>,
     keys: &[&str],
     patch: &mut Map<String, Value>,
 ) {
@@ -147,7 +147,7 @@ fn placement(
 /// Adds the `wanted` items to the patch for a list in the pod spec, skipping duplicates.
 fn append(
     document: &Document<'_>,
-    pod: Id,
+    pod: NodeId,
     key: &str,
     wanted: impl Iterator<Item = Value>,
     keys: &[&str],
@@ -191,7 +191,7 @@ fn images(
     document: &Document<'_>,
     object: &Object<'_>,
     editor: &mut Editor<'_, '_>,
-) -> Result<Vec<Fault>, OddLayout> {
+) -> Result<Vec<RuleFailure>, UneditableLayout> {
     let mut faults = Vec::new();
     let refuse = policy.images.digests.unlocked == Unlocked::Refuse;
     if policy.images.mirrors.is_empty() && lock.is_none() && !refuse {
@@ -215,7 +215,7 @@ fn images(
                 pinned.digest = Some(digest.to_owned());
                 result = Some(pinned);
             } else if refuse {
-                faults.push(Fault {
+                faults.push(RuleFailure {
                     rule: DIGEST_RULE.to_owned(),
                     what: format!(
                         "`{}`: the lock file has no digest for `{}`",

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde_json::Value;
 
-use crate::document::{Document, Id};
+use crate::document::{Document, NodeId};
 use crate::field::Field;
 use crate::image::Reference;
 use crate::object::Object;
@@ -12,7 +12,7 @@ use crate::policy::{Check, Deny, ImageCheck, Policy};
 
 /// One rule failure in an object, before its position in the stream is added.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) struct Fault {
+pub(crate) struct RuleFailure {
     /// Name of the failed rule.
     pub(crate) rule: String,
     /// The field path and the problem.
@@ -60,15 +60,15 @@ impl fmt::Display for Violation {
 }
 
 /// Evaluates all deny rules against an object, and returns every failure.
-pub(crate) fn judge(
+pub(crate) fn evaluate_rules(
     policy: &Policy,
     namespace: Option<&str>,
     document: &Document<'_>,
     object: &Object<'_>,
-) -> Vec<Fault> {
+) -> Vec<RuleFailure> {
     let mut faults = Vec::new();
     for rule in &policy.deny {
-        let selected = object.identified(document, namespace, |identity| {
+        let selected = object.with_selector_attributes(document, namespace, |identity| {
             rule.selector.selects(identity)
         });
         if !selected {
@@ -81,7 +81,7 @@ pub(crate) fn judge(
         if !rule.has_checks() {
             found.push("this object is not allowed".to_owned());
         }
-        faults.extend(found.into_iter().map(|what| Fault {
+        faults.extend(found.into_iter().map(|what| RuleFailure {
             rule: rule.name.clone(),
             what,
             advice: rule.advice.clone(),
@@ -192,7 +192,7 @@ pub(crate) fn places(
     check: &Check,
     document: &Document<'_>,
     object: &Object<'_>,
-) -> Vec<(String, Option<Id>)> {
+) -> Vec<(String, Option<NodeId>)> {
     // `Policy::read` has already rejected invalid paths.
     let field = Field::read(&check.path);
     let found = field
@@ -204,7 +204,7 @@ pub(crate) fn places(
         .collect()
 }
 
-fn is_one_of(document: &Document<'_>, id: Id, values: &[Value]) -> bool {
+fn is_one_of(document: &Document<'_>, id: NodeId, values: &[Value]) -> bool {
     let found = document.value(id);
     values.iter().any(|value| match (value, &found) {
         // Compare a string with the scalar's text, so that `"0777"` also matches unquoted `0777`.

@@ -11,7 +11,7 @@ const LEGACY_BREAKS: [char; 3] = ['\u{85}', '\u{2028}', '\u{2029}'];
 
 /// Syntax that only Helm accepts.
 #[derive(Clone, Copy, PartialEq)]
-enum Quirk {
+enum HelmOnlySyntax {
     /// A lone dash in a flow collection: `[cat, -]`.
     Dash,
     /// An escaped apostrophe in double quotes: `"it\'s"`.
@@ -55,7 +55,7 @@ pub(crate) fn standardize(text: &str) -> Option<String> {
                 if flow_depth == 0 {
                     for (_, (offset, _)) in candidates
                         .extract_if(flow_start..end.max(flow_start), |_, (_, quirk)| {
-                            *quirk == Quirk::Tab
+                            *quirk == HelmOnlySyntax::Tab
                         })
                     {
                         replace(offset, 1, " ");
@@ -63,7 +63,7 @@ pub(crate) fn standardize(text: &str) -> Option<String> {
                 }
             }
             Event::Alias(_) => {
-                if let Some(&(offset, Quirk::AliasKey)) = candidates.get(&end) {
+                if let Some(&(offset, HelmOnlySyntax::AliasKey)) = candidates.get(&end) {
                     replace(offset, 0, " ");
                 }
             }
@@ -75,10 +75,10 @@ pub(crate) fn standardize(text: &str) -> Option<String> {
         scalar_ends.insert(end);
         for (_, (offset, quirk)) in candidates.extract_if(start..end.max(start), |_, _| true) {
             match (quirk, style) {
-                (Quirk::Dash, ScalarStyle::Plain) if end == start + 1 => {
+                (HelmOnlySyntax::Dash, ScalarStyle::Plain) if end == start + 1 => {
                     replace(offset, 1, "\"-\"");
                 }
-                (Quirk::Apostrophe, ScalarStyle::DoubleQuoted) => replace(offset, 1, ""),
+                (HelmOnlySyntax::Apostrophe, ScalarStyle::DoubleQuoted) => replace(offset, 1, ""),
                 _ => {}
             }
         }
@@ -90,7 +90,7 @@ pub(crate) fn standardize(text: &str) -> Option<String> {
     // The remaining candidates are outside scalars. Only a line's first `#` starts a comment.
     let mut line_end = 0;
     for (position, (offset, quirk)) in candidates {
-        if quirk == Quirk::Comment && position >= line_end {
+        if quirk == HelmOnlySyntax::Comment && position >= line_end {
             let after_scalar = scalar_ends
                 .range(..=position)
                 .next_back()
@@ -115,28 +115,28 @@ pub(crate) fn standardize(text: &str) -> Option<String> {
 
 /// Neutralizes every possible quirk. Returns the masked text, and a map from offsets in it to each
 /// quirk's kind and original offset.
-fn mask(text: &str) -> (String, BTreeMap<usize, (usize, Quirk)>) {
+fn mask(text: &str) -> (String, BTreeMap<usize, (usize, HelmOnlySyntax)>) {
     let mut masked = String::with_capacity(text.len());
     let mut candidates = BTreeMap::new();
     let (mut previous, mut escaped) = ('\n', false);
     let mut in_alias = false;
     for (offset, character) in text.char_indices() {
         let quirk = match (previous, character, text.as_bytes().get(offset + 1)) {
-            (_, '\t', _) => Some(Quirk::Tab),
-            (_, ':', _) if in_alias => Some(Quirk::AliasKey),
-            (_, '-', Some(b',' | b']' | b'}')) => Some(Quirk::Dash),
-            (_, '\\', Some(b'\'')) if !escaped => Some(Quirk::Apostrophe),
+            (_, '\t', _) => Some(HelmOnlySyntax::Tab),
+            (_, ':', _) if in_alias => Some(HelmOnlySyntax::AliasKey),
+            (_, '-', Some(b',' | b']' | b'}')) => Some(HelmOnlySyntax::Dash),
+            (_, '\\', Some(b'\'')) if !escaped => Some(HelmOnlySyntax::Apostrophe),
             ('"' | '\'' | '[' | ']' | '{' | '}' | ',' | '|' | '>' | '-' | '+', '#', _) => {
-                Some(Quirk::Comment)
+                Some(HelmOnlySyntax::Comment)
             }
             _ => None,
         };
         candidates.extend(quirk.map(|quirk| (masked.len(), (offset, quirk))));
         match quirk {
-            Some(Quirk::Comment) => masked.push_str(" #"),
-            Some(Quirk::AliasKey) => masked.push_str(" :"),
-            Some(Quirk::Tab) => masked.push(' '),
-            Some(Quirk::Dash | Quirk::Apostrophe) => masked.push('x'),
+            Some(HelmOnlySyntax::Comment) => masked.push_str(" #"),
+            Some(HelmOnlySyntax::AliasKey) => masked.push_str(" :"),
+            Some(HelmOnlySyntax::Tab) => masked.push(' '),
+            Some(HelmOnlySyntax::Dash | HelmOnlySyntax::Apostrophe) => masked.push('x'),
             None => masked.push(character),
         }
         in_alias = character == '*'
@@ -154,11 +154,11 @@ pub(crate) fn hidden_line_break(text: &str) -> Option<(usize, char)> {
     let found = text
         .char_indices()
         .find(|(_, character)| LEGACY_BREAKS.contains(character))?;
-    (structure(text) != structure(&text.replace(LEGACY_BREAKS, "\n"))).then_some(found)
+    (parser_events(text) != parser_events(&text.replace(LEGACY_BREAKS, "\n"))).then_some(found)
 }
 
 /// The parser events, with the text of plain scalars only.
-fn structure(text: &str) -> Vec<(std::mem::Discriminant<Event<'_>>, Option<String>)> {
+fn parser_events(text: &str) -> Vec<(std::mem::Discriminant<Event<'_>>, Option<String>)> {
     let events = parser(text).map_while(Result::ok).map(|(event, _)| {
         let plain = event
             .scalar()

@@ -23,7 +23,7 @@ pub(crate) const MOST_LEVELS: usize = 512;
 
 /// The index of a node in its document.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) struct Id(usize);
+pub(crate) struct NodeId(usize);
 
 /// The kind of a YAML node, with its data.
 #[derive(Clone, Debug)]
@@ -103,8 +103,8 @@ pub(crate) struct Node<'t> {
     pub(crate) tag: Option<Box<Tag<'t>>>,
     /// The ID of the node's anchor, or 0 if it has none.
     pub(crate) anchor: usize,
-    first: Option<Id>,
-    next: Option<Id>,
+    first: Option<NodeId>,
+    next: Option<NodeId>,
 }
 
 impl Node<'_> {
@@ -135,7 +135,7 @@ impl Node<'_> {
 #[derive(Debug, Default)]
 pub(crate) struct Document<'t> {
     nodes: Vec<Node<'t>>,
-    anchors: BTreeMap<usize, Id>,
+    anchors: BTreeMap<usize, NodeId>,
     /// Whether the document has aliases or merge keys. If so, it must be expanded before it is
     /// edited, because one piece of text can supply several fields.
     pub(crate) refers: bool,
@@ -156,8 +156,8 @@ impl<'t> Document<'t> {
     }
 
     /// Adds a node that has no tag, anchor or parent yet.
-    pub(crate) fn push(&mut self, content: Content<'t>, start: usize, end: usize) -> Id {
-        let id = Id(self.nodes.len());
+    pub(crate) fn push(&mut self, content: Content<'t>, start: usize, end: usize) -> NodeId {
+        let id = NodeId(self.nodes.len());
         self.nodes.push(Node {
             content,
             start,
@@ -171,7 +171,7 @@ impl<'t> Document<'t> {
     }
 
     /// Appends `child` to `parent`, after `last`, the parent's current last child.
-    pub(crate) fn link(&mut self, parent: Id, last: Option<Id>, child: Id) {
+    pub(crate) fn link(&mut self, parent: NodeId, last: Option<NodeId>, child: NodeId) {
         match last {
             None => {
                 if let Some(parent) = self.nodes.get_mut(parent.0) {
@@ -187,14 +187,14 @@ impl<'t> Document<'t> {
     }
 
     /// Ends a collection where its last child ends. Returns `None` if it is empty.
-    pub(crate) fn end_with(&mut self, id: Id, last: Option<Id>) -> Option<()> {
+    pub(crate) fn end_with(&mut self, id: NodeId, last: Option<NodeId>) -> Option<()> {
         let end = self.node(last?)?.end;
         self.nodes.get_mut(id.0)?.end = end;
         Some(())
     }
 
     /// Ends a collection at its closing bracket.
-    pub(crate) fn end_at(&mut self, id: Id, end: usize) -> Option<()> {
+    pub(crate) fn end_at(&mut self, id: NodeId, end: usize) -> Option<()> {
         self.nodes.get_mut(id.0)?.end = end;
         Some(())
     }
@@ -221,21 +221,21 @@ impl<'t> Document<'t> {
     }
 
     /// The root node, or `None` if the document is empty.
-    pub(crate) fn root(&self) -> Option<Id> {
-        (!self.nodes.is_empty()).then_some(Id(0))
+    pub(crate) fn root(&self) -> Option<NodeId> {
+        (!self.nodes.is_empty()).then_some(NodeId(0))
     }
 
-    pub(crate) fn node(&self, id: Id) -> Option<&Node<'t>> {
+    pub(crate) fn node(&self, id: NodeId) -> Option<&Node<'t>> {
         self.nodes.get(id.0)
     }
 
     /// Looks up an anchor ID. A redefined anchor name gets a new ID, so each alias is unambiguous.
-    pub(crate) fn anchored(&self, anchor: usize) -> Option<Id> {
+    pub(crate) fn anchored(&self, anchor: usize) -> Option<NodeId> {
         self.anchors.get(&anchor).copied()
     }
 
     /// The children of a node, in source order.
-    pub(crate) fn children(&self, id: Id) -> Children<'_, 't> {
+    pub(crate) fn children(&self, id: NodeId) -> Children<'_, 't> {
         Children {
             document: self,
             next: self.node(id).and_then(|node| node.first),
@@ -243,7 +243,7 @@ impl<'t> Document<'t> {
     }
 
     /// The keys and values of a mapping. Empty for other nodes.
-    pub(crate) fn entries(&self, id: Id) -> Entries<'_, 't> {
+    pub(crate) fn entries(&self, id: NodeId) -> Entries<'_, 't> {
         let mapping = matches!(
             self.node(id).map(|node| &node.content),
             Some(Content::Mapping { .. })
@@ -256,7 +256,7 @@ impl<'t> Document<'t> {
     }
 
     /// The items of a sequence. Empty for other nodes.
-    pub(crate) fn items(&self, id: Id) -> Children<'_, 't> {
+    pub(crate) fn items(&self, id: NodeId) -> Children<'_, 't> {
         let mut children = self.children(id);
         if !self.is_sequence(id) {
             children.next = None;
@@ -265,7 +265,7 @@ impl<'t> Document<'t> {
     }
 
     /// Whether a node is a sequence.
-    pub(crate) fn is_sequence(&self, id: Id) -> bool {
+    pub(crate) fn is_sequence(&self, id: NodeId) -> bool {
         matches!(
             self.node(id).map(|node| &node.content),
             Some(Content::Sequence { .. })
@@ -273,7 +273,7 @@ impl<'t> Document<'t> {
     }
 
     /// Looks up a key in a mapping. As in Helm, the last of duplicate keys wins.
-    pub(crate) fn get(&self, id: Id, key: &str) -> Option<Id> {
+    pub(crate) fn get(&self, id: NodeId, key: &str) -> Option<NodeId> {
         self.entries(id)
             .filter(|&(name, _)| self.text(name) == Some(key))
             .last()
@@ -281,12 +281,12 @@ impl<'t> Document<'t> {
     }
 
     /// The value at a path of keys.
-    pub(crate) fn find(&self, id: Id, path: &[&str]) -> Option<Id> {
+    pub(crate) fn find(&self, id: NodeId, path: &[&str]) -> Option<NodeId> {
         path.iter().try_fold(id, |id, key| self.get(id, key))
     }
 
     /// The text of a scalar, regardless of its type.
-    pub(crate) fn text(&self, id: Id) -> Option<&str> {
+    pub(crate) fn text(&self, id: NodeId) -> Option<&str> {
         let node = self.node(id)?;
         match (&node.content, node.tag_kind()) {
             (_, Some(TagKind::Binary(decoded))) => Some(decoded),
@@ -296,12 +296,12 @@ impl<'t> Document<'t> {
     }
 
     /// The text at a path of keys.
-    pub(crate) fn text_at(&self, id: Id, path: &[&str]) -> Option<&str> {
+    pub(crate) fn text_at(&self, id: NodeId, path: &[&str]) -> Option<&str> {
         self.text(self.find(id, path)?)
     }
 
     /// Whether a node is a YAML null.
-    pub(crate) fn is_null(&self, id: Id) -> bool {
+    pub(crate) fn is_null(&self, id: NodeId) -> bool {
         self.node(id).is_some_and(|node| {
             (node.is_open() || node.tag_kind() == Some(&TagKind::Null))
                 && self.text(id).is_some_and(scalar::is_null)
@@ -310,7 +310,7 @@ impl<'t> Document<'t> {
 
     /// Converts a node to JSON. Aliases and merge keys are not resolved, so a document that has
     /// them must be expanded first.
-    pub(crate) fn value(&self, id: Id) -> Value {
+    pub(crate) fn value(&self, id: NodeId) -> Value {
         let Some(node) = self.node(id) else {
             return Value::Null;
         };
@@ -334,13 +334,13 @@ impl<'t> Document<'t> {
 /// An iterator over the children of a node.
 pub(crate) struct Children<'d, 't> {
     document: &'d Document<'t>,
-    next: Option<Id>,
+    next: Option<NodeId>,
 }
 
 impl Iterator for Children<'_, '_> {
-    type Item = Id;
+    type Item = NodeId;
 
-    fn next(&mut self) -> Option<Id> {
+    fn next(&mut self) -> Option<NodeId> {
         let id = self.next?;
         self.next = self.document.node(id).and_then(|node| node.next);
         Some(id)
@@ -351,9 +351,9 @@ impl Iterator for Children<'_, '_> {
 pub(crate) struct Entries<'d, 't>(Children<'d, 't>);
 
 impl Iterator for Entries<'_, '_> {
-    type Item = (Id, Id);
+    type Item = (NodeId, NodeId);
 
-    fn next(&mut self) -> Option<(Id, Id)> {
+    fn next(&mut self) -> Option<(NodeId, NodeId)> {
         Some((self.0.next()?, self.0.next()?))
     }
 }
@@ -364,7 +364,7 @@ pub(crate) struct Reader<'t> {
     parser: Parser<'t, StrInput<'t>>,
     spare: Document<'t>,
     /// The stack of unfinished collections, each with its last child so far.
-    open: Vec<(Id, Option<Id>)>,
+    open: Vec<(NodeId, Option<NodeId>)>,
 }
 
 impl<'t> Reader<'t> {
@@ -469,7 +469,7 @@ impl<'t> Reader<'t> {
         span: &Span,
         anchor: usize,
         tag_kind: Option<TagKind>,
-    ) -> Id {
+    ) -> NodeId {
         let (mut start, mut end) = (
             span.start.byte_offset().unwrap_or_default(),
             span.end.byte_offset().unwrap_or_default(),
@@ -524,7 +524,7 @@ impl<'t> Reader<'t> {
 
     /// Moves the start of a block sequence to its first dash. The parser reports the dash only if
     /// the sequence is indented further than its key, and the first item otherwise.
-    fn find_dash(&self, document: &mut Document<'t>, id: Id) {
+    fn find_dash(&self, document: &mut Document<'t>, id: NodeId) {
         let first = document
             .node(id)
             .and_then(|node| document.node(node.first?));

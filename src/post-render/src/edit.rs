@@ -3,7 +3,7 @@
 use granit_parser::ScalarStyle;
 use serde_json::{Map, Value};
 
-use crate::document::{Content, Document, Id, Node, TagKind};
+use crate::document::{Content, Document, Node, NodeId, TagKind};
 use crate::scalar;
 
 /// A replacement of a byte range. An empty range is an insertion.
@@ -18,7 +18,7 @@ pub(crate) struct Edit {
 
 /// A node cannot be edited in place, so the document must be rewritten in canonical form.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) struct OddLayout;
+pub(crate) struct UneditableLayout;
 
 /// Appends `text` to `output` with the edits applied. The edits must not overlap, and `base` is the
 /// offset of `text` in the source that they refer to.
@@ -56,7 +56,11 @@ impl<'d, 't> Editor<'d, 't> {
 
     /// Merges a patch into a mapping: adds missing keys, replaces differing scalars, and prepends
     /// list items. A value of another type than the patch is left for Kubernetes to reject.
-    pub(crate) fn merge(&mut self, id: Id, patch: &Map<String, Value>) -> Result<(), OddLayout> {
+    pub(crate) fn merge(
+        &mut self,
+        id: NodeId,
+        patch: &Map<String, Value>,
+    ) -> Result<(), UneditableLayout> {
         let mut missing = Vec::new();
         for (key, value) in patch {
             match self.document.get(id, key) {
@@ -70,8 +74,8 @@ impl<'d, 't> Editor<'d, 't> {
         self.insert_entries(id, &missing)
     }
 
-    fn merge_value(&mut self, id: Id, value: &Value) -> Result<(), OddLayout> {
-        let node = self.document.node(id).ok_or(OddLayout)?;
+    fn merge_value(&mut self, id: NodeId, value: &Value) -> Result<(), UneditableLayout> {
+        let node = self.document.node(id).ok_or(UneditableLayout)?;
         match (value, &node.content) {
             (Value::Object(patch), Content::Mapping { .. }) => self.merge(id, patch),
             (Value::Array(items), Content::Sequence { .. }) => self.insert_items(id, items),
@@ -84,8 +88,8 @@ impl<'d, 't> Editor<'d, 't> {
     }
 
     /// Sets a scalar to the given string.
-    pub(crate) fn set_text(&mut self, id: Id, text: &str) -> Result<(), OddLayout> {
-        let node = self.document.node(id).ok_or(OddLayout)?;
+    pub(crate) fn set_text(&mut self, id: NodeId, text: &str) -> Result<(), UneditableLayout> {
+        let node = self.document.node(id).ok_or(UneditableLayout)?;
         if self.document.value(id) == Value::String(text.to_owned()) {
             return Ok(());
         }
@@ -105,13 +109,13 @@ impl<'d, 't> Editor<'d, 't> {
     }
 
     /// Replaces a scalar. Omitted values and block scalars cannot be replaced in place.
-    fn replace(&mut self, node: &Node<'_>, text: String) -> Result<(), OddLayout> {
+    fn replace(&mut self, node: &Node<'_>, text: String) -> Result<(), UneditableLayout> {
         let Content::Scalar { style, .. } = node.content else {
-            return Err(OddLayout);
+            return Err(UneditableLayout);
         };
         let block = matches!(style, ScalarStyle::Literal | ScalarStyle::Folded);
         if node.start >= node.end || block {
-            return Err(OddLayout);
+            return Err(UneditableLayout);
         }
         // Any tag but `!!str` would change the meaning of the new value.
         let tag = node.tag.as_ref().filter(|tag| tag.kind != TagKind::Text);
@@ -123,8 +127,12 @@ impl<'d, 't> Editor<'d, 't> {
         Ok(())
     }
 
-    fn insert_entries(&mut self, id: Id, entries: &[(&str, &Value)]) -> Result<(), OddLayout> {
-        let node = self.document.node(id).ok_or(OddLayout)?;
+    fn insert_entries(
+        &mut self,
+        id: NodeId,
+        entries: &[(&str, &Value)],
+    ) -> Result<(), UneditableLayout> {
+        let node = self.document.node(id).ok_or(UneditableLayout)?;
         match node.content {
             Content::Mapping { flow: true } => {
                 let mut parts = Vec::new();
@@ -134,8 +142,8 @@ impl<'d, 't> Editor<'d, 't> {
                 self.insert_in_brackets(id, node, '{', &parts.join(", "))
             }
             Content::Mapping { flow: false } => {
-                let first = self.document.children(id).next().ok_or(OddLayout)?;
-                let key = self.document.node(first).ok_or(OddLayout)?;
+                let first = self.document.children(id).next().ok_or(UneditableLayout)?;
+                let key = self.document.node(first).ok_or(UneditableLayout)?;
                 let (start, column) = self.line_start(key)?;
                 let mut text = String::new();
                 for (key, value) in entries {
@@ -144,15 +152,15 @@ impl<'d, 't> Editor<'d, 't> {
                 self.insert(start, &text);
                 Ok(())
             }
-            _ => Err(OddLayout),
+            _ => Err(UneditableLayout),
         }
     }
 
-    fn insert_items(&mut self, id: Id, items: &[Value]) -> Result<(), OddLayout> {
+    fn insert_items(&mut self, id: NodeId, items: &[Value]) -> Result<(), UneditableLayout> {
         if items.is_empty() {
             return Ok(());
         }
-        let node = self.document.node(id).ok_or(OddLayout)?;
+        let node = self.document.node(id).ok_or(UneditableLayout)?;
         match node.content {
             Content::Sequence { flow: true } => {
                 let parts: Vec<String> = items.iter().map(flow).collect();
@@ -160,7 +168,7 @@ impl<'d, 't> Editor<'d, 't> {
             }
             Content::Sequence { flow: false } => {
                 if !self.rest(node.start).starts_with('-') {
-                    return Err(OddLayout);
+                    return Err(UneditableLayout);
                 }
                 let column = self.column(node.start)?;
                 let mut text = String::new();
@@ -170,22 +178,22 @@ impl<'d, 't> Editor<'d, 't> {
                 self.insert(node.start, &text);
                 Ok(())
             }
-            _ => Err(OddLayout),
+            _ => Err(UneditableLayout),
         }
     }
 
     /// Inserts text after the opening bracket of a flow collection.
     fn insert_in_brackets(
         &mut self,
-        id: Id,
+        id: NodeId,
         node: &Node<'_>,
         bracket: char,
         text: &str,
-    ) -> Result<(), OddLayout> {
+    ) -> Result<(), UneditableLayout> {
         let rest = self
             .rest(node.start)
             .strip_prefix(bracket)
-            .ok_or(OddLayout)?;
+            .ok_or(UneditableLayout)?;
         let more = self.document.children(id).next().is_some();
         let separator = match (more, rest.starts_with(['}', ']'])) {
             (true, _) => ", ",
@@ -235,9 +243,9 @@ impl<'d, 't> Editor<'d, 't> {
 
     /// The offset and column of a key, including its tag. Fails if the key has an anchor, or
     /// follows anything but spaces and list dashes.
-    fn line_start(&self, key: &Node<'_>) -> Result<(usize, usize), OddLayout> {
+    fn line_start(&self, key: &Node<'_>) -> Result<(usize, usize), UneditableLayout> {
         if key.anchor != 0 {
-            return Err(OddLayout);
+            return Err(UneditableLayout);
         }
         let start = key.tag.as_ref().map_or(key.start, |tag| tag.start);
         let column = self.column(start)?;
@@ -245,15 +253,15 @@ impl<'d, 't> Editor<'d, 't> {
     }
 
     /// The column of an offset. Fails unless only spaces and list dashes precede it on its line.
-    fn column(&self, start: usize) -> Result<usize, OddLayout> {
-        let before = self.text.get(..start).ok_or(OddLayout)?;
+    fn column(&self, start: usize) -> Result<usize, UneditableLayout> {
+        let before = self.text.get(..start).ok_or(UneditableLayout)?;
         let line = before
             .rsplit(['\n', '\r', '\u{feff}'])
             .next()
             .unwrap_or_default();
         let dashes = line.bytes().all(|byte| byte == b' ' || byte == b'-');
         if !dashes || line.contains("--") {
-            return Err(OddLayout);
+            return Err(UneditableLayout);
         }
         Ok(line.len())
     }
@@ -299,7 +307,7 @@ fn flow(value: &Value) -> String {
 
 /// Writes a mapping entry in block style, with every line indented.
 fn entry(key: &str, value: &Value, indent: usize, output: &mut String) {
-    indented(indent, output);
+    write_indent(indent, output);
     output.push_str(&scalar::text(key));
     output.push(':');
     value_after(value, indent, output);
@@ -307,7 +315,7 @@ fn entry(key: &str, value: &Value, indent: usize, output: &mut String) {
 
 /// Writes a list item in block style, with every line indented.
 fn item(value: &Value, indent: usize, output: &mut String) {
-    indented(indent, output);
+    write_indent(indent, output);
     output.push('-');
     match value {
         Value::Object(entries) if !entries.is_empty() => {
@@ -347,7 +355,7 @@ fn value_after(value: &Value, indent: usize, output: &mut String) {
     }
 }
 
-fn indented(indent: usize, output: &mut String) {
+fn write_indent(indent: usize, output: &mut String) {
     output.extend(std::iter::repeat_n(' ', indent));
 }
 
@@ -357,7 +365,7 @@ mod tests {
     use crate::document::Reader;
     use serde_json::json;
 
-    fn merged(text: &str, patch: &Value) -> Result<String, OddLayout> {
+    fn merged(text: &str, patch: &Value) -> Result<String, UneditableLayout> {
         let document = Reader::new(text).next_document().unwrap().unwrap();
         let mut editor = Editor::new(text, &document);
         editor.merge(document.root().unwrap(), patch.as_object().unwrap())?;
@@ -424,7 +432,7 @@ mod tests {
         ] {
             let result = merged(text, &patch);
             assert!(
-                result == Err(OddLayout) || text.contains('!'),
+                result == Err(UneditableLayout) || text.contains('!'),
                 "{text} {result:?}"
             );
         }

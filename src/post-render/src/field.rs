@@ -1,11 +1,11 @@
 //! Field paths such as `spec.ports[*].nodePort`: parsing them, and resolving them in an object.
 
-use crate::document::{Document, Id};
-use crate::object::{Object, joined};
+use crate::document::{Document, NodeId};
+use crate::object::{Object, join_path};
 
 /// One segment of a field path.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) enum Part {
+pub(crate) enum PathSegment {
     /// A key of a mapping.
     Name(String),
     /// An index of a list.
@@ -16,7 +16,7 @@ pub(crate) enum Part {
 
 /// The root of a path: the object, each pod spec, or each container.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) enum Start {
+pub(crate) enum PathRoot {
     Object,
     Pod,
     Container,
@@ -25,17 +25,17 @@ pub(crate) enum Start {
 /// A parsed field path.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct Field {
-    pub start: Start,
-    pub parts: Vec<Part>,
+    pub start: PathRoot,
+    pub parts: Vec<PathSegment>,
 }
 
 /// One field that a path resolves to.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) struct Found {
+pub(crate) struct ResolvedField {
     /// The concrete path, with an index in place of each `[*]`.
     pub(crate) path: String,
     /// The field's value, or `None` if it is missing or null.
-    pub(crate) value: Option<Id>,
+    pub(crate) value: Option<NodeId>,
 }
 
 impl Field {
@@ -45,7 +45,7 @@ impl Field {
         let mut rest = text;
         while !rest.is_empty() {
             let (part, after) = if let Some(inner) = rest.strip_prefix('[') {
-                bracketed(inner)?
+                parse_brackets(inner)?
             } else {
                 let rest = match rest.strip_prefix('.') {
                     Some(rest) if !parts.is_empty() => rest,
@@ -58,17 +58,17 @@ impl Field {
                 if name.is_empty() || !name.bytes().all(good) {
                     return None;
                 }
-                (Part::Name(name.to_owned()), after)
+                (PathSegment::Name(name.to_owned()), after)
             };
             parts.push(part);
             rest = after;
         }
         let start = match parts.first()? {
-            Part::Name(name) if name == "pod" => Start::Pod,
-            Part::Name(name) if name == "container" => Start::Container,
-            _ => Start::Object,
+            PathSegment::Name(name) if name == "pod" => PathRoot::Pod,
+            PathSegment::Name(name) if name == "container" => PathRoot::Container,
+            _ => PathRoot::Object,
         };
-        if start != Start::Object {
+        if start != PathRoot::Object {
             parts.remove(0);
         }
         Some(Self { start, parts })
@@ -76,20 +76,20 @@ impl Field {
 
     /// Whether the path starts at `pod` or `container`.
     pub(crate) fn needs_pod(&self) -> bool {
-        self.start != Start::Object
+        self.start != PathRoot::Object
     }
 
     /// Resolves the path in an object. A `pod` or `container` path matches nothing in an object
     /// without pods.
-    pub(crate) fn find(&self, document: &Document<'_>, object: &Object) -> Vec<Found> {
+    pub(crate) fn find(&self, document: &Document<'_>, object: &Object) -> Vec<ResolvedField> {
         let starts = match self.start {
-            Start::Object => vec![(String::new(), object.id)],
-            Start::Pod => object
+            PathRoot::Object => vec![(String::new(), object.id)],
+            PathRoot::Pod => object
                 .pods(document)
                 .into_iter()
                 .map(|pod| (pod.path, pod.id))
                 .collect(),
-            Start::Container => object
+            PathRoot::Container => object
                 .pods(document)
                 .iter()
                 .flat_map(|pod| pod.containers(document))
@@ -104,15 +104,15 @@ impl Field {
     }
 }
 
-fn bracketed(inner: &str) -> Option<(Part, &str)> {
+fn parse_brackets(inner: &str) -> Option<(PathSegment, &str)> {
     if let Some(quoted) = inner.strip_prefix('"') {
         let (name, after) = quoted.split_once("\"]")?;
-        return (!name.is_empty()).then(|| (Part::Name(name.to_owned()), after));
+        return (!name.is_empty()).then(|| (PathSegment::Name(name.to_owned()), after));
     }
     let (index, after) = inner.split_once(']')?;
     let part = match index {
-        "*" => Part::EveryItem,
-        number => Part::Item(number.parse().ok()?),
+        "*" => PathSegment::EveryItem,
+        number => PathSegment::Item(number.parse().ok()?),
     };
     Some((part, after))
 }
@@ -120,36 +120,36 @@ fn bracketed(inner: &str) -> Option<(Part, &str)> {
 fn follow(
     document: &Document<'_>,
     path: String,
-    id: Option<Id>,
-    parts: &[Part],
-    found: &mut Vec<Found>,
+    id: Option<NodeId>,
+    parts: &[PathSegment],
+    found: &mut Vec<ResolvedField>,
 ) {
     let id = id.filter(|&id| !document.is_null(id));
     let Some((part, rest)) = parts.split_first() else {
-        found.push(Found { path, value: id });
+        found.push(ResolvedField { path, value: id });
         return;
     };
     match part {
         // A list has no named fields, so assume an implicit `[*]`.
-        Part::Name(_) if id.is_some_and(|id| document.items(id).next().is_some()) => {
+        PathSegment::Name(_) if id.is_some_and(|id| document.items(id).next().is_some()) => {
             follow(
                 document,
                 path,
                 id,
-                &[&[Part::EveryItem], parts].concat(),
+                &[&[PathSegment::EveryItem], parts].concat(),
                 found,
             );
         }
-        Part::Name(name) => {
+        PathSegment::Name(name) => {
             let child = id.and_then(|id| document.get(id, name));
-            follow(document, joined(&path, name), child, rest, found);
+            follow(document, join_path(&path, name), child, rest, found);
         }
-        Part::Item(number) => {
+        PathSegment::Item(number) => {
             let child = id.and_then(|id| document.items(id).nth(*number));
             follow(document, format!("{path}[{number}]"), child, rest, found);
         }
         // An empty or missing list yields no fields, not even a missing one.
-        Part::EveryItem => {
+        PathSegment::EveryItem => {
             for (number, item) in id.into_iter().flat_map(|id| document.items(id)).enumerate() {
                 follow(
                     document,

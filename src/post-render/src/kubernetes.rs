@@ -12,26 +12,26 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde::de::value::{MapDeserializer, SeqDeserializer};
 use serde::de::{self, DeserializeOwned, Deserializer, IntoDeserializer, Visitor};
 
-use crate::field::{Field, Part, Start};
+use crate::field::{Field, PathRoot, PathSegment};
 use crate::pattern::{matches_any, nearest};
 use crate::policy::Selector;
 
 /// A built-in kind.
-struct Kind {
+struct BuiltInKind {
     api_version: &'static str,
     name: &'static str,
-    follow: fn(&[Part]) -> Option<Mismatch>,
+    follow: fn(&[PathSegment]) -> Option<PathMismatch>,
 }
 
-const fn kind<T: Resource + DeserializeOwned>() -> Kind {
-    Kind {
+const fn kind<T: Resource + DeserializeOwned>() -> BuiltInKind {
+    BuiltInKind {
         api_version: T::API_VERSION,
         name: T::KIND,
         follow: follow::<T>,
     }
 }
 
-const KINDS: &[Kind] = &[
+const KINDS: &[BuiltInKind] = &[
     kind::<apps::v1::DaemonSet>(),
     kind::<apps::v1::Deployment>(),
     kind::<apps::v1::ReplicaSet>(),
@@ -62,7 +62,7 @@ const KINDS: &[Kind] = &[
 
 /// The reason why a path does not exist in a Kubernetes type.
 #[derive(Debug)]
-pub(crate) struct Mismatch {
+pub(crate) struct PathMismatch {
     /// The problem and its fix.
     pub(crate) advice: String,
     /// The number of path segments that remained unresolved.
@@ -74,10 +74,10 @@ pub(crate) struct Mismatch {
 /// Suggests a fix if the path cannot exist in any selected object.
 pub(crate) fn correction(field: &Field, selector: &Selector) -> Option<String> {
     let mismatch = match field.start {
-        Start::Pod => in_pod(&field.parts),
-        Start::Container => in_container(&field.parts),
-        Start::Object => {
-            if let Some(Part::Name(first)) = field.parts.first()
+        PathRoot::Pod => in_pod(&field.parts),
+        PathRoot::Container => in_container(&field.parts),
+        PathRoot::Object => {
+            if let Some(PathSegment::Name(first)) = field.parts.first()
                 && let Some(meant) = ["pod", "container"]
                     .into_iter()
                     .find(|start| first.trim_end_matches('s').eq_ignore_ascii_case(start))
@@ -91,18 +91,18 @@ pub(crate) fn correction(field: &Field, selector: &Selector) -> Option<String> {
 }
 
 /// Checks a path that starts at a pod spec.
-fn in_pod(parts: &[Part]) -> Option<Mismatch> {
+fn in_pod(parts: &[PathSegment]) -> Option<PathMismatch> {
     follow::<core_v1::PodSpec>(parts)
 }
 
 /// Checks a path that starts at a container. An ephemeral container has all fields of the others.
-fn in_container(parts: &[Part]) -> Option<Mismatch> {
+fn in_container(parts: &[PathSegment]) -> Option<PathMismatch> {
     follow::<core_v1::EphemeralContainer>(parts)
 }
 
 /// Checks a path that starts at the selected objects.
-fn in_object(selector: &Selector, parts: &[Part]) -> Option<Mismatch> {
-    if let [Part::Name(first), rest @ ..] = parts
+fn in_object(selector: &Selector, parts: &[PathSegment]) -> Option<PathMismatch> {
+    if let [PathSegment::Name(first), rest @ ..] = parts
         && first == "metadata"
     {
         return follow::<ObjectMeta>(rest);
@@ -113,7 +113,7 @@ fn in_object(selector: &Selector, parts: &[Part]) -> Option<Mismatch> {
     });
     let is_built_in = |name: &String| selected.clone().any(|kind| kind.name == name.as_str());
     let only_built_in = !selector.kinds.is_empty() && selector.kinds.iter().all(is_built_in);
-    let mismatches: Option<Vec<Mismatch>> = selected.map(|kind| (kind.follow)(parts)).collect();
+    let mismatches: Option<Vec<PathMismatch>> = selected.map(|kind| (kind.follow)(parts)).collect();
     // A custom resource can have any field, so only a likely typo is reported if the rule can select one.
     mismatches?
         .into_iter()
@@ -121,23 +121,23 @@ fn in_object(selector: &Selector, parts: &[Part]) -> Option<Mismatch> {
         .filter(|mismatch| only_built_in || mismatch.is_typo)
 }
 
-fn follow<T: DeserializeOwned>(parts: &[Part]) -> Option<Mismatch> {
-    T::deserialize(Probe(parts)).err()?.0
+fn follow<T: DeserializeOwned>(parts: &[PathSegment]) -> Option<PathMismatch> {
+    T::deserialize(PathProbe(parts)).err()?.0
 }
 
 /// The error that ends a probe. It holds `None` if the whole path exists.
 #[derive(Debug)]
-struct Stop(Option<Mismatch>);
+struct ProbeEnd(Option<PathMismatch>);
 
-impl fmt::Display for Stop {
+impl fmt::Display for ProbeEnd {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str("end of the path")
     }
 }
 
-impl std::error::Error for Stop {}
+impl std::error::Error for ProbeEnd {}
 
-impl de::Error for Stop {
+impl de::Error for ProbeEnd {
     fn custom<T: fmt::Display>(_: T) -> Self {
         Self(None)
     }
@@ -145,11 +145,11 @@ impl de::Error for Stop {
 
 /// A deserializer for a value that contains only the remaining path.
 #[derive(Clone, Copy)]
-struct Probe<'a>(&'a [Part]);
+struct PathProbe<'a>(&'a [PathSegment]);
 
-impl Probe<'_> {
-    fn mismatch(self, advice: String, is_typo: bool) -> Stop {
-        Stop(Some(Mismatch {
+impl PathProbe<'_> {
+    fn mismatch(self, advice: String, is_typo: bool) -> ProbeEnd {
+        ProbeEnd(Some(PathMismatch {
             advice,
             left: self.0.len(),
             is_typo,
@@ -157,7 +157,7 @@ impl Probe<'_> {
     }
 }
 
-impl IntoDeserializer<'_, Stop> for Probe<'_> {
+impl IntoDeserializer<'_, ProbeEnd> for PathProbe<'_> {
     type Deserializer = Self;
 
     fn into_deserializer(self) -> Self {
@@ -165,13 +165,13 @@ impl IntoDeserializer<'_, Stop> for Probe<'_> {
     }
 }
 
-impl<'de> Deserializer<'de> for Probe<'_> {
-    type Error = Stop;
+impl<'de> Deserializer<'de> for PathProbe<'_> {
+    type Error = ProbeEnd;
 
-    fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, Stop> {
+    fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, ProbeEnd> {
         let advice = match self.0.first() {
-            None => return Err(Stop(None)),
-            Some(Part::Name(name)) => format!(
+            None => return Err(ProbeEnd(None)),
+            Some(PathSegment::Name(name)) => format!(
                 "the value before `{name}` has no fields; write a key with dots as `[\"a.b/c\"]`"
             ),
             Some(_) => "remove the index from the field that is not a list".to_owned(),
@@ -179,25 +179,25 @@ impl<'de> Deserializer<'de> for Probe<'_> {
         Err(self.mismatch(advice, false))
     }
 
-    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ProbeEnd> {
         visitor.visit_some(self)
     }
 
-    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
+    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ProbeEnd> {
         // A name after a list applies to each item.
         let item = match self.0 {
-            [Part::Item(_) | Part::EveryItem, rest @ ..] => Probe(rest),
+            [PathSegment::Item(_) | PathSegment::EveryItem, rest @ ..] => PathProbe(rest),
             _ => self,
         };
-        visitor.visit_seq(SeqDeserializer::<_, Stop>::new(iter::once(item)))
+        visitor.visit_seq(SeqDeserializer::<_, ProbeEnd>::new(iter::once(item)))
     }
 
-    fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
-        let [Part::Name(name), rest @ ..] = self.0 else {
+    fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ProbeEnd> {
+        let [PathSegment::Name(name), rest @ ..] = self.0 else {
             return self.deserialize_any(visitor);
         };
-        let entry = iter::once((name.as_str(), Probe(rest)));
-        visitor.visit_map(MapDeserializer::<_, Stop>::new(entry))
+        let entry = iter::once((name.as_str(), PathProbe(rest)));
+        visitor.visit_map(MapDeserializer::<_, ProbeEnd>::new(entry))
     }
 
     fn deserialize_struct<V: Visitor<'de>>(
@@ -205,9 +205,9 @@ impl<'de> Deserializer<'de> for Probe<'_> {
         owner: &'static str,
         fields: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Stop> {
+    ) -> Result<V::Value, ProbeEnd> {
         match self.0.first() {
-            Some(Part::Name(name)) if !fields.contains(&name.as_str()) => {
+            Some(PathSegment::Name(name)) if !fields.contains(&name.as_str()) => {
                 let near = nearest(name, fields.iter().copied());
                 let owner = owner.replace("EphemeralContainer", "Container");
                 let advice = match near {

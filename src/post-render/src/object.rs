@@ -1,7 +1,7 @@
 //! Finds the Kubernetes objects in a document, including the items of a `List`, and their pod specs
 //! and containers.
 
-use crate::document::{Document, Id};
+use crate::document::{Document, NodeId};
 use crate::scalar;
 
 /// The lists of containers in a pod's spec.
@@ -11,7 +11,7 @@ const CONTAINER_LISTS: [&str; 3] = ["initContainers", "containers", "ephemeralCo
 #[derive(Clone, Debug)]
 pub(crate) struct Object<'d> {
     /// The object's top-level mapping.
-    pub(crate) id: Id,
+    pub(crate) id: NodeId,
     /// `apiVersion`.
     pub(crate) api_version: &'d str,
     /// `kind`.
@@ -24,10 +24,10 @@ pub(crate) struct Object<'d> {
 
 /// A node and its field path, relative to the object.
 #[derive(Clone, Debug)]
-pub(crate) struct Place {
+pub(crate) struct LocatedNode {
     /// The field path for messages, such as `spec.containers[0]`.
     pub(crate) path: String,
-    pub(crate) id: Id,
+    pub(crate) id: NodeId,
 }
 
 /// Finds all objects in a document. Mappings without an `apiVersion` or a `kind` are skipped.
@@ -40,9 +40,14 @@ pub(crate) fn objects<'d>(document: &'d Document<'_>) -> Vec<Object<'d>> {
 }
 
 /// The default `apiVersion` and `kind` for the items of a typed list, such as `PodList`.
-type Outer<'d> = Option<(&'d str, &'d str)>;
+type ListItemDefaults<'d> = Option<(&'d str, &'d str)>;
 
-fn collect<'d>(document: &'d Document<'_>, id: Id, outer: Outer<'d>, found: &mut Vec<Object<'d>>) {
+fn collect<'d>(
+    document: &'d Document<'_>,
+    id: NodeId,
+    outer: ListItemDefaults<'d>,
+    found: &mut Vec<Object<'d>>,
+) {
     let text = |path: &[&str]| document.text_at(id, path);
     let api_version = text(&["apiVersion"]).or(outer.map(|outer| outer.0));
     let kind = text(&["kind"]).or(outer.map(|outer| outer.1));
@@ -90,21 +95,21 @@ impl Object<'_> {
     }
 
     /// The pod spec of a built-in workload.
-    pub(crate) fn pod(&self, document: &Document<'_>) -> Option<Place> {
+    pub(crate) fn pod(&self, document: &Document<'_>) -> Option<LocatedNode> {
         let path = self.template_path()?;
         let id = document.get(document.find(self.id, path)?, "spec")?;
         let mut path = path.join(".");
-        path = joined(&path, "spec");
-        Some(Place { path, id })
+        path = join_path(&path, "spec");
+        Some(LocatedNode { path, id })
     }
 
     /// The pod specs that deny rules check. In a kind that is not built in, these are the mappings that list containers.
-    pub(crate) fn pods(&self, document: &Document<'_>) -> Vec<Place> {
+    pub(crate) fn pods(&self, document: &Document<'_>) -> Vec<LocatedNode> {
         if self.template_path().is_some() {
             return self.pod(document).into_iter().collect();
         }
         let mut found = Vec::new();
-        let mut open = vec![Place {
+        let mut open = vec![LocatedNode {
             path: String::new(),
             id: self.id,
         }];
@@ -123,20 +128,20 @@ impl Object<'_> {
     }
 
     /// The images that a custom resource names outside pod specs, at keys such as `image`, `imageName` and `exporterImage`.
-    pub(crate) fn other_images(&self, document: &Document<'_>) -> Vec<Place> {
+    pub(crate) fn other_images(&self, document: &Document<'_>) -> Vec<LocatedNode> {
         let spec = document.get(self.id, "spec");
         let Some(id) = spec.filter(|_| self.template_path().is_none()) else {
             return Vec::new();
         };
         let pods = self.pods(document);
-        let checked: Vec<Id> = pods
+        let checked: Vec<NodeId> = pods
             .iter()
             .flat_map(|pod| pod.images(document))
             .map(|image| image.id)
             .collect();
         let mut found = Vec::new();
         let path = "spec".to_owned();
-        let mut open = vec![Place { path, id }];
+        let mut open = vec![LocatedNode { path, id }];
         while let Some(place) = open.pop() {
             for (key, id) in document.entries(place.id) {
                 let key = document.text(key).unwrap_or_default();
@@ -147,8 +152,8 @@ impl Object<'_> {
                         .is_some_and(|text| !text.is_empty())
                     && !checked.contains(&id)
                 {
-                    let path = joined(&place.path, key);
-                    found.push(Place { path, id });
+                    let path = join_path(&place.path, key);
+                    found.push(LocatedNode { path, id });
                 }
             }
             open.extend(place.members(document).into_iter().rev());
@@ -158,17 +163,17 @@ impl Object<'_> {
 
     /// Calls `function` with the attributes that selectors match. `namespace` is the default for an
     /// object without one.
-    pub(crate) fn identified<R>(
+    pub(crate) fn with_selector_attributes<R>(
         &self,
         document: &Document<'_>,
         namespace: Option<&str>,
-        function: impl FnOnce(&Identity<'_>) -> R,
+        function: impl FnOnce(&SelectorAttributes<'_>) -> R,
     ) -> R {
         let label = |key: &str| {
             let value = document.find(self.id, &["metadata", "labels", key])?;
             document.text(value).map(ToOwned::to_owned)
         };
-        function(&Identity {
+        function(&SelectorAttributes {
             api_version: self.api_version,
             kind: self.kind,
             name: self.name,
@@ -178,7 +183,7 @@ impl Object<'_> {
     }
 }
 
-impl Place {
+impl LocatedNode {
     /// The mappings and sequences directly below this node.
     fn members(&self, document: &Document<'_>) -> Vec<Self> {
         let is_collection = |id| document.text(id).is_none();
@@ -186,7 +191,7 @@ impl Place {
             .entries(self.id)
             .filter(|&(_, id)| is_collection(id));
         let entries = entries.map(|(key, id)| Self {
-            path: joined(&self.path, document.text(key).unwrap_or_default()),
+            path: join_path(&self.path, document.text(key).unwrap_or_default()),
             id,
         });
         let items = document.items(self.id).enumerate();
@@ -204,7 +209,7 @@ impl Place {
         let items = document.get(self.id, key).into_iter();
         let items = items.flat_map(|id| document.items(id)).enumerate();
         let place = |(number, id)| Self {
-            path: format!("{}[{number}]", joined(&self.path, key)),
+            path: format!("{}[{number}]", join_path(&self.path, key)),
             id,
         };
         items.map(place).collect()
@@ -235,7 +240,7 @@ impl Place {
 }
 
 /// The attributes of an object that selectors match.
-pub(crate) struct Identity<'a> {
+pub(crate) struct SelectorAttributes<'a> {
     /// `apiVersion`.
     pub(crate) api_version: &'a str,
     /// `kind`.
@@ -249,7 +254,7 @@ pub(crate) struct Identity<'a> {
 }
 
 /// Appends a key to a field path, in `["…"]` form if it needs quoting.
-pub(crate) fn joined(path: &str, name: &str) -> String {
+pub(crate) fn join_path(path: &str, name: &str) -> String {
     if !scalar::is_plain(name) || name.contains('.') {
         format!("{path}[\"{name}\"]")
     } else if path.is_empty() {

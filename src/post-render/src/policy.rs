@@ -9,7 +9,7 @@ use snafu::{OptionExt, Snafu, ensure};
 
 use crate::field::Field;
 use crate::image::{Mirror, has_registry, rest};
-use crate::object::Identity;
+use crate::object::SelectorAttributes;
 use crate::pattern::{matches, matches_any};
 use crate::yaml;
 
@@ -364,7 +364,7 @@ impl Policy {
 
 impl Selector {
     /// Whether the object matches all criteria.
-    pub(crate) fn selects(&self, object: &Identity<'_>) -> bool {
+    pub(crate) fn selects(&self, object: &SelectorAttributes<'_>) -> bool {
         matches_any(&self.api_versions, object.api_version)
             && matches_any(&self.kinds, object.kind)
             && matches_any(&self.names, object.name)

@@ -10,7 +10,7 @@ use std::borrow::Cow;
 
 use granit_parser::ScalarStyle;
 
-use crate::document::{Content, Document, Id};
+use crate::document::{Content, Document, NodeId};
 
 /// Documents that nest deeper are left to the full parser.
 const MOST_LEVELS: usize = 64;
@@ -19,7 +19,7 @@ const MOST_KEY_BYTES: usize = 512;
 
 /// Parses a single document into `document`. Returns `None` if the text is outside the subset.
 pub(crate) fn read<'t>(text: &'t str, document: &mut Document<'t>) -> Option<()> {
-    let mut reader = Reader {
+    let mut reader = FastReader {
         lines: Lines { text, position: 0 },
         document,
         levels: Vec::with_capacity(16),
@@ -53,33 +53,33 @@ impl<'t> Lines<'t> {
         })
     }
 
-    fn pass(&mut self, line: Line<'_>) {
+    fn advance_past(&mut self, line: Line<'_>) {
         self.position = line.start + line.text.len() + 1;
     }
 }
 
 /// An unfinished collection.
-struct Level {
-    id: Id,
+struct OpenCollection {
+    id: NodeId,
     column: usize,
     sequence: bool,
     /// Whether its last key or dash has no value yet.
     pending: bool,
-    last: Option<Id>,
+    last: Option<NodeId>,
 }
 
-struct Reader<'d, 't> {
+struct FastReader<'d, 't> {
     lines: Lines<'t>,
     document: &'d mut Document<'t>,
-    levels: Vec<Level>,
+    levels: Vec<OpenCollection>,
 }
 
-impl<'t> Reader<'_, 't> {
+impl<'t> FastReader<'_, 't> {
     fn read(&mut self) -> Option<()> {
         let mut number = 0;
         let mut begun = false;
         while let Some(line) = self.lines.peek() {
-            self.lines.pass(line);
+            self.lines.advance_past(line);
             // This count misses the lines of literal blocks. That is harmless, because it is only
             // used for the document's first line.
             number += 1;
@@ -204,7 +204,7 @@ impl<'t> Reader<'_, 't> {
         }
         let id = self.document.push(content, place, place);
         self.attach(id);
-        self.levels.push(Level {
+        self.levels.push(OpenCollection {
             id,
             column,
             sequence,
@@ -235,7 +235,7 @@ impl<'t> Reader<'_, 't> {
     }
 
     /// Appends a node to the innermost collection.
-    fn attach(&mut self, id: Id) {
+    fn attach(&mut self, id: NodeId) {
         if let Some(level) = self.levels.last_mut() {
             self.document.link(level.id, level.last, id);
             level.last = Some(id);
@@ -267,7 +267,7 @@ impl<'t> Reader<'_, 't> {
             b'"' => self.quoted(place, text, '"', ScalarStyle::DoubleQuoted),
             b'\'' => self.quoted(place, text, '\'', ScalarStyle::SingleQuoted),
             b'{' | b'[' => {
-                let length = self.brackets(place, text)?;
+                let length = self.flow_collection(place, text)?;
                 is_end(text.get(length..)?).then_some(())
             }
             _ if is_plain_start(text) => {
@@ -304,7 +304,7 @@ impl<'t> Reader<'_, 't> {
     }
 
     /// Parses a flow collection that closes on the same line, and returns its length in bytes.
-    fn brackets(&mut self, place: usize, text: &'t str) -> Option<usize> {
+    fn flow_collection(&mut self, place: usize, text: &'t str) -> Option<usize> {
         let sequence = text.starts_with('[');
         let (content, end) = if sequence {
             (Content::Sequence { flow: true }, ']')
@@ -328,7 +328,7 @@ impl<'t> Reader<'_, 't> {
                     at += length + 1;
                     at += spaces(text.get(at..)?);
                 }
-                at += self.inner(place + at, text.get(at..)?)?;
+                at += self.flow_value(place + at, text.get(at..)?)?;
                 at += spaces(text.get(at..)?);
                 let rest = text.get(at..)?;
                 if rest.starts_with(end) {
@@ -343,9 +343,9 @@ impl<'t> Reader<'_, 't> {
     }
 
     /// Parses a value inside a flow collection, and returns its length in bytes.
-    fn inner(&mut self, place: usize, text: &'t str) -> Option<usize> {
+    fn flow_value(&mut self, place: usize, text: &'t str) -> Option<usize> {
         if text.starts_with(['{', '[']) {
-            return self.brackets(place, text);
+            return self.flow_collection(place, text);
         }
         let (inner, style, length) = scalar(text, is_plain_start(text))?;
         if inner.is_empty() && style == ScalarStyle::Plain {
@@ -391,7 +391,7 @@ impl<'t> Reader<'_, 't> {
                 if indent == 0 {
                     return None;
                 }
-                self.lines.pass(line);
+                self.lines.advance_past(line);
                 breaks += 1;
                 continue;
             }
@@ -404,7 +404,7 @@ impl<'t> Reader<'_, 't> {
             if column < indent || indent == 0 || indent <= outer {
                 return None;
             }
-            self.lines.pass(line);
+            self.lines.advance_past(line);
             text.extend(std::iter::repeat_n('\n', breaks));
             text.push_str(line.text.get(indent..)?);
             breaks = 1;
@@ -494,7 +494,7 @@ fn key(text: &str) -> Option<(&str, ScalarStyle, usize)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::document::Reader as Parser;
+    use crate::document::FastReader as Parser;
 
     /// Returns whether the fast reader accepts the text, and asserts that the parser then agrees.
     fn is_the_same(text: &str) -> bool {

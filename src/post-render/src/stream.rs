@@ -10,16 +10,16 @@ use std::thread;
 
 use granit_parser::ScanError;
 
-use self::assembly::{Assembly, Part};
-use self::position::{Extent, end_of, located, source, syntax};
+use self::assembly::{OutputBuilder, RenderedPart};
+use self::position::{DocumentRange, end_of, error_at, syntax_error, template_path};
 pub use self::refusal::{Faulty, Refusal};
 use self::split::{chunks, split};
-use crate::canonical::{self, Precedence};
+use crate::canonical::{self, MergePrecedence};
 use crate::change::change;
-use crate::deny::{Fault, Violation, judge};
+use crate::deny::{RuleFailure, Violation, evaluate_rules};
 use crate::dialect;
 use crate::document::{Document, Reader};
-use crate::edit::{Edit, Editor, OddLayout, apply};
+use crate::edit::{Edit, Editor, UneditableLayout, apply};
 use crate::lock::Lock;
 use crate::object::{Object, objects};
 use crate::policy::Policy;
@@ -34,7 +34,7 @@ pub struct PostRenderer {
 }
 
 /// The rule failures in a document, each with the kind and name of its object.
-type Faults = Vec<(String, Fault)>;
+type RuleFailures = Vec<(String, RuleFailure)>;
 
 impl PostRenderer {
     /// Creates a post-renderer. `lock` pins images by digest, and `namespace` is the release
@@ -51,7 +51,7 @@ impl PostRenderer {
     /// Returns a warning, with a fix, for each part of the policy that cannot apply to the stream.
     #[must_use]
     pub fn warnings(&self, stream: &[u8]) -> Vec<String> {
-        if self.idle() {
+        if self.has_no_effect() {
             return vec!["the policy is empty, so nothing is changed or denied".to_owned()];
         }
         let mut found = warnings::of(&self.policy, self.namespace.is_some(), stream);
@@ -82,33 +82,33 @@ impl PostRenderer {
                 let before =
                     String::from_utf8_lossy(bytes.get(..good).unwrap_or_default()).into_owned();
                 let message = "invalid UTF-8; save all chart files as UTF-8".to_owned();
-                let fault = located(&before, before.len(), None, message);
+                let fault = error_at(&before, before.len(), None, message);
                 return Err(Refusal::Document { fault });
             }
         };
         let parts = split(&text);
-        let results: Vec<Result<Part, Faulty>> = match parts.as_slice() {
-            [only] => vec![self.part(only)],
+        let results: Vec<Result<RenderedPart, Faulty>> = match parts.as_slice() {
+            [only] => vec![self.render_part(only)],
             several => thread::scope(|scope| {
                 let threads: Vec<_> = several
                     .iter()
-                    .map(|part| scope.spawn(move || self.part(part)))
+                    .map(|part| scope.spawn(move || self.render_part(part)))
                     .collect();
                 threads
                     .into_iter()
                     .zip(several)
                     .map(|(thread, part)| {
                         let broken =
-                            |_| Err(located(part, 0, None, "the YAML parser failed".to_owned()));
+                            |_| Err(error_at(part, 0, None, "the YAML parser failed".to_owned()));
                         thread.join().unwrap_or_else(broken)
                     })
                     .collect()
             }),
         };
-        let mut all = Assembly::new(&text);
+        let mut all = OutputBuilder::new(&text);
         for (result, part) in results.into_iter().zip(&parts) {
             let fault = |fault| Refusal::Document {
-                fault: all.shifted(fault),
+                fault: all.to_absolute_position(fault),
             };
             let result = result.map_err(fault)?;
             all.add(part, result);
@@ -124,18 +124,19 @@ impl PostRenderer {
     }
 
     /// Processes a part of the stream. Document and line numbers are relative to the part.
-    fn part(&self, text: &str) -> Result<Part, Faulty> {
-        let mut all = Assembly::new(text);
+    fn render_part(&self, text: &str) -> Result<RenderedPart, Faulty> {
+        let mut all = OutputBuilder::new(text);
         let mut spare = Document::default();
         for chunk in chunks(text) {
             let mut document = Document::reusing(spare);
             let result = if simple::read(chunk, &mut document).is_some() {
-                self.simple(chunk, &document)
+                self.render_parsed(chunk, &document)
             } else {
-                self.any(chunk)
-                    .or_else(|fault| self.any(&dialect::standardize(chunk).ok_or(fault)?))
+                self.render_with_full_parser(chunk).or_else(|fault| {
+                    self.render_with_full_parser(&dialect::standardize(chunk).ok_or(fault)?)
+                })
             };
-            let result = result.map_err(|fault| all.shifted(fault))?;
+            let result = result.map_err(|fault| all.to_absolute_position(fault))?;
             all.add(chunk, result);
             spare = document;
         }
@@ -143,11 +144,11 @@ impl PostRenderer {
     }
 
     /// Processes a single document that the fast reader has parsed.
-    fn simple(&self, text: &str, document: &Document<'_>) -> Result<Part, Faulty> {
+    fn render_parsed(&self, text: &str, document: &Document<'_>) -> Result<RenderedPart, Faulty> {
         let mut edits = Vec::new();
         let mut violations = Vec::new();
-        if !self.idle() {
-            let place = Extent {
+        if !self.has_no_effect() {
+            let place = DocumentRange {
                 text,
                 begin: 0,
                 end: end_of(document, 0),
@@ -155,23 +156,24 @@ impl PostRenderer {
             };
             violations = self.violations(&place, document, &mut edits)?;
         }
-        Ok(Part::new(text, 1, edits, violations))
+        Ok(RenderedPart::new(text, 1, edits, violations))
     }
 
     /// Processes all documents of a text with the full YAML parser.
-    fn any(&self, text: &str) -> Result<Part, Faulty> {
+    fn render_with_full_parser(&self, text: &str) -> Result<RenderedPart, Faulty> {
         let mut reader = Reader::new(text);
         let mut edits = Vec::new();
         let mut violations = Vec::new();
         let (mut documents, mut begin) = (0, 0);
         loop {
             let document = reader.next_document();
-            let document = document.map_err(|error| syntax(text, documents, begin, &error))?;
+            let document =
+                document.map_err(|error| syntax_error(text, documents, begin, &error))?;
             let Some(document) = document else { break };
             documents += 1;
             let end = end_of(&document, begin);
-            if !self.idle() {
-                let place = Extent {
+            if !self.has_no_effect() {
+                let place = DocumentRange {
                     text,
                     begin,
                     end,
@@ -182,34 +184,34 @@ impl PostRenderer {
             begin = end;
             reader.recycle(document);
         }
-        if !self.idle()
+        if !self.has_no_effect()
             && let Some((offset, character)) = dialect::hidden_line_break(text)
         {
             let code = u32::from(character);
             let message = format!(
                 "Helm reads the invisible character U+{code:04X} as a line break; remove it, or write it as \\u{code:04X} in double quotes"
             );
-            return Err(located(text, offset, None, message));
+            return Err(error_at(text, offset, None, message));
         }
-        Ok(Part::new(text, documents, edits, violations))
+        Ok(RenderedPart::new(text, documents, edits, violations))
     }
 
-    fn idle(&self) -> bool {
+    fn has_no_effect(&self) -> bool {
         self.policy.is_empty(self.lock.is_some())
     }
 
     /// Records a document's edits, and returns its violations with their position.
     fn violations(
         &self,
-        place: &Extent<'_>,
+        place: &DocumentRange<'_>,
         document: &Document<'_>,
         edits: &mut Vec<Edit>,
     ) -> Result<Vec<Violation>, Faulty> {
-        let faults = self.document(place, document, edits)?;
+        let faults = self.edit_and_check(place, document, edits)?;
         let file = faults
             .first()
-            .and_then(|_| source(place.text.get(place.begin..)?));
-        let violation = |(object, fault): (String, Fault)| Violation {
+            .and_then(|_| template_path(place.text.get(place.begin..)?));
+        let violation = |(object, fault): (String, RuleFailure)| Violation {
             object,
             file: file.clone(),
             document: place.number,
@@ -223,27 +225,27 @@ impl PostRenderer {
 
     /// Records a document's edits, and evaluates the deny rules on the result. The document is
     /// expanded first if it has aliases or merge keys, or cannot be edited in place.
-    fn document(
+    fn edit_and_check(
         &self,
-        place: &Extent<'_>,
+        place: &DocumentRange<'_>,
         document: &Document<'_>,
         edits: &mut Vec<Edit>,
-    ) -> Result<Faults, Faulty> {
+    ) -> Result<RuleFailures, Faulty> {
         if !document.refers
-            && let Ok((mut own, mut faults)) = self.changed(place.text, document)
+            && let Ok((mut own, mut faults)) = self.compute_edits(place.text, document)
         {
-            faults.extend(self.judged(place, document, &mut own)?);
+            faults.extend(self.check_after_edits(place, document, &mut own)?);
             edits.append(&mut own);
             return Ok(faults);
         }
-        let anew = canonical::write(document, Precedence::Helm).map_err(|error| {
+        let anew = canonical::write(document, MergePrecedence::Helm).map_err(|error| {
             place.fault(document, format!("cannot expand the document: {error}"))
         })?;
         let (mut own, faults) = self.evaluate_expanded(place, document, &anew)?;
         // The output may be applied by a tool with the other merge precedence. If that reading would escape the policy,
         // emit the expanded form, which every tool reads the same way.
         let is_unambiguous = || {
-            canonical::write(document, Precedence::Specification).is_ok_and(|other| {
+            canonical::write(document, MergePrecedence::Specification).is_ok_and(|other| {
                 other == anew
                     || self
                         .evaluate_expanded(place, document, &other)
@@ -261,30 +263,31 @@ impl PostRenderer {
     /// The edits and violations for `expanded`, which is `document` without aliases and merge keys.
     fn evaluate_expanded(
         &self,
-        place: &Extent<'_>,
+        place: &DocumentRange<'_>,
         document: &Document<'_>,
         expanded: &str,
-    ) -> Result<(Vec<Edit>, Faults), Faulty> {
-        let again = one(expanded).map_err(|error| place.fault(document, error.info()))?;
-        let (mut edits, mut faults) = self.changed(expanded, &again).map_err(|OddLayout| {
+    ) -> Result<(Vec<Edit>, RuleFailures), Faulty> {
+        let again =
+            parse_single_document(expanded).map_err(|error| place.fault(document, error.info()))?;
+        let (mut edits, mut faults) = self.compute_edits(expanded, &again).map_err(|UneditableLayout| {
             place.fault(document, "cannot apply the policy to this YAML layout; use plain block mappings for the affected fields".to_owned())
         })?;
-        let whole = Extent {
+        let whole = DocumentRange {
             text: expanded,
             begin: 0,
             end: expanded.len(),
             number: place.number,
         };
-        faults.extend(self.judged(&whole, &again, &mut edits)?);
+        faults.extend(self.check_after_edits(&whole, &again, &mut edits)?);
         Ok((edits, faults))
     }
 
     /// Computes a document's edits, and the faults for images that cannot be pinned.
-    fn changed(
+    fn compute_edits(
         &self,
         text: &str,
         document: &Document<'_>,
-    ) -> Result<(Vec<Edit>, Faults), OddLayout> {
+    ) -> Result<(Vec<Edit>, RuleFailures), UneditableLayout> {
         let mut editor = Editor::new(text, document);
         let mut all = Vec::new();
         let namespace = self.namespace.as_deref();
@@ -297,42 +300,51 @@ impl PostRenderer {
                 &object,
                 &mut editor,
             )?;
-            all.extend(faults.into_iter().map(|fault| (self.named(&object), fault)));
+            all.extend(
+                faults
+                    .into_iter()
+                    .map(|fault| (self.describe_object(&object), fault)),
+            );
         }
         Ok((editor.edits, all))
     }
 
     /// Evaluates the deny rules on the document as it is after `edits`.
-    fn judged(
+    fn check_after_edits(
         &self,
-        place: &Extent<'_>,
+        place: &DocumentRange<'_>,
         document: &Document<'_>,
         edits: &mut [Edit],
-    ) -> Result<Faults, Faulty> {
+    ) -> Result<RuleFailures, Faulty> {
         if self.policy.deny.is_empty() {
             return Ok(Vec::new());
         }
         if edits.is_empty() {
-            return Ok(self.denied(document));
+            return Ok(self.check_deny_rules(document));
         }
         let before = place.text.get(place.begin..place.end).unwrap_or_default();
         let mut after = String::with_capacity(before.len() * 2);
         apply(before, place.begin, edits, &mut after);
-        let changed = one(&after).map_err(|error| place.fault(document, error.info()))?;
-        Ok(self.denied(&changed))
+        let changed =
+            parse_single_document(&after).map_err(|error| place.fault(document, error.info()))?;
+        Ok(self.check_deny_rules(&changed))
     }
 
-    fn denied(&self, document: &Document<'_>) -> Faults {
+    fn check_deny_rules(&self, document: &Document<'_>) -> RuleFailures {
         let namespace = self.namespace.as_deref();
         let mut all = Vec::new();
         for object in objects(document) {
-            let faults = judge(&self.policy, namespace, document, &object);
-            all.extend(faults.into_iter().map(|fault| (self.named(&object), fault)));
+            let faults = evaluate_rules(&self.policy, namespace, document, &object);
+            all.extend(
+                faults
+                    .into_iter()
+                    .map(|fault| (self.describe_object(&object), fault)),
+            );
         }
         all
     }
 
-    fn named(&self, object: &Object<'_>) -> String {
+    fn describe_object(&self, object: &Object<'_>) -> String {
         let (kind, name) = (object.kind, object.name);
         match object.namespace.or(self.namespace.as_deref()) {
             Some(namespace) => format!("{kind} {namespace}/{name}"),
@@ -342,7 +354,7 @@ impl PostRenderer {
 }
 
 /// Parses a text that holds a single document.
-fn one(text: &str) -> Result<Document<'_>, ScanError> {
+fn parse_single_document(text: &str) -> Result<Document<'_>, ScanError> {
     let document = Reader::new(text).next_document()?;
     Ok(document.unwrap_or_default())
 }

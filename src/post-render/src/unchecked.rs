@@ -29,7 +29,7 @@ pub(crate) fn of<'a>(
     let mut inspect = |document: &Document<'_>| {
         for object in objects(document) {
             for rule in &policy.deny {
-                if object.identified(document, namespace, |identity| {
+                if object.with_selector_attributes(document, namespace, |identity| {
                     rule.selector.selects(identity)
                 }) {
                     let start = format!(

@@ -1,12 +1,12 @@
 //! Joins the results for the parts of a stream into one output.
 
-use super::position::line_breaks;
+use super::position::count_line_breaks;
 use super::refusal::Faulty;
 use crate::deny::Violation;
 use crate::edit::{Edit, apply};
 
 /// The result of processing a part of the stream.
-pub(super) struct Part {
+pub(super) struct RenderedPart {
     /// The new text, if anything has changed.
     pub(super) text: Option<String>,
     /// The number of documents in the part.
@@ -16,14 +16,14 @@ pub(super) struct Part {
     pub(super) violations: Vec<Violation>,
 }
 
-impl Part {
+impl RenderedPart {
     pub(super) fn new(
         text: &str,
         documents: usize,
         mut edits: Vec<Edit>,
         violations: Vec<Violation>,
     ) -> Self {
-        let lines = line_breaks(text);
+        let lines = count_line_breaks(text);
         let text = (!edits.is_empty()).then(|| {
             let mut output = String::with_capacity(text.len() + text.len() / 4);
             apply(text, 0, &mut edits, &mut output);
@@ -39,17 +39,17 @@ impl Part {
 }
 
 /// Joins the results of consecutive parts, and adjusts their document and line numbers.
-pub(super) struct Assembly<'t> {
+pub(super) struct OutputBuilder<'t> {
     /// The original text of all parts.
     before: &'t str,
     /// The length of the unchanged prefix. It is copied only once a part changes.
     unchanged: usize,
-    all: Part,
+    all: RenderedPart,
 }
 
-impl<'t> Assembly<'t> {
+impl<'t> OutputBuilder<'t> {
     pub(super) fn new(before: &'t str) -> Self {
-        let all = Part {
+        let all = RenderedPart {
             text: None,
             documents: 0,
             lines: 0,
@@ -62,7 +62,7 @@ impl<'t> Assembly<'t> {
         }
     }
 
-    pub(super) fn add(&mut self, before: &str, part: Part) {
+    pub(super) fn add(&mut self, before: &str, part: RenderedPart) {
         let (documents, lines) = (self.all.documents, self.all.lines);
         self.all
             .violations
@@ -86,7 +86,7 @@ impl<'t> Assembly<'t> {
     }
 
     /// Makes the position of an error in the next part relative to the whole text.
-    pub(super) fn shifted(&self, fault: Faulty) -> Faulty {
+    pub(super) fn to_absolute_position(&self, fault: Faulty) -> Faulty {
         Faulty {
             document: fault.document + self.all.documents,
             line: fault.line + self.all.lines,
@@ -94,7 +94,7 @@ impl<'t> Assembly<'t> {
         }
     }
 
-    pub(super) fn finish(self) -> Part {
+    pub(super) fn finish(self) -> RenderedPart {
         self.all
     }
 }

@@ -12,20 +12,20 @@ const SOURCE: &str = "# Source: ";
 const FILENAME: &str = "postrenderer.helm.sh/postrender-filename";
 
 /// A document's byte range in a text, which starts at the end of the previous document.
-pub(super) struct Extent<'t> {
+pub(super) struct DocumentRange<'t> {
     pub(super) text: &'t str,
     pub(super) begin: usize,
     pub(super) end: usize,
     pub(super) number: usize,
 }
 
-impl Extent<'_> {
+impl DocumentRange<'_> {
     pub(super) fn fault(&self, document: &Document<'_>, message: String) -> Faulty {
         Faulty {
             document: self.number,
             line: document.line,
             column: None,
-            file: source(self.text.get(self.begin..).unwrap_or_default()),
+            file: template_path(self.text.get(self.begin..).unwrap_or_default()),
             message,
         }
     }
@@ -62,10 +62,15 @@ pub(super) fn end_of(document: &Document<'_>, begin: usize) -> usize {
 }
 
 /// Converts a syntax error. The parser looks ahead, so the error may be in a later document.
-pub(super) fn syntax(text: &str, documents: usize, begin: usize, error: &ScanError) -> Faulty {
+pub(super) fn syntax_error(
+    text: &str,
+    documents: usize,
+    begin: usize,
+    error: &ScanError,
+) -> Faulty {
     let marker = error.marker();
     let place = marker.byte_offset().unwrap_or(begin).max(begin);
-    let mut fault = located(
+    let mut fault = error_at(
         text.get(begin..).unwrap_or_default(),
         place - begin,
         None,
@@ -79,7 +84,7 @@ pub(super) fn syntax(text: &str, documents: usize, begin: usize, error: &ScanErr
 
 /// Builds an error at the offset `place`. `text` must start with a document, because the document
 /// number is found by counting the `---` lines before the offset.
-pub(super) fn located(text: &str, place: usize, column: Option<usize>, message: String) -> Faulty {
+pub(super) fn error_at(text: &str, place: usize, column: Option<usize>, message: String) -> Faulty {
     let before = text.get(..place).unwrap_or(text);
     let mut starts: Vec<usize> = Vec::new();
     let mut offset = 0;
@@ -99,20 +104,20 @@ pub(super) fn located(text: &str, place: usize, column: Option<usize>, message: 
     let start = starts.last().copied().unwrap_or_default();
     Faulty {
         document: starts.len().max(1),
-        line: line_breaks(before) + 1,
+        line: count_line_breaks(before) + 1,
         column,
-        file: source(text.get(start..).unwrap_or_default()),
+        file: template_path(text.get(start..).unwrap_or_default()),
         message,
     }
 }
 
-pub(super) fn line_breaks(text: &str) -> usize {
+pub(super) fn count_line_breaks(text: &str) -> usize {
     text.bytes().filter(|&byte| byte == b'\n').count()
 }
 
 /// The chart template of the text's first document, from Helm's `# Source:` comment or Helm 4's
 /// annotation.
-pub(super) fn source(text: &str) -> Option<String> {
+pub(super) fn template_path(text: &str) -> Option<String> {
     let mut begun = false;
     for line in text.lines() {
         if let Some(file) = line.strip_prefix(SOURCE) {

@@ -14,7 +14,7 @@ pub enum Refusal {
         fault: Faulty,
     },
     /// Objects break rules of the policy.
-    #[snafu(display("{}", listed(violations)))]
+    #[snafu(display("{}", format_violations(violations)))]
     Denied {
         /// All violations, in stream order.
         violations: Vec<Violation>,
@@ -49,7 +49,7 @@ impl std::fmt::Display for Faulty {
     }
 }
 
-fn listed(violations: &[Violation]) -> String {
+fn format_violations(violations: &[Violation]) -> String {
     let count = match violations.len() {
         1 => "1 violation".to_owned(),
         count => format!("{count} violations"),

@@ -21,7 +21,11 @@ pub(super) fn chunks(text: &str) -> impl Iterator<Item = &str> {
     let whole = has_directives(text);
     std::iter::from_fn(move || {
         let text = rest?;
-        let found = if whole { None } else { boundary(text, 0) };
+        let found = if whole {
+            None
+        } else {
+            next_document_marker(text, 0)
+        };
         let (chunk, after) = match found {
             Some(found) => text.split_at_checked(found)?,
             None => (text, ""),
@@ -43,7 +47,7 @@ pub(super) fn split(text: &str) -> Vec<&str> {
     let mut parts = Vec::new();
     let mut rest = text;
     for left in (2..=count).rev() {
-        let Some(found) = boundary(rest, rest.len() / left) else {
+        let Some(found) = next_document_marker(rest, rest.len() / left) else {
             break;
         };
         let (part, after) = rest.split_at_checked(found).unwrap_or((rest, ""));
@@ -55,7 +59,7 @@ pub(super) fn split(text: &str) -> Vec<&str> {
 }
 
 /// The offset of the first line after `after` that starts with a `---` marker.
-fn boundary(text: &str, after: usize) -> Option<usize> {
+fn next_document_marker(text: &str, after: usize) -> Option<usize> {
     let bytes = text.as_bytes();
     let mut from = after;
     loop {
