@@ -6,8 +6,8 @@ use crate::{
     rocketmq, rocketmq_topic_transfer,
 };
 
-/// As a static, this compiles the generic code of each values struct once, here. The generator, the operations and the hook reuse it
-/// because they are optimized for size; otherwise each would compile its own copy.
+/// The model of every built-in chart. A static makes this crate compile the generic code of each values struct once. The generator, the
+/// operations and the hook reuse that code because they are optimized for size; otherwise each would compile its own copy.
 static MODELS: [Model; 9] = [
     Model::of::<midships_console::Values>(),
     Model::of::<nfs_storage::Values>(),

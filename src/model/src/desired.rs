@@ -65,7 +65,7 @@ impl<V: Serialize> Desired<V> {
             ("/values/controllers", "jvmOptions", true),
             ("/values/nameServers", "jvmOptions", true),
             ("/values/proxy", "jvmOptions", true),
-            // The digest of the pod template covers these two.
+            // `advertise` and `host` are omitted, because the digest of the pod template already covers them.
             ("/values/outside", "advertise", false),
             ("/values/outside", "host", false),
         ] {

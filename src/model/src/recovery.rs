@@ -45,7 +45,7 @@ const SUFFIXES: [&str; 3] = [
     ".storage.replaceVolumes",
 ];
 
-/// Sets `x-recovery` on those fields of a chart's schema.
+/// Sets `x-recovery` on the fields of a chart's schema that [`PLACES`] and [`SUFFIXES`] list.
 pub(crate) fn mark(path: &str, schema: &mut Value) {
     if let Some(properties) = schema.get_mut("properties").and_then(Value::as_object_mut) {
         for (name, property) in properties {

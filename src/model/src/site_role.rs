@@ -9,7 +9,7 @@ use crate::redis::takeover::Takeover;
 use crate::risk::Assessment;
 
 impl ClusterReplication {
-    /// The fields that the other Redis charts have too, without the values of hidden ones.
+    /// Converts to the replication settings that all Redis charts share. Fields that do not apply to the role get their defaults.
     #[must_use]
     pub fn common(&self) -> Replication {
         Replication {

@@ -3,12 +3,12 @@
 use schemars::Schema;
 use serde_json::Value;
 
-/// For the `redis` chart.
+/// Records that a change restarts the only pod of the `redis` chart.
 pub(crate) fn redis_standalone(schema: &mut Schema) {
     mark(schema, "x-restarts", |_| "redis-standalone");
 }
 
-/// For the Sentinel and Cluster charts.
+/// Records which pods a change restarts in the Sentinel and Cluster charts.
 pub(crate) fn redis_replicated(schema: &mut Schema) {
     mark(schema, "x-restarts", |group| match group {
         "sentinels" => "sentinels",
@@ -16,12 +16,12 @@ pub(crate) fn redis_replicated(schema: &mut Schema) {
     });
 }
 
-/// For the `rabbitmq` chart.
+/// Records that a change restarts the RabbitMQ nodes.
 pub(crate) fn rabbitmq(schema: &mut Schema) {
     mark(schema, "x-restarts", |_| "rabbitmq");
 }
 
-/// For the Sentinel chart, where alerts add an exporter to the Sentinel pods.
+/// Records that `alerts.enabled` restarts pods in the Sentinel chart, where it adds an exporter to the Sentinel pods.
 pub(crate) fn sentinel_alerts(schema: &mut Schema) {
     if let Some(field) = schema.pointer_mut("/properties/alerts/properties/enabled") {
         field["x-mutability"] = "restart".into();
@@ -29,7 +29,7 @@ pub(crate) fn sentinel_alerts(schema: &mut Schema) {
     }
 }
 
-/// For the `rocketmq` chart.
+/// Records which RocketMQ component a change restarts.
 pub(crate) fn rocketmq(schema: &mut Schema) {
     mark(schema, "x-restarts", |group| match group {
         "nameServers" => "name-servers",
@@ -38,7 +38,7 @@ pub(crate) fn rocketmq(schema: &mut Schema) {
     });
 }
 
-/// For a group that configures only Jobs, which are created for each run.
+/// Marks a group's fields as `online`. The group must configure only Jobs, which are created for each run and need no restart.
 pub(crate) fn nothing(schema: &mut Schema) {
     mark(schema, "x-mutability", |_| "online");
 }

@@ -77,7 +77,7 @@ pub struct Manifest {
     pub values: Map<String, Value>,
 }
 
-/// How the first released charts would have rendered the same values.
+/// The differences between this rendering and that of the first released charts, for the same values.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]

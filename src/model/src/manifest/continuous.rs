@@ -65,7 +65,7 @@ impl Continuous {
         self.interval_seconds
     }
 
-    /// The value of `writeOnce`.
+    /// Whether the recorder must never overwrite an object, as a bucket with versioning or a lock requires (`writeOnce`).
     #[must_use]
     pub fn is_write_once(&self) -> bool {
         self.write_once

@@ -166,7 +166,7 @@ pub(crate) fn extend(chart: &str, name: &str, schema: &mut Value, defaults: &mut
         inherit(&mut schema, &properties[extension.neighbor]);
         for (key, mut default) in extension.defaults {
             let mut property = schema["properties"][&key].take();
-            // The only added group whose fields depend on the chart.
+            // This is the only added group whose fields depend on the chart.
             if key == "connectionSecret" {
                 extend(chart, &key, &mut property, &mut default);
             }

@@ -1,4 +1,4 @@
-//! The manifest fields that the hook reads too, in the structs that declare them.
+//! Typed access to the manifest fields that the hook reads, in addition to the templates.
 
 use std::mem::discriminant;
 
@@ -17,24 +17,24 @@ pub use super::users::{DeclaredUser, DeclaredUsers};
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct ManifestValues {
-    /// Top-level fields.
+    /// The top-level fields that stop and start the release.
     #[serde(flatten)]
     pub stop: Stop,
-    /// Fields of `accessControl`.
+    /// The RocketMQ users that `accessControl.users` declares.
     #[serde(default)]
     pub access_control: DeclaredUsers,
-    /// Fields of `backup`.
+    /// The continuous backup settings, for point-in-time recovery.
     pub backup: ContinuousBackup,
-    /// Fields of `brokers`.
+    /// The RocketMQ `brokers` fields that `desired.json` omits.
     #[serde(default)]
     pub brokers: BrokerFields,
-    /// Fields of `nameServers`.
+    /// The additional name servers for a migration from another RocketMQ cluster.
     pub name_servers: ExtraNameServers,
-    /// `replication` of `redis-cluster`.
+    /// The standby settings of a Redis Cluster.
     pub replication: ClusterReplication,
-    /// Fields of `selfHealing`.
+    /// The optional actions of self-healing, such as pending restarts.
     pub self_healing: HealingRestarts,
-    /// Fields of `topology`.
+    /// The RabbitMQ `topology` fields that `desired.json` omits.
     #[serde(default)]
     pub topology: TopologyFields,
 }

@@ -15,7 +15,8 @@ pub const FEEDER_SERVICE: &str = "feeder";
 pub const FEEDER_PORT: u16 = 6390;
 /// The `save` setting of a standby. It keeps an RDB file and no AOF, because only that file stores the replication offset.
 pub const SAVE_POINTS: &str = "300 1";
-/// The smallest fence. A demotion blocks writes by setting `min-replicas-to-write` to this or more; the number identifies the attempt.
+/// The smallest fence value. A demotion fences writes by setting `min-replicas-to-write` to this or more; the exact number identifies the
+/// attempt.
 pub const FIRST_FENCE: u64 = 1_000_000_000;
 
 /// The key of [`Record::status`].
@@ -181,9 +182,9 @@ impl Trouble {
 pub struct Stop {
     /// Identifies the attempt.
     pub id: u64,
-    /// `replication.forcePromotion`.
+    /// Whether the user has forced the promotion (`replication.forcePromotion`).
     pub is_forced: bool,
-    /// `replication.promoteAt`.
+    /// The point in time at which to stop replicating (`replication.promoteAt`).
     pub time: String,
 }
 
@@ -262,7 +263,7 @@ impl Stream {
     /// One shard of a chain in the recording that `source` names.
     #[must_use]
     pub fn new(source: &str, chain: &str, shard: usize, shards: usize) -> Self {
-        // FNV-1a, which will not change between releases.
+        // Hash with FNV-1a, because the result must not change between releases.
         let source = source.bytes().fold(0x811c_9dc5_u32, |hash, byte| {
             (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193)
         });
@@ -274,7 +275,7 @@ impl Stream {
         }
     }
 
-    /// Whether it belongs to the recording that `source` names.
+    /// Whether this stream belongs to the recording that `source` names.
     #[must_use]
     pub fn is_of(&self, source: &str) -> bool {
         *self == Self::new(source, &self.chain, self.shard, self.shards)

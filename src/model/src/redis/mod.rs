@@ -96,7 +96,7 @@ redis_values! {
     tuning: Tuning::default(),
 
     impl Servers {
-        /// Allows for one restart of the server.
+        /// The estimate allows time for one restart of the server.
         fn estimate_seconds(&self) -> u32 {
             OPERATION_SECONDS.saturating_add(self.restart_seconds())
         }

@@ -9,7 +9,7 @@ use super::cluster_standby::{Cause, Record, Trouble};
 
 const ROLE: &str = "replication.role";
 const SOURCE: &str = "replication.source";
-/// The advice for a source that shows no other site.
+/// The hint to show when no other site is found at `replication.source`.
 pub const CHECK_SOURCE: &str = "replication.source must equal the other site's backup.destination, including the prefix, and \
     replication.primaryRelease must be its NAMESPACE/FULLNAME. That site needs backup.continuous, and chart version 0.5.0 or later";
 
@@ -22,7 +22,7 @@ pub struct Presence {
     pub is_promoted: bool,
     /// The chain that the site follows; empty before its first sync.
     pub follows: String,
-    /// When it was written, in Unix microseconds.
+    /// When the recorder wrote this status, in Unix microseconds.
     pub updated: i64,
 }
 
@@ -64,11 +64,11 @@ impl Presence {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Following {
-    /// They follow its newest chain, which has every write from before its demotion.
+    /// The servers follow the other site's newest chain, which has every write from before that site's demotion.
     Everything,
-    /// They follow a chain that may lack writes.
+    /// The servers follow a chain that may lack writes.
     Part,
-    /// They follow no chain, so a promotion would serve the data that they had as a primary.
+    /// The servers follow no chain, so a promotion would serve the data that they had as a primary.
     Nothing,
 }
 

@@ -7,7 +7,7 @@ pub(super) const COMMAND: &str = "^[A-Za-z_]+$";
 pub(crate) const HOST: &str =
     "^([A-Za-z0-9][A-Za-z0-9.-]*|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]+)?$";
 
-/// Describes one of these patterns.
+/// Describes a pattern of a Redis field in words, for validation errors.
 #[must_use]
 pub fn describe(pattern: &str) -> Option<&'static str> {
     Some(match pattern {

@@ -134,7 +134,7 @@ impl Replication {
 pub(crate) const ROLE: Text = text("replication.role");
 const STALE: Text = message!("true with role {}", ROLE);
 
-/// A confirmation that was left set would apply to the next role change.
+/// Refuses a confirmation that is left set, because it would apply to the next role change.
 pub(crate) const CONFIRMATIONS_MATCH_ROLE: Spec = Spec {
     id: "confirmation-matches-role",
     allowed: "forcePromotion only on a primary, and discardLocalData only on a standby",

@@ -89,7 +89,7 @@ impl Takeover {
     }
 }
 
-/// Without a role, the release would start as an empty master.
+/// A takeover needs a role, because the release would otherwise start as an empty master.
 pub(crate) const TAKEOVER_HAS_ROLE: Spec = Spec {
     id: "takeover-has-role",
     allowed: "Standby or Primary while takeover.enabled is true",

@@ -82,7 +82,7 @@ redis_values! {
             settings
         }
 
-        /// Allows for a rolling restart of all servers, and for shards to migrate all their data in parallel.
+        /// The estimate allows time for a rolling restart of all servers, and for shards to migrate all their data in parallel.
         fn estimate_seconds(&self) -> u32 {
             let restarts = self.restart_seconds().saturating_mul(self.shards.servers());
             let moved = self.data_megabytes().unwrap_or_default() / MEGABYTES_MOVED_A_SECOND;

@@ -112,7 +112,7 @@ redis_values! {
             settings
         }
 
-        /// Allows for a rolling restart of all servers and all Sentinels.
+        /// The estimate allows time for a rolling restart of all servers and all Sentinels.
         fn estimate_seconds(&self) -> u32 {
             let restarts = self.restart_seconds().saturating_mul(self.servers.count());
             let sentinels = SENTINEL_RESTART_SECONDS.saturating_mul(self.sentinels.count);

@@ -24,7 +24,7 @@ pub(super) const MAJORITY_SURVIVES: Spec = Spec {
     ..zones::MAJORITY_SURVIVES
 };
 
-/// Applies from three zones, because two already violate the majority rule.
+/// This rule applies to three or more zones, because two zones already violate the majority rule.
 pub(super) const WRITES_SURVIVE: Spec = Spec {
     id: "writes-survive-zone-loss",
     allowed: "at most the number that remains after the loss of a zone",

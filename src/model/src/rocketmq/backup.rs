@@ -1,4 +1,4 @@
-//! The condition for metadata backups.
+//! The rule that metadata backups and restores need a release with brokers.
 
 use crate::rules::prelude::*;
 

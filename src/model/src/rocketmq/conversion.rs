@@ -1,4 +1,4 @@
-//! What an upgrade that enables controllers may change, and which changes of the brokers' names are refused.
+//! Checks an upgrade that enables controllers: the changes that may accompany it, and the refused changes of broker names.
 
 use serde_json::Value;
 
@@ -8,7 +8,8 @@ use crate::risk::{Assessment, RiskKind};
 
 const ENABLED: &str = "controllers.enabled";
 const NAMING: &str = "brokers.naming";
-/// The sections whose operations would need the controllers before they exist, or whose change the old pods would miss.
+/// The sections that must not change while controllers are being enabled: their operations would need the controllers before they exist, or
+/// the old pods would miss the change.
 const SERVER_SECTIONS: [&str; 6] = [
     "accessControl",
     "brokers",

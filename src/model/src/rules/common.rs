@@ -93,7 +93,8 @@ macro_rules! name_fits {
     }};
 }
 
-/// `$estimate` is the duration of the longest operation in seconds, and `$related` lists the fields that determine it.
+/// Refuses a hook Job deadline below `$estimate`, the duration of the longest operation in seconds. `$related` lists the fields that
+/// determine the estimate.
 macro_rules! deadline_covers_estimate {
     ($estimate:expr, $related:expr, $examples:expr $(,)?) => {{
         const DEADLINE: Int = int("hook.deadlineSeconds");

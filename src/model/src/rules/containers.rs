@@ -6,11 +6,11 @@ use super::Finding;
 use crate::condition::at;
 use crate::description::Description;
 
-/// The rule's id.
+/// The rule ID that findings report for a duplicate container name.
 pub const RULE: &str = "container-names-are-distinct";
-/// What the rule allows.
+/// The description of the allowed container names, for error messages.
 pub const ALLOWED: &str = "each name once, and none that the chart's own containers use";
-/// How to fix a violation.
+/// The fix that findings suggest for a duplicate container name.
 pub const HINT: &str = "rename the container";
 
 /// Each `pod` group, with the names of the containers that a chart can put in such a pod.

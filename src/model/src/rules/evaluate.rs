@@ -204,7 +204,7 @@ fn display(value: &Value) -> String {
     }
 }
 
-/// Truth as in a Go template.
+/// Whether a Go template's `if` treats the value as true.
 fn is_truthy(value: &Value) -> bool {
     match value {
         Value::Null => false,

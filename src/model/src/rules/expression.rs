@@ -235,7 +235,7 @@ impl Bool {
 }
 
 impl Text {
-    /// Use [`message!`] instead.
+    /// Replaces each `{}` in the pattern with the next argument. Call it through [`message!`].
     pub(crate) const fn format(pattern: &'static str, arguments: &'static [Node]) -> Self {
         typed(Node::Format(pattern, arguments))
     }

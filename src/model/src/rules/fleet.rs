@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::prelude::*;
 
 const PROMETHEUS: Text = text("{item}.prometheusUrl");
-/// A multi-tenant Prometheus selects the tenant by the token.
+/// Identifies a cluster's metrics by Prometheus URL and token Secret, because a multi-tenant Prometheus selects the tenant by the token.
 const SOURCE: Text = message!(
     "{} {}",
     PROMETHEUS.trim_trailing_slashes(),

@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 
-/// `$is_reserved` is a condition on `ITEM_NAME`.
+/// Refuses duplicate and reserved environment variables. `$is_reserved` is a condition on `ITEM_NAME`.
 macro_rules! environment_is_distinct {
     ($allowed:literal, $sections:expr, $examples:expr $(, $is_reserved:expr)? $(,)?) => {
         Spec {

@@ -24,7 +24,8 @@ macro_rules! is_owned {
     }};
 }
 
-/// `$role` is any role of the chart, and `$owned` the condition that `ITEM_NAME` is one of the chart's own Services.
+/// Refuses duplicate and reserved names in `extraServices`. `$role` is any role of the chart, and `$owned` the condition that `ITEM_NAME`
+/// is one of the chart's own Services.
 macro_rules! service_names_are_free {
     ($role:literal, $owned:expr) => {
         json_rule!(Spec {
@@ -182,7 +183,8 @@ const ROCKETMQ_ENV_FROM: Rule<Value> = json_rule!(ENV_FROM_HAS_ONE_SOURCE.with(
     )],
 ));
 
-/// `$volatile` is the condition that a stop loses data, `$related` its fields, and `$example` values that meet it.
+/// Refuses a stop that would lose data. `$volatile` is the condition that a stop loses data, `$related` its fields, and `$example` values
+/// that meet it.
 macro_rules! stop_keeps_data {
     ($volatile:expr, $related:expr, $example:literal) => {
         json_rule!(Spec {
@@ -245,7 +247,8 @@ const PERMITTED_USERS: Index = Index {
     key: text("{item}.user"),
 };
 
-/// `$is_usable` is the condition that the user can log in, and `$example` values that declare the user `a`.
+/// Requires the connection Secret's user to be declared. `$is_usable` is the condition that the user can log in, and `$example` values that
+/// declare the user `a`.
 macro_rules! connection_user_is_declared {
     ($allowed:literal, $is_usable:expr, $example:literal) => {
         json_rule!(Spec {

@@ -366,7 +366,7 @@ pub(super) const POLICY_KEYS_ARE_VALID: Spec = Spec {
 };
 
 const DEFINITION: Json = json("{item}.definition");
-/// Compared as JSON, so that a number does not match a name.
+/// The upstream is compared as JSON, so that a number does not match a name.
 const UPSTREAM: Text = DEFINITION.get(&literal("federation-upstream")).encoded();
 const UPSTREAMS: Index = Index {
     name: "upstreams",

@@ -25,7 +25,7 @@ pub struct Problem {
     pub rule: &'static str,
     /// What the server accepts.
     pub allowed: String,
-    /// Whether the table proves it for the official image of the version.
+    /// Whether the directive table proves that the version's official image rejects the directive.
     pub is_certain: bool,
 }
 
