@@ -11,9 +11,9 @@ const MAX_DEPTH: usize = 30;
 pub enum ValueSyntax {
     /// `--set`: booleans, null and integers have their types.
     Typed,
-    /// `--set-string`.
+    /// `--set-string`: every value is a string.
     Text,
-    /// `--set-json`.
+    /// `--set-json`: the value is parsed as JSON.
     Json,
 }
 

@@ -78,7 +78,7 @@ pub(super) fn field(program: Program) -> &'static str {
     }
 }
 
-/// What to push for the images of one program, and the chart default that refers to it.
+/// The artifacts to push for the images of one program, and the chart default that refers to them.
 pub(super) fn in_registry(
     program: Program,
     images: Vec<Image>,

@@ -25,7 +25,7 @@ use crate::printer::Printer;
 
 const CONSOLE_CHART: &str = "midships-console";
 
-/// Where Helm will find the charts, and what must happen first. Preparing it changes nothing.
+/// The location from which Helm reads the charts, and the push or image load that must precede the install. Preparing it changes nothing.
 pub struct ChartDelivery {
     /// The registry path or the directory that has each chart under its name.
     pub charts: String,
@@ -191,7 +191,7 @@ impl ChartDelivery {
         format!("{}/{}", self.charts, options.chart)
     }
 
-    /// What [`Self::deliver`] would do, if anything.
+    /// Describes the push or image load that [`Self::deliver`] would perform, if any.
     pub fn summary(&self) -> Option<String> {
         match &self.work {
             DeliveryAction::None => None,

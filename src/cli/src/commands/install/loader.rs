@@ -47,7 +47,7 @@ impl ImageLoader {
         let mut load = match self {
             Self::Kind(name) => command(&["kind", "load", "image-archive", &flag("name", name)]),
             Self::Minikube(profile) => minikube("load", profile),
-            // The default mode only logs a failure.
+            // Use `--mode=direct`, because k3d's default mode only logs a failed import.
             Self::K3d(name) => command(&[
                 "k3d",
                 "image",

@@ -134,7 +134,7 @@ fn require_namespace(tools: &ClusterClients, options: &InstallOptions) -> Result
     Ok(())
 }
 
-/// Everything that determines the Helm command.
+/// The inputs from which the `helm install` or `helm upgrade` command is built.
 struct InstallPlan<'a> {
     options: &'a InstallOptions,
     tools: &'a ClusterClients,

@@ -72,7 +72,7 @@ fn describe(pods: &[Value]) -> String {
             let image = text(container, "/image");
             details.extend(match text(container, "/state/waiting/reason") {
                 "" | "ContainerCreating" | "PodInitializing" => None,
-                // A container alternates between these two.
+                // A container whose image cannot be pulled alternates between these two reasons.
                 "ErrImagePull" | "ImagePullBackOff" if image.starts_with(LOADED_PREFIX) => Some(format!(
                     "node {} lacks the loaded image {image} (check its free disk space, press Ctrl+C, and run this command again)",
                     text(pod, "/spec/nodeName")

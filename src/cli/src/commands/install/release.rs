@@ -17,7 +17,7 @@ use crate::set_values::{self, ValueSyntax};
 /// Where the values of a chart name the image of the hook or the console.
 const OWN_IMAGES: [&str; 2] = ["/hook/image", "/console/image"];
 
-/// What Helm has recorded under the release's name.
+/// The state of the release, according to Helm's history.
 pub enum ReleaseState {
     /// Nothing, or only the history of an uninstalled release.
     None { has_history: bool },
@@ -142,7 +142,7 @@ fn own_version(revision: &Value, is_ours: bool, options: &InstallOptions) -> Res
 }
 
 impl DeployedRevision {
-    /// What an upgrade would change, given the release of its dry run.
+    /// Lists the changes of an upgrade, given the release from its dry run.
     pub fn changes(&self, planned: &Value) -> Vec<String> {
         let mut changes = differing_paths(&self.supplied, &planned["config"]);
         for at in OWN_IMAGES {

@@ -15,7 +15,7 @@ use crate::commands::output::shell_word;
 const OLDEST_HELM: [u64; 3] = [3, 14, 0];
 const K3S_KUBECONFIG: &str = "/etc/rancher/k3s/k3s.yaml";
 
-/// The cluster and namespace of an install.
+/// Builds Helm and kubectl commands for the cluster and namespace of an install.
 pub struct ClusterClients {
     kubeconfig: Option<PathBuf>,
     /// `None` in a pod that uses its own token.
@@ -121,7 +121,7 @@ impl ClusterClients {
     }
 }
 
-/// An error that says what is wrong and what to do.
+/// Creates an install error. The message must state the problem and its fix.
 pub fn problem(problem: impl Into<String>) -> Error {
     Error::Install {
         problem: problem.into(),
