@@ -95,7 +95,7 @@ impl Source {
             .find(|source| source.name() == name)
     }
 
-    /// Whether its input is Helm values.
+    /// Whether this source is a chart, whose input is Helm values.
     pub(crate) fn is_chart(self) -> bool {
         crate::table::is_one_of(self.name(), "bitnami-* cloudpirates-* valkey-helm redis-ha")
     }

@@ -5,11 +5,11 @@ use crate::key::Key;
 use crate::options::Source;
 use crate::table::is_one_of;
 
-/// The chart that a block of values is shown to be for.
+/// The conclusion about which chart a block of values belongs to.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum ChartEvidence {
     For(Source),
-    /// It is for an unsupported chart, or fits several equally.
+    /// The block is for an unsupported chart, or fits several charts equally.
     Against,
 }
 

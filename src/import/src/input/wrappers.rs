@@ -23,7 +23,8 @@ pub(super) struct Release {
 const MISSING: &str = "these values are not in the input; pass them as another file, or import the output of `helm get values`";
 const PATCHES: &str = "patches target the source's manifests; see docs/platform/post-render.md";
 
-/// Reads wrappers, resolving their references against the rest of the input.
+/// Extracts Helm releases from wrappers such as Flux and Argo CD resources, and resolves their
+/// references against the rest of the input.
 pub(super) struct ReleaseExtractor<'a> {
     pub objects: &'a [Key],
     /// The merged plain values files, which are used in place of the files that a wrapper

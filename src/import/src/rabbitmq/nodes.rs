@@ -3,7 +3,8 @@
 use crate::prelude::*;
 use crate::version::Series;
 
-/// For an unknown version: the newest series that still permits the deprecated features of older clients.
+/// The series to assume if the version is unknown: the newest that still permits the deprecated
+/// features of older clients.
 pub(super) const ASSUMED: Series = (4, 2);
 
 pub(super) fn replicas(draft: &mut Draft, key: &Key) {

@@ -96,7 +96,7 @@ const SENTINEL: Table = &[
     (".", Group(pod::POD, "sentinels")),
 ];
 
-/// The keys that decide the topology.
+/// The keys that decide whether the source has replicas and Sentinels.
 struct TopologyKeys {
     is_legacy: bool,
     product: &'static str,

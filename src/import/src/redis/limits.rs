@@ -61,7 +61,8 @@ pub(super) fn memory(draft: &mut Draft, key: &Key) {
     draft.change("memory.percent", percent, key, &note);
 }
 
-/// The directive is repeated for each client class, but the chart has one entry. Before version 7, an entry holds one class.
+/// Maps `client-output-buffer-limit`. The source repeats it for each client class, but the chart
+/// has one entry. Before version 7, an entry holds one class.
 pub(super) fn buffer_limits(draft: &mut Draft, version: Version, keys: &[Key]) {
     let spelled = |text: &str| -> Vec<Vec<String>> {
         let text = unquoted(text)

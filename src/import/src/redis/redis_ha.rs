@@ -148,7 +148,7 @@ fn password(draft: &mut Draft, release: &Release<'_>) {
     sentinel::require_password(draft, &root.at("sentinel.auth"), "sentinel.auth", false);
 }
 
-/// TLS is on if it has a port, and the plaintext port stays open unless it is 0.
+/// Maps TLS, which is on if the TLS port is set. The plaintext port stays open unless it is 0.
 fn tls(draft: &mut Draft, root: &Key) {
     let port = root.at("redis.tlsPort");
     if !port.is_empty() {

@@ -245,7 +245,7 @@ fn users(draft: &mut Draft, release: &Release<'_>, conf: &mut RedisConfig) {
     conf.text(&auth.child("aclConfig"));
 }
 
-/// Unlike the other charts, this one requires no client certificates by default.
+/// Maps TLS. Unlike the other charts, the Valkey chart requires no client certificates by default.
 fn tls(draft: &mut Draft, key: &Key, _: &str) {
     security::tls(
         draft,
