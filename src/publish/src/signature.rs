@@ -222,7 +222,7 @@ fn decrypt_key(text: &[u8], password: &str) -> Result<Vec<u8>, Error> {
         bounded && block_size == 8 && (1..=4).contains(&parallel),
         problem("the encrypted key has unsupported scrypt parameters")
     );
-    // Below 64, as the cost is at most 2^20.
+    // The logarithm is below 64, because the cost is at most 2^20.
     let log_cost = u8::try_from(cost.trailing_zeros()).unwrap_or(u8::MAX);
     let parameters = scrypt::Params::new(log_cost, block_size, parallel).ok();
     let parameters = parameters.context(problem("the encrypted key has invalid parameters"))?;
