@@ -20,9 +20,9 @@ const MOST_WORK: usize = 4_000_000;
 /// Which value wins when a mapping sets a key and a later `<<` merges the same key.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum MergePrecedence {
-    /// The later one, as in Helm and kubectl.
+    /// The merged value wins, as in Helm and kubectl.
     Helm,
-    /// The mapping's own, as the YAML merge key specification says.
+    /// The mapping's own value wins, as in the YAML merge key specification.
     Specification,
 }
 

@@ -63,9 +63,9 @@ pub(crate) struct Tag<'t> {
 /// How Helm interprets a scalar with this tag.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum TagKind {
-    /// `!!str`.
+    /// `!!str`: the scalar is a string, whatever its text.
     Text,
-    /// `!!null`.
+    /// `!!null`: the scalar is null.
     Null,
     /// `!!merge`, which Helm 4 adds to every merge key, or the non-specific tag `!`.
     Merge,
@@ -108,12 +108,12 @@ pub(crate) struct Node<'t> {
 }
 
 impl Node<'_> {
-    /// The kind of its tag, if it has one.
+    /// The kind of the node's tag, if it has one.
     pub(crate) fn tag_kind(&self) -> Option<&TagKind> {
         self.tag.as_ref().map(|tag| &tag.kind)
     }
 
-    /// Whether Helm treats it as a merge key. An alias of `<<` is an ordinary key.
+    /// Whether Helm treats this node as a merge key. An alias of `<<` is an ordinary key.
     pub(crate) fn is_merge_key(&self) -> bool {
         matches!(&self.content, Content::Scalar { text, .. } if text == MERGE)
             && (self.is_open() || self.tag_kind() == Some(&TagKind::Merge))

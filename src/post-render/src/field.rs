@@ -10,7 +10,7 @@ pub(crate) enum PathSegment {
     Name(String),
     /// An index of a list.
     Item(usize),
-    /// `[*]`.
+    /// Every item of a list, written `[*]`.
     EveryItem,
 }
 

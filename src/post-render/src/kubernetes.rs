@@ -16,7 +16,7 @@ use crate::field::{Field, PathRoot, PathSegment};
 use crate::pattern::{matches_any, nearest};
 use crate::policy::Selector;
 
-/// A built-in kind.
+/// A built-in Kubernetes kind, with the function that checks a field path against its type.
 struct BuiltInKind {
     api_version: &'static str,
     name: &'static str,

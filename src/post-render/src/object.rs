@@ -12,13 +12,13 @@ const CONTAINER_LISTS: [&str; 3] = ["initContainers", "containers", "ephemeralCo
 pub(crate) struct Object<'d> {
     /// The object's top-level mapping.
     pub(crate) id: NodeId,
-    /// `apiVersion`.
+    /// The API group and version, such as `apps/v1`.
     pub(crate) api_version: &'d str,
-    /// `kind`.
+    /// The object's kind, such as `Deployment`.
     pub(crate) kind: &'d str,
     /// `metadata.name`, or else `metadata.generateName`.
     pub(crate) name: &'d str,
-    /// `metadata.namespace`.
+    /// `metadata.namespace`, if the manifest sets it.
     pub(crate) namespace: Option<&'d str>,
 }
 
@@ -241,9 +241,9 @@ impl LocatedNode {
 
 /// The attributes of an object that selectors match.
 pub(crate) struct SelectorAttributes<'a> {
-    /// `apiVersion`.
+    /// The API group and version, such as `apps/v1`.
     pub(crate) api_version: &'a str,
-    /// `kind`.
+    /// The object's kind, such as `Deployment`.
     pub(crate) kind: &'a str,
     /// `metadata.name`.
     pub(crate) name: &'a str,

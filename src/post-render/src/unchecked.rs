@@ -9,7 +9,8 @@ use crate::policy::{Deny, Policy};
 use crate::simple;
 use crate::warnings::has_custom_kind;
 
-/// Returns one warning for each such value.
+/// Returns one warning for each value that passes a deny rule although the rule was probably meant
+/// to deny it.
 pub(crate) fn of<'a>(
     policy: &Policy,
     namespace: Option<&str>,
