@@ -248,7 +248,7 @@ where
 
 /// How a case must end.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum Expected {
+enum ExpectedOutcome {
     Done,
     Unwound,
     /// Either `Done` or `Unwound`, with the matching fingerprint.
@@ -267,17 +267,17 @@ struct Case {
     unaided: bool,
     /// Whether the faulted runner must stop.
     stops: bool,
-    expected: Expected,
+    expected: ExpectedOutcome,
 }
 
 /// The result and the trace of a case's first runner.
-struct Played {
+struct CaseResult {
     first: Result<Outcome, Interrupted>,
     trace: Vec<Interaction>,
 }
 
 /// One way to make a plan fail and roll back, with the interactions of that run.
-struct Family {
+struct RollbackRun {
     name: String,
     obstacles: Vec<(Spot, Obstacle)>,
     /// The step that fails.
@@ -290,7 +290,7 @@ struct Family {
     trace: Vec<Interaction>,
 }
 
-impl Family {
+impl RollbackRun {
     /// Whether undoing the failed step runs any command.
     fn acts(&self) -> bool {
         let undoing = Some((Direction::Undoing, self.step));
@@ -351,21 +351,27 @@ where
     }
 
     fn exercise(&mut self) -> Result<(), Failure> {
-        let trace = self.undisturbed()?;
+        let trace = self.run_without_faults()?;
         self.note_acting(&trace);
         for (at, interaction) in trace.iter().enumerate() {
-            if !is_amid_a_wait(&trace, at) {
-                self.disturb("", &[], at, interaction, Expected::Done)?;
+            if !is_within_wait(&trace, at) {
+                self.inject_faults("", &[], at, interaction, ExpectedOutcome::Done)?;
             }
         }
         let families = self.families(&trace)?;
         for family in &families {
             self.note_acting(&family.trace);
             for (at, interaction) in family.trace.iter().enumerate() {
-                if self.is_worth(family, interaction) && !is_amid_a_wait(&family.trace, at) {
+                if self.adds_coverage(family, interaction) && !is_within_wait(&family.trace, at) {
                     let prefix = format!("{}:", family.name);
                     let obstacles = &family.obstacles;
-                    self.disturb(&prefix, obstacles, at, interaction, Expected::Unwound)?;
+                    self.inject_faults(
+                        &prefix,
+                        obstacles,
+                        at,
+                        interaction,
+                        ExpectedOutcome::Unwound,
+                    )?;
                 }
             }
         }
@@ -393,7 +399,7 @@ where
 
     /// Runs without faults to record the plan and the final state, and checks that a second run
     /// changes nothing.
-    fn undisturbed(&mut self) -> Result<Vec<Interaction>, Failure> {
+    fn run_without_faults(&mut self) -> Result<Vec<Interaction>, Failure> {
         const CASE: &str = "undisturbed";
         let ground = self.fresh();
         self.start = locked(&ground).simulation.fingerprint();
@@ -422,7 +428,7 @@ where
         }
         self.learn_plan(&ground);
         self.end = locked(&ground).simulation.fingerprint();
-        self.verify(CASE, &ground, Expected::Done, &outcome, &reports)?;
+        self.verify(CASE, &ground, ExpectedOutcome::Done, &outcome, &reports)?;
         if self.end == self.start {
             let why = "the fingerprint is the same at the start and at the end";
             return Err(self.failure(CASE, why, &ground, &reports));
@@ -482,7 +488,7 @@ where
     }
 
     /// Makes each step fail in every possible way, and collects the runs that rolled back.
-    fn families(&mut self, undisturbed: &[Interaction]) -> Result<Vec<Family>, Failure> {
+    fn families(&mut self, undisturbed: &[Interaction]) -> Result<Vec<RollbackRun>, Failure> {
         let mut families = Vec::new();
         for step in 0..self.counts.steps.len() {
             let performed = undisturbed
@@ -519,7 +525,7 @@ where
                 }
             }
             let own = families.iter_mut().filter(|family| family.step == step);
-            let mut own: Vec<&mut Family> = own.collect();
+            let mut own: Vec<&mut RollbackRun> = own.collect();
             if let Some(last) = own.last_mut() {
                 last.telling = true;
             }
@@ -537,7 +543,7 @@ where
         step: usize,
         name: String,
         obstacles: Vec<(Spot, Obstacle)>,
-        families: &mut Vec<Family>,
+        families: &mut Vec<RollbackRun>,
     ) -> Result<bool, Failure> {
         let case = Case {
             name: name.clone(),
@@ -546,7 +552,7 @@ where
             cut: None,
             unaided: true,
             stops: false,
-            expected: Expected::Settled,
+            expected: ExpectedOutcome::Settled,
         };
         // Run this even if another case is selected, because that case may need the trace.
         let played = self.play(&case)?;
@@ -556,7 +562,7 @@ where
                 .count(Some((Direction::Doing, step)), Kind::Failure);
         }
         if matches!(played.first, Ok(Outcome::Unwound(_))) {
-            families.push(Family {
+            families.push(RollbackRun {
                 name,
                 obstacles,
                 step,
@@ -574,7 +580,7 @@ where
     /// its own first and last failure modes and the first whose undo runs commands. It is also
     /// tested under the first failure mode of the next step and of the last undoable step. The
     /// other failure modes run only without a fault.
-    fn is_worth(&self, family: &Family, interaction: &Interaction) -> bool {
+    fn adds_coverage(&self, family: &RollbackRun, interaction: &Interaction) -> bool {
         match interaction.spot {
             Some((Direction::Undoing, step)) => {
                 let is_own = family.step <= step && (family.first || family.telling);
@@ -592,13 +598,13 @@ where
     }
 
     /// Injects each applicable fault at one interaction.
-    fn disturb(
+    fn inject_faults(
         &mut self,
         prefix: &str,
         obstacles: &[(Spot, Obstacle)],
         at: usize,
         interaction: &Interaction,
-        expected: Expected,
+        expected: ExpectedOutcome,
     ) -> Result<(), Failure> {
         let touch = &interaction.touch;
         let mut faults: Vec<(Kind, Fault)> = Vec::new();
@@ -644,7 +650,7 @@ where
             // new plan follows. The changes kept from the first plan may get it past the obstacle.
             let begins_anew = kind == Kind::Overtaken || *touch == Touch::WriteClosed;
             let expected = if kind == Kind::Stale || begins_anew {
-                Expected::Settled
+                ExpectedOutcome::Settled
             } else {
                 expected
             };
@@ -693,7 +699,7 @@ where
     }
 
     /// Runs a case to its outcome and verifies the result.
-    fn play(&mut self, case: &Case) -> Result<Played, Failure> {
+    fn play(&mut self, case: &Case) -> Result<CaseResult, Failure> {
         let ground = self.fresh();
         locked(&ground).obstacles.clone_from(&case.obstacles);
         let operation = self.scenario.operation;
@@ -736,7 +742,7 @@ where
         }
         let outcome = self.finish(case, &ground, first.clone(), &mut reports);
         self.verify(&case.name, &ground, case.expected, &outcome, &reports)?;
-        Ok(Played { first, trace })
+        Ok(CaseResult { first, trace })
     }
 
     /// Starts fresh runners until one reaches an outcome. A stuck plan is retried with the
@@ -762,7 +768,8 @@ where
             outcome = runner::run(&mut world, self.scenario.operation, &name);
             self.counts.runs += 1;
             reports.extend(world.reports);
-            if matches!(case.expected, Expected::Done) && locked(ground).violation.is_some() {
+            if matches!(case.expected, ExpectedOutcome::Done) && locked(ground).violation.is_some()
+            {
                 break;
             }
         }
@@ -770,7 +777,7 @@ where
     }
 
     /// Makes each undo fail. The plan must get stuck, and the next run must roll it back.
-    fn undo_failures(&mut self, families: &[Family]) -> Result<(), Failure> {
+    fn undo_failures(&mut self, families: &[RollbackRun]) -> Result<(), Failure> {
         for family in families {
             let undone: BTreeSet<usize> = family
                 .trace
@@ -796,7 +803,7 @@ where
                         cut: None,
                         unaided: true,
                         stops: false,
-                        expected: Expected::Unwound,
+                        expected: ExpectedOutcome::Unwound,
                     };
                     if self.is_wanted(Some(spot), Kind::Failure, &case.name) {
                         let played = self.play(&case)?;
@@ -811,7 +818,7 @@ where
     }
 
     /// Runs two runners concurrently, in an order determined by `seed`.
-    fn interleave(&mut self, seed: u64, family: Option<&Family>) -> Result<(), Failure> {
+    fn interleave(&mut self, seed: u64, family: Option<&RollbackRun>) -> Result<(), Failure> {
         let name = format!("interleaved:{seed}");
         if !self.is_named(&name) {
             return Ok(());
@@ -826,9 +833,9 @@ where
             unaided: false,
             stops: false,
             expected: if family.is_some() {
-                Expected::Settled
+                ExpectedOutcome::Settled
             } else {
-                Expected::Done
+                ExpectedOutcome::Done
             },
         };
         let ground = self.fresh();
@@ -842,7 +849,7 @@ where
                 .map(|(place, name)| {
                     let (ground, turnstile) = (&ground, &turnstile);
                     scope.spawn(move || {
-                        let leaving = Leaving {
+                        let leaving = TurnstileGuard {
                             turnstile,
                             place,
                             ground,
@@ -883,7 +890,7 @@ where
         &self,
         case: &str,
         ground: &Shared<S>,
-        expected: Expected,
+        expected: ExpectedOutcome,
         outcome: &Result<Outcome, Interrupted>,
         reports: &[Report],
     ) -> Result<(), Failure> {
@@ -902,8 +909,8 @@ where
             return failed(&violation);
         }
         let (ends, is_expected) = match outcome {
-            Ok(Outcome::Done { .. }) => (&self.end, expected != Expected::Unwound),
-            Ok(Outcome::Unwound(_)) => (&self.start, expected != Expected::Done),
+            Ok(Outcome::Done { .. }) => (&self.end, expected != ExpectedOutcome::Unwound),
+            Ok(Outcome::Unwound(_)) => (&self.start, expected != ExpectedOutcome::Done),
             _ => (&self.end, false),
         };
         if !is_expected {
@@ -1013,7 +1020,7 @@ where
 
 /// Whether an interaction is a lease renewal or progress note between two identical ones of the
 /// same step. A fault there tests nothing that the first and the last do not.
-fn is_amid_a_wait(trace: &[Interaction], at: usize) -> bool {
+fn is_within_wait(trace: &[Interaction], at: usize) -> bool {
     let Some((before, rest)) = trace.split_at_checked(at) else {
         return false;
     };
@@ -1053,13 +1060,13 @@ fn crash_kinds(write: &Touch) -> (Kind, Kind) {
 
 /// Removes a runner from the turnstile when its thread ends or panics, so that the other runner
 /// does not wait forever.
-struct Leaving<'a, S: Simulation> {
+struct TurnstileGuard<'a, S: Simulation> {
     turnstile: &'a Turnstile,
     place: usize,
     ground: &'a Shared<S>,
 }
 
-impl<S: Simulation> Drop for Leaving<'_, S> {
+impl<S: Simulation> Drop for TurnstileGuard<'_, S> {
     fn drop(&mut self) {
         self.turnstile.leave(self.place, self.ground);
     }

@@ -39,7 +39,7 @@ const REVOKED: &str = " (revoked)";
 
 /// Why a runner stops before it has an outcome of its own.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) enum Stop {
+pub(crate) enum StopReason {
     /// It was killed, or lost the lease without learning of a new holder.
     Interrupted(Interrupted),
     /// Another runner has taken over.
@@ -48,14 +48,14 @@ pub(crate) enum Stop {
     Yielded,
 }
 
-impl From<Interrupted> for Stop {
+impl From<Interrupted> for StopReason {
     fn from(interrupted: Interrupted) -> Self {
         Self::Interrupted(interrupted)
     }
 }
 
 /// The result of an attempt to acquire the lease.
-pub(crate) enum Taking {
+pub(crate) enum Acquisition {
     /// This runner holds the lease.
     Held(Lease),
     /// The Lease object does not exist.
@@ -76,12 +76,12 @@ pub(crate) struct Lease {
 }
 
 /// Identifies one renewal: the holder, the epoch and the renewal mark.
-type Mark = (Option<String>, u64, String);
+type RenewalId = (Option<String>, u64, String);
 
 /// Takes the lease, waiting while another runner holds it.
-pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Taking, Stop> {
+pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Acquisition, StopReason> {
     let began = world.now();
-    let mut last: Option<(Mark, Moment)> = None;
+    let mut last: Option<(RenewalId, Moment)> = None;
     // The epoch and first send time of an acquisition whose response was lost.
     let mut unanswered: Option<(u64, Moment)> = None;
     let mut last_read = began;
@@ -97,7 +97,7 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Taking, St
                 continue;
             }
             Err(StoreFault::Missing { object }) => {
-                return Ok(Taking::Missing(missing("lease", object)));
+                return Ok(Acquisition::Missing(missing("lease", object)));
             }
             Err(fault) => return Err(stopped(&described("reading the lease", &fault))),
         };
@@ -107,7 +107,7 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Taking, St
             && record.epoch == epoch
             && record.holder.as_deref() == Some(identity)
         {
-            return Ok(Taking::Held(Lease {
+            return Ok(Acquisition::Held(Lease {
                 record,
                 identity: identity.to_owned(),
                 since,
@@ -116,12 +116,12 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Taking, St
         }
         let priority = world.priority(&record);
         if priority == Priority::Yield {
-            return Err(Stop::Yielded);
+            return Err(StopReason::Yielded);
         }
         let is_kept = world.keeps_lease() && record.holder.as_deref() == Some(identity);
         let holder = record.holder.clone().filter(|holder| !holder.is_empty());
         if let Some(holder) = holder.filter(|_| !is_kept) {
-            let mark: Mark = (record.holder.clone(), record.epoch, record.renewal.clone());
+            let mark: RenewalId = (record.holder.clone(), record.epoch, record.renewal.clone());
             let seen = match &last {
                 Some((known, seen)) if *known == mark => *seen,
                 _ => now,
@@ -131,7 +131,7 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Taking, St
             if now.saturating_sub(seen) <= silence {
                 let waited = now.saturating_sub(began);
                 if waited > PATIENCE_MILLISECONDS {
-                    return Ok(Taking::Refused(busy(&holder, waited)));
+                    return Ok(Acquisition::Refused(busy(&holder, waited)));
                 }
                 if priority == Priority::Preempt
                     && watch.is_idle(world)
@@ -157,7 +157,7 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Taking, St
         let since = world.now();
         match world.write_lease(&wanted) {
             Ok(record) => {
-                return Ok(Taking::Held(Lease {
+                return Ok(Acquisition::Held(Lease {
                     record,
                     identity: identity.to_owned(),
                     since,
@@ -186,7 +186,7 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Taking, St
 ///
 /// This grants nothing: the lease still has to expire, and with it every permit of the holder.
 /// Returns the new mark if the write was confirmed.
-fn revoke<W: World>(world: &mut W, holder: &str, record: LeaseRecord) -> Option<Mark> {
+fn revoke<W: World>(world: &mut W, holder: &str, record: LeaseRecord) -> Option<RenewalId> {
     if holder.ends_with(REVOKED) {
         return None;
     }
@@ -210,7 +210,7 @@ impl Lease {
     }
 
     /// Renews it if less than two thirds of its time remain.
-    pub(crate) fn keep<W: World>(&mut self, world: &mut W) -> Result<(), Stop> {
+    pub(crate) fn keep<W: World>(&mut self, world: &mut W) -> Result<(), StopReason> {
         let now = world.now();
         let age = now.saturating_sub(self.since);
         // If the clock went backwards, the age is unknown, so renew.
@@ -232,9 +232,9 @@ impl Lease {
         }
     }
 
-    fn renewed(&mut self, record: LeaseRecord, since: Moment) -> Result<(), Stop> {
+    fn renewed(&mut self, record: LeaseRecord, since: Moment) -> Result<(), StopReason> {
         if !self.is_mine(&record) {
-            return Err(Stop::Superseded);
+            return Err(StopReason::Superseded);
         }
         self.record = record;
         self.since = since;
@@ -247,7 +247,7 @@ impl Lease {
         world: &mut W,
         began: Moment,
         why: &str,
-    ) -> Result<LeaseRecord, Stop> {
+    ) -> Result<LeaseRecord, StopReason> {
         loop {
             if world.now().saturating_sub(began) > self.record.duration {
                 return Err(stopped(&format!("the lease could not be renewed: {why}")));
@@ -255,7 +255,7 @@ impl Lease {
             world.pause(RECHECK_MILLISECONDS)?;
             match world.read_lease() {
                 Ok(record) if self.is_mine(&record) => return Ok(record),
-                Ok(_) => return Err(Stop::Superseded),
+                Ok(_) => return Err(StopReason::Superseded),
                 Err(StoreFault::Unanswered { .. }) => {}
                 Err(fault) => return Err(stopped(&described("reading the lease", &fault))),
             }
@@ -267,7 +267,7 @@ impl Lease {
     }
 
     /// Issues a permit for one command. It expires one command timeout before the lease does.
-    pub(crate) fn permit<W: World>(&mut self, world: &mut W) -> Result<Permit, Stop> {
+    pub(crate) fn permit<W: World>(&mut self, world: &mut W) -> Result<Permit, StopReason> {
         self.keep(world)?;
         let valid = self.record.duration.min(DURATION_MILLISECONDS);
         let until = self.since + valid.saturating_sub(COMMAND_TIMEOUT_MILLISECONDS);
@@ -275,9 +275,14 @@ impl Lease {
     }
 
     /// Converts a failed journal or lease request into the reason to stop.
-    pub(crate) fn lost<W: World>(&self, world: &mut W, what: &str, fault: &StoreFault) -> Stop {
+    pub(crate) fn lost<W: World>(
+        &self,
+        world: &mut W,
+        what: &str,
+        fault: &StoreFault,
+    ) -> StopReason {
         if let StoreFault::Interrupted(interrupted) = fault {
-            return Stop::Interrupted(interrupted.clone());
+            return StopReason::Interrupted(interrupted.clone());
         }
         self.expired(
             world,
@@ -289,10 +294,10 @@ impl Lease {
 
     /// Returns `Superseded` if another runner is known to hold the lease, and `Interrupted`
     /// otherwise.
-    pub(crate) fn expired<W: World>(&self, world: &mut W, interrupted: Interrupted) -> Stop {
+    pub(crate) fn expired<W: World>(&self, world: &mut W, interrupted: Interrupted) -> StopReason {
         match world.read_lease() {
-            Ok(record) if !self.is_mine(&record) => Stop::Superseded,
-            _ => Stop::Interrupted(interrupted),
+            Ok(record) if !self.is_mine(&record) => StopReason::Superseded,
+            _ => StopReason::Interrupted(interrupted),
         }
     }
 
@@ -319,8 +324,8 @@ pub(crate) fn missing(what: &str, object: String) -> Problem {
     }
 }
 
-pub(crate) fn stopped(why: &str) -> Stop {
-    Stop::Interrupted(Interrupted {
+pub(crate) fn stopped(why: &str) -> StopReason {
+    StopReason::Interrupted(Interrupted {
         why: why.to_owned(),
     })
 }

@@ -12,7 +12,7 @@ mod survey;
 use self::context::{Runner, taken_over};
 use self::survey::survey;
 use crate::journal::{self, Journal};
-use crate::lease::{self, Lease, Stop, Taking};
+use crate::lease::{self, Acquisition, Lease, StopReason};
 use crate::report::Report;
 use crate::step::{Operation, Planning, Problem, Step};
 use crate::world::{Interrupted, StoreFault, World};
@@ -46,7 +46,7 @@ where
 {
     let open = describe_open_plan(world)?;
     let planning = survey(operation, None, None)
-        .carry(world)
+        .poll_until_decided(world)
         .map_err(interruption)?;
     Ok(Preview { open, planning })
 }
@@ -79,15 +79,15 @@ where
     W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
     survey(operation, None, None)
-        .glance(world)
+        .observe_once(world)
         .map_err(interruption)
 }
 
 /// Why planning without a lease stopped.
-fn interruption(stop: Stop) -> Interrupted {
+fn interruption(stop: StopReason) -> Interrupted {
     match stop {
-        Stop::Interrupted(interrupted) => interrupted,
-        Stop::Superseded | Stop::Yielded => Interrupted {
+        StopReason::Interrupted(interrupted) => interrupted,
+        StopReason::Superseded | StopReason::Yielded => Interrupted {
             why: "lost a lease that was never taken; this is a bug".to_owned(),
         },
     }
@@ -99,8 +99,10 @@ fn interruption(stop: Stop) -> Interrupted {
 /// When the runner was killed or lost the lease.
 pub fn acquire<W: World>(world: &mut W, identity: &str) -> Result<Outcome, Interrupted> {
     let acquired = lease::take(world, identity).and_then(|taking| match taking {
-        Taking::Missing(problem) | Taking::Refused(problem) => Ok(Outcome::Refused(problem)),
-        Taking::Held(mut lease) => {
+        Acquisition::Missing(problem) | Acquisition::Refused(problem) => {
+            Ok(Outcome::Refused(problem))
+        }
+        Acquisition::Held(mut lease) => {
             // Later stages find the lease already in this run's name, so only this stage knows that
             // the previous holder may still write.
             if lease.is_inherited()
@@ -115,8 +117,8 @@ pub fn acquire<W: World>(world: &mut W, identity: &str) -> Result<Outcome, Inter
     });
     match acquired {
         Ok(outcome) => Ok(outcome),
-        Err(Stop::Superseded | Stop::Yielded) => Ok(Outcome::Superseded),
-        Err(Stop::Interrupted(interrupted)) => Err(interrupted),
+        Err(StopReason::Superseded | StopReason::Yielded) => Ok(Outcome::Superseded),
+        Err(StopReason::Interrupted(interrupted)) => Err(interrupted),
     }
 }
 
@@ -167,17 +169,21 @@ where
         Ok(outcome)
     };
     let mut lease = match lease::take(world, identity) {
-        Ok(Taking::Held(lease)) => lease,
-        Ok(Taking::Missing(problem)) => {
+        Ok(Acquisition::Held(lease)) => lease,
+        Ok(Acquisition::Missing(problem)) => {
             return match without_store(world, first, None, problem) {
                 Ok(outcome) => ended(world, outcome),
-                Err(Stop::Superseded | Stop::Yielded) => ended(world, Outcome::Superseded),
-                Err(Stop::Interrupted(interrupted)) => Err(interrupted),
+                Err(StopReason::Superseded | StopReason::Yielded) => {
+                    ended(world, Outcome::Superseded)
+                }
+                Err(StopReason::Interrupted(interrupted)) => Err(interrupted),
             };
         }
-        Ok(Taking::Refused(problem)) => return ended(world, Outcome::Refused(problem)),
-        Err(Stop::Superseded | Stop::Yielded) => return ended(world, Outcome::Superseded),
-        Err(Stop::Interrupted(interrupted)) => return Err(interrupted),
+        Ok(Acquisition::Refused(problem)) => return ended(world, Outcome::Refused(problem)),
+        Err(StopReason::Superseded | StopReason::Yielded) => {
+            return ended(world, Outcome::Superseded);
+        }
+        Err(StopReason::Interrupted(interrupted)) => return Err(interrupted),
     };
     world.report(&Report::LeaseTaken {
         epoch: lease.epoch(),
@@ -187,12 +193,12 @@ where
             lease.release(world);
             Ok(outcome)
         }
-        Err(Stop::Yielded) => {
+        Err(StopReason::Yielded) => {
             lease.release(world);
             ended(world, Outcome::Superseded)
         }
-        Err(Stop::Superseded) => ended(world, Outcome::Superseded),
-        Err(Stop::Interrupted(interrupted)) => Err(interrupted),
+        Err(StopReason::Superseded) => ended(world, Outcome::Superseded),
+        Err(StopReason::Interrupted(interrupted)) => Err(interrupted),
     }
 }
 
@@ -204,7 +210,7 @@ fn with_lease<'a, W, S>(
     surveys: Surveys,
     identity: &str,
     lease: &mut Lease,
-) -> Result<Outcome, Stop>
+) -> Result<Outcome, StopReason>
 where
     S: Step,
     W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
@@ -238,7 +244,7 @@ where
         runner.fence()?;
     }
     let outcome = runner.reconcile(operations, surveys, began);
-    if outcome == Err(Stop::Yielded) {
+    if outcome == Err(StopReason::Yielded) {
         runner.abandon_for_successor()?;
     }
     outcome
@@ -253,12 +259,12 @@ fn without_store<W, S>(
     operation: &dyn Operation<Step = S>,
     lease: Option<&mut Lease>,
     problem: Problem,
-) -> Result<Outcome, Stop>
+) -> Result<Outcome, StopReason>
 where
     S: Step,
     W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
-    if let Planning::Absent { why } = survey(operation, lease, None).carry(world)? {
+    if let Planning::Absent { why } = survey(operation, lease, None).poll_until_decided(world)? {
         world.report(&Report::NothingToDo { why });
         return Ok(Outcome::Done { changed: false });
     }

@@ -399,7 +399,7 @@ pub fn locked<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
 
 /// Whether a runner is still allowed to write.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum Right {
+enum WriteAccess {
     /// It may write.
     Untouched,
     /// Another runner has taken over and finished.
@@ -423,7 +423,7 @@ pub struct SimulatedWorld<'a, S> {
     /// The runner's reports, in order.
     pub reports: Vec<Report>,
     dead: bool,
-    right: Right,
+    right: WriteAccess,
     /// Whether it has observed since the last outcome in the journal.
     looked: bool,
     /// Whether to record which stale responses would differ from the current ones.
@@ -447,7 +447,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
             trace: Vec::new(),
             reports: Vec::new(),
             dead: false,
-            right: Right::Untouched,
+            right: WriteAccess::Untouched,
             looked: false,
             compares: false,
             requests: BTreeMap::new(),
@@ -533,7 +533,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
             };
             let spot = event.or(ground.spot);
             self.trace.push(Interaction { touch, spot });
-            if self.right == Right::Refused && is_write {
+            if self.right == WriteAccess::Refused && is_write {
                 let name = &self.name;
                 ground.violated(|| {
                     format!("{name} went on to write after its journal or lease was refused")
@@ -550,20 +550,20 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
                 if let Some(overtaking) = self.overtaking.take() {
                     overtaking();
                 }
-                self.right = Right::Overtaken;
+                self.right = WriteAccess::Overtaken;
             }
             _ => {}
         }
         if takes {
             // Acquiring the lease again restores the permission to write.
-            self.right = Right::Untouched;
+            self.right = WriteAccess::Untouched;
         }
         Ok(fault)
     }
 
     /// Records a violation if a write took effect after this runner was overtaken.
-    fn landed(&self, ground: &mut Ground<S>, what: &str) {
-        if self.right == Right::Overtaken {
+    fn check_fencing(&self, ground: &mut Ground<S>, what: &str) {
+        if self.right == WriteAccess::Overtaken {
             let name = &self.name;
             ground.violated(|| format!("{what} of {name} took effect after it was overtaken"));
         }
@@ -571,7 +571,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
 
     fn refused(&mut self, stops: bool) {
         if stops {
-            self.right = Right::Refused;
+            self.right = WriteAccess::Refused;
         }
     }
 
@@ -633,7 +633,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
         if !self.looked {
             ground.violated(|| format!("{name} performed a command before observing its step"));
         }
-        self.landed(ground, "a command");
+        self.check_fencing(ground, "a command");
     }
 }
 
@@ -812,7 +812,7 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
             if ground.journal.version != journal.version {
                 return Err(StoreFault::Conflict);
             }
-            self.landed(&mut ground, "a write of the journal");
+            self.check_fencing(&mut ground, "a write of the journal");
             ground.store(journal, read)
         };
         self.confirmation(fault)?;
@@ -849,7 +849,7 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
             if ground.lease.version != lease.version {
                 return Err(StoreFault::Conflict);
             }
-            self.landed(&mut ground, "a write of the lease");
+            self.check_fencing(&mut ground, "a write of the lease");
             let version = ground.version();
             let renewal = version.clone();
             let record = LeaseRecord {
@@ -897,21 +897,21 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
 /// lasts.
 #[derive(Debug)]
 pub struct Turnstile {
-    turns: Mutex<Turns>,
+    turns: Mutex<SchedulerState>,
     changed: Condvar,
 }
 
 #[derive(Debug)]
-struct Turns {
+struct SchedulerState {
     /// The random state that selects the next runner.
     random: u64,
     /// The random states that decide freezes. One per runner, so that thread order has no effect.
     freezing: Vec<u64>,
-    runners: Vec<Turn>,
+    runners: Vec<RunnerState>,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum Turn {
+enum RunnerState {
     /// The runner is working, or has not reached the turnstile yet.
     Working,
     /// The runner is ready to continue at this time.
@@ -925,10 +925,10 @@ impl Turnstile {
     #[must_use]
     pub fn new(seed: u64, runners: usize) -> Self {
         let freezing = (1..).map(|runner| seed.wrapping_mul(31).wrapping_add(runner));
-        let turns = Turns {
+        let turns = SchedulerState {
             random: seed,
             freezing: freezing.take(runners).collect(),
-            runners: vec![Turn::Working; runners],
+            runners: vec![RunnerState::Working; runners],
         };
         Self {
             turns: Mutex::new(turns),
@@ -946,10 +946,10 @@ impl Turnstile {
         {
             from += 1_000 * (1 + draw(random, 40));
         }
-        turns.set(place, Turn::Waiting(from));
+        turns.set(place, RunnerState::Waiting(from));
         turns.choose(ground);
         self.changed.notify_all();
-        while turns.runners.get(place) != Some(&Turn::Working) {
+        while turns.runners.get(place) != Some(&RunnerState::Working) {
             turns = self
                 .changed
                 .wait(turns)
@@ -960,14 +960,14 @@ impl Turnstile {
     /// Removes a finished runner from the schedule.
     pub fn leave<S: Simulation>(&self, place: usize, ground: &Shared<S>) {
         let mut turns = locked(&self.turns);
-        turns.set(place, Turn::Ended);
+        turns.set(place, RunnerState::Ended);
         turns.choose(ground);
         self.changed.notify_all();
     }
 }
 
-impl Turns {
-    fn set(&mut self, place: usize, turn: Turn) {
+impl SchedulerState {
+    fn set(&mut self, place: usize, turn: RunnerState) {
         if let Some(runner) = self.runners.get_mut(place) {
             *runner = turn;
         }
@@ -975,12 +975,12 @@ impl Turns {
 
     /// Once all runners are waiting, wakes one of them. Advances the clock if none is due yet.
     fn choose<S: Simulation>(&mut self, ground: &Shared<S>) {
-        if self.runners.contains(&Turn::Working) {
+        if self.runners.contains(&RunnerState::Working) {
             return;
         }
         let mut waiting: Vec<(Moment, usize)> = Vec::new();
         for (place, turn) in self.runners.iter().enumerate() {
-            if let Turn::Waiting(from) = turn {
+            if let RunnerState::Waiting(from) = turn {
                 waiting.push((*from, place));
             }
         }
@@ -997,7 +997,7 @@ impl Turns {
         let count = u64::try_from(waiting.len()).unwrap_or(1).max(1);
         let drawn = usize::try_from(draw(&mut self.random, count)).unwrap_or(0);
         if let Some((_, place)) = waiting.get(drawn) {
-            self.set(*place, Turn::Working);
+            self.set(*place, RunnerState::Working);
         }
     }
 }

@@ -22,13 +22,13 @@ pub(crate) fn should_yield<W: World>(world: &mut W, idle_since: Moment) -> bool 
 
 /// The holder's position in the journal. If it stays the same, the holder is idle.
 #[derive(Debug, PartialEq)]
-struct Position {
+struct JournalPosition {
     /// When the last event was recorded or the last plan closed.
     last_change: Option<Moment>,
     progress: Option<Progress>,
 }
 
-impl Position {
+impl JournalPosition {
     /// Returns `None` for a step that has not reported a wait.
     fn of(journal: &Journal) -> Option<Self> {
         let Some(open) = journal.open() else {
@@ -51,14 +51,15 @@ impl Position {
 /// Follows another run's progress through the journal.
 #[derive(Debug, Default)]
 pub(crate) struct HolderWatch {
-    last: Option<(Position, Moment)>,
+    last: Option<(JournalPosition, Moment)>,
 }
 
 impl HolderWatch {
     /// Reads the journal and returns whether the holder has stopped making progress.
     pub(crate) fn is_idle<W: World>(&mut self, world: &mut W) -> bool {
         let stored = world.read_journal().ok();
-        let position = stored.and_then(|stored| Position::of(&Journal::verify(&stored).ok()?));
+        let position =
+            stored.and_then(|stored| JournalPosition::of(&Journal::verify(&stored).ok()?));
         let now = world.now();
         match (&self.last, position) {
             (Some((known, since)), Some(position)) if *known == position => {

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 pub use self::control::Control;
 use crate::journal::Record;
-use crate::lease::{self, Lease, Stop, Taking};
+use crate::lease::{self, Acquisition, Lease, StopReason};
 use crate::report::{Outcome, Report};
 use crate::runner::{read_journal, tell_end, write_journal};
 use crate::step::Problem;
@@ -48,10 +48,12 @@ impl Task {
     ) -> Result<Outcome, Interrupted> {
         let began = world.now();
         let ended = lease::take(world, identity).and_then(|taking| match taking {
-            Taking::Missing(problem) | Taking::Refused(problem) => Ok(Outcome::Refused(problem)),
-            Taking::Held(mut lease) => {
+            Acquisition::Missing(problem) | Acquisition::Refused(problem) => {
+                Ok(Outcome::Refused(problem))
+            }
+            Acquisition::Held(mut lease) => {
                 let ended = self.with_lease(world, &mut lease, work);
-                if matches!(ended, Ok(_) | Err(Stop::Yielded)) {
+                if matches!(ended, Ok(_) | Err(StopReason::Yielded)) {
                     lease.release(world);
                 }
                 ended
@@ -62,8 +64,8 @@ impl Task {
                 tell_end(world, self.name, &outcome, began);
                 Ok(outcome)
             }
-            Err(Stop::Superseded | Stop::Yielded) => Ok(Outcome::Superseded),
-            Err(Stop::Interrupted(interrupted)) => Err(interrupted),
+            Err(StopReason::Superseded | StopReason::Yielded) => Ok(Outcome::Superseded),
+            Err(StopReason::Interrupted(interrupted)) => Err(interrupted),
         }
     }
 
@@ -80,7 +82,7 @@ impl Task {
         world: &mut W,
         lease: &mut Lease,
         work: Work,
-    ) -> Result<Outcome, Stop> {
+    ) -> Result<Outcome, StopReason> {
         let mut journal = match read_journal(world, lease)? {
             Ok(journal) => journal,
             Err(problem) => return Ok(Outcome::Refused(problem)),
@@ -112,7 +114,7 @@ impl Task {
         let (outcome, summary) = supervise(&control, work, &mut |status| {
             world.pause(1)?;
             if self.yields && world.has_successor() {
-                return Err(Stop::Yielded);
+                return Err(StopReason::Yielded);
             }
             if let Some(status) = status {
                 commit(world, lease, status)?;
@@ -125,28 +127,32 @@ impl Task {
 }
 
 /// Marks the work as finished, even if it panics.
-struct Finish<'a>(&'a Control);
+struct FinishGuard<'a>(&'a Control);
 
-impl Drop for Finish<'_> {
+impl Drop for FinishGuard<'_> {
     fn drop(&mut self) {
         self.0.update(|state| state.is_finished = true);
     }
 }
 
 /// Called at every tick, with the status if the record must be written.
-type Tick<'a> = &'a mut dyn FnMut(Option<String>) -> Result<(), Stop>;
+type TickCallback<'a> = &'a mut dyn FnMut(Option<String>) -> Result<(), StopReason>;
 
 /// Runs `work` on a thread, and cancels it if `tick` fails. Returns only after the thread has ended.
-fn supervise(control: &Control, work: Work, tick: Tick) -> Result<(Outcome, String), Stop> {
+fn supervise(
+    control: &Control,
+    work: Work,
+    tick: TickCallback,
+) -> Result<(Outcome, String), StopReason> {
     let result = thread::scope(|scope| {
         let worker = scope.spawn(|| {
-            let _finish = Finish(control);
+            let _finish = FinishGuard(control);
             work(control)
         });
         let watched = watch(control, tick);
         control.update(|state| state.is_cancelled = true);
         if let Ok(Some(stall)) = &watched {
-            abandon_if_deaf(control, stall, tick);
+            abandon_if_unresponsive(control, stall, tick);
         }
         let result = worker
             .join()
@@ -166,7 +172,7 @@ fn supervise(control: &Control, work: Work, tick: Tick) -> Result<(Outcome, Stri
 }
 
 /// Ends the process, with the reason in the journal, if the cancelled work does not return.
-fn abandon_if_deaf(control: &Control, stall: &Problem, tick: Tick) {
+fn abandon_if_unresponsive(control: &Control, stall: &Problem, tick: TickCallback) {
     thread::sleep(TICK);
     let state = control.state();
     if let Some(watchdog) = state.watchdog.filter(|_| !state.is_finished) {
@@ -177,7 +183,7 @@ fn abandon_if_deaf(control: &Control, stall: &Problem, tick: Tick) {
 }
 
 /// Returns when the work has finished, or with a problem when it has stalled.
-fn watch(control: &Control, tick: Tick) -> Result<Option<Problem>, Stop> {
+fn watch(control: &Control, tick: TickCallback) -> Result<Option<Problem>, StopReason> {
     let (mut reported, mut reports, mut silence) = (Instant::now(), 0, Duration::ZERO);
     loop {
         // Only this wait counts as silence, because the work may itself be waiting for a slow `tick`.

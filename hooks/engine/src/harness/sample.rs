@@ -1,7 +1,7 @@
 //! Runs a few cases of each scenario, for builds that are too slow to run them all.
 
 use super::seed::{VARIABLE, seed};
-use super::{Counts, Expected, Failure, Harness, Scenario, is_amid_a_wait};
+use super::{Counts, ExpectedOutcome, Failure, Harness, Scenario, is_within_wait};
 use crate::journal::hash;
 use crate::simulation::{Obstacle, Simulation, Touch};
 use crate::step::{Operation, Step};
@@ -52,14 +52,14 @@ where
         .checked_rem(harness.scenario.schedules)
         .map(|number| number & !1);
     let seed = usize::from(seed);
-    let trace = harness.undisturbed()?;
+    let trace = harness.run_without_faults()?;
     let writes: Vec<usize> = (0..trace.len())
-        .filter(|at| trace[*at].touch.is_write() && !is_amid_a_wait(&trace, *at))
+        .filter(|at| trace[*at].touch.is_write() && !is_within_wait(&trace, *at))
         .collect();
     let stride = writes.len().div_ceil(WRITES).max(1);
     for at in writes.into_iter().skip(seed % stride).step_by(stride) {
         harness.single_fault = Some(seed / stride + at);
-        harness.disturb("", &[], at, &trace[at], Expected::Done)?;
+        harness.inject_faults("", &[], at, &trace[at], ExpectedOutcome::Done)?;
     }
     let commands: Vec<_> = trace
         .iter()

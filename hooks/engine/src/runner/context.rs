@@ -1,7 +1,7 @@
 //! The state of a run that holds the lease, and its fenced access to the journal.
 
 use crate::journal::{self, Ending, Event, Journal, Note, State};
-use crate::lease::{self, Lease, Stop};
+use crate::lease::{self, Lease, StopReason};
 use crate::report::{Outcome, Report};
 use crate::step::{Moment, Operation, Problem, Seen, Step};
 use crate::world::{StoreFault, Stored, World};
@@ -33,7 +33,7 @@ where
 {
     /// Changes the journal's resource version, so that a late write by the previous holder
     /// conflicts even if this run has nothing to do.
-    pub(super) fn fence(&mut self) -> Result<(), Stop> {
+    pub(super) fn fence(&mut self) -> Result<(), StopReason> {
         let next = taken_over(&self.journal, self.world.now(), self.lease);
         self.commit(next)
     }
@@ -42,13 +42,13 @@ where
         self.journal.open().map_or(State::Absent, |open| open.state)
     }
 
-    pub(super) fn pause(&mut self, milliseconds: u64) -> Result<(), Stop> {
+    pub(super) fn pause(&mut self, milliseconds: u64) -> Result<(), StopReason> {
         let lease = &mut *self.lease;
         pause(self.world, milliseconds, |world| lease.keep(world))
     }
 
     /// Adds events to the journal.
-    pub(super) fn record(&mut self, events: &[Event]) -> Result<(), Stop> {
+    pub(super) fn record(&mut self, events: &[Event]) -> Result<(), StopReason> {
         let now = self.world.now();
         let next = self
             .journal
@@ -58,7 +58,7 @@ where
     }
 
     /// Compacts the open plan to a line of the history.
-    pub(super) fn close(&mut self, ending: Ending) -> Result<(), Stop> {
+    pub(super) fn close(&mut self, ending: Ending) -> Result<(), StopReason> {
         let now = self.world.now();
         let next = self
             .journal
@@ -68,7 +68,7 @@ where
     }
 
     /// Replaces the journal with its next version.
-    pub(super) fn commit(&mut self, next: Journal) -> Result<(), Stop> {
+    pub(super) fn commit(&mut self, next: Journal) -> Result<(), StopReason> {
         let version = write_journal(self.world, self.lease, next.stored())?;
         self.journal = next.under(version);
         Ok(())
@@ -93,7 +93,7 @@ pub(crate) fn write_journal<W: World>(
     world: &mut W,
     lease: &mut Lease,
     next: &Stored,
-) -> Result<String, Stop> {
+) -> Result<String, StopReason> {
     lease.keep(world)?;
     let began = world.now();
     loop {
@@ -122,7 +122,7 @@ fn reread<W: World>(
     lease: &mut Lease,
     began: Moment,
     why: &str,
-) -> Result<Stored, Stop> {
+) -> Result<Stored, StopReason> {
     loop {
         if world.now().saturating_sub(began) > JOURNAL_MILLISECONDS {
             return Err(lease::stopped(&format!(
@@ -144,7 +144,7 @@ fn reread<W: World>(
 pub(crate) fn read_journal<W: World>(
     world: &mut W,
     lease: &mut Lease,
-) -> Result<Result<Stored, Problem>, Stop> {
+) -> Result<Result<Stored, Problem>, StopReason> {
     let began = world.now();
     loop {
         lease.keep(world)?;
@@ -168,7 +168,7 @@ pub(super) fn ask<W: World>(
     world: &mut W,
     queries: Vec<W::Query>,
     seen: &mut Seen<W::Query, W::Answer>,
-) -> Result<(), Stop>
+) -> Result<(), StopReason>
 where
     W::Query: Ord,
 {
@@ -185,8 +185,8 @@ where
 pub(super) fn pause<W: World>(
     world: &mut W,
     milliseconds: u64,
-    mut keep: impl FnMut(&mut W) -> Result<(), Stop>,
-) -> Result<(), Stop> {
+    mut keep: impl FnMut(&mut W) -> Result<(), StopReason>,
+) -> Result<(), StopReason> {
     let mut left = milliseconds;
     while left > 0 {
         let chunk = left.min(PAUSE_MILLISECONDS);
@@ -215,7 +215,7 @@ pub(super) fn defect(object: &str, why: String) -> Problem {
     }
 }
 
-pub(super) fn broken(error: &journal::Error) -> Stop {
+pub(super) fn broken(error: &journal::Error) -> StopReason {
     lease::stopped(&format!(
         "the engine produced an invalid journal; this is a bug: {error}"
     ))

@@ -1,10 +1,10 @@
 //! The plan lifecycle: resolves an open plan, starts new plans, and runs or rolls them back.
 
 use super::context::{Runner, broken, defect, tell_end};
-use super::steps::{Established, place_of};
+use super::steps::{StepResult, place_of};
 use super::survey::survey;
 use crate::journal::{self, Ending, Event, Open, Plan, State};
-use crate::lease::{self, Stop};
+use crate::lease::{self, StopReason};
 use crate::remedy::Remedy::Upgrade;
 use crate::report::{Outcome, Place, Report};
 use crate::step::{Direction, Moment, Operation, Planning, Problem, Step};
@@ -23,7 +23,7 @@ pub enum Surveys {
 }
 
 /// The result of resolving the plan that an earlier run left open.
-enum Settled {
+enum OpenPlanResolution {
     /// The run ends with this outcome.
     Ended(Outcome),
     /// The plan is closed, and planning may start.
@@ -34,7 +34,7 @@ enum Settled {
 }
 
 /// The result of running a plan's steps.
-enum Carried {
+enum PlanResult {
     Done,
     TakenBack,
     Stuck(Problem),
@@ -57,7 +57,7 @@ where
         operations: &[&'a dyn Operation<Step = S>],
         surveys: Surveys,
         began: Moment,
-    ) -> Result<Outcome, Stop> {
+    ) -> Result<Outcome, StopReason> {
         let mut changed = false;
         if let Some(open) = self.journal.open().cloned() {
             // Several operations can have one name, such as the transfers of a list of topics.
@@ -68,22 +68,24 @@ where
             self.operation = maker.copied().unwrap_or(self.operation);
             match self.settle(&open)? {
                 // This operation has reached its desired state, but the others may not have.
-                Settled::Ended(Outcome::Done { changed: settled }) if operations.len() > 1 => {
+                OpenPlanResolution::Ended(Outcome::Done { changed: settled })
+                    if operations.len() > 1 =>
+                {
                     changed = settled;
                 }
-                Settled::Ended(outcome) => {
+                OpenPlanResolution::Ended(outcome) => {
                     tell_end(self.world, self.operation.name(), &outcome, began);
                     return Ok(outcome);
                 }
-                Settled::Clear { changed: settled } => changed = settled,
+                OpenPlanResolution::Clear { changed: settled } => changed = settled,
             }
         }
-        self.in_turn(operations, surveys, changed)
+        self.run_in_order(operations, surveys, changed)
     }
 
     /// Closes the open plan before yielding, if it is safe to abandon. After a rollback the
     /// successor may be an older program that does not know the plan's steps.
-    pub(super) fn abandon_for_successor(&mut self) -> Result<(), Stop> {
+    pub(super) fn abandon_for_successor(&mut self) -> Result<(), StopReason> {
         let open = self.journal.open().filter(|open| is_abandonable::<S>(open));
         if let Some(Ok(steps)) = open.map(|open| open.plan.decode::<S>()) {
             self.abandon(&steps)?;
@@ -92,7 +94,7 @@ where
     }
 
     /// Resolves the plan that an earlier run left open.
-    fn settle(&mut self, open: &Open) -> Result<Settled, Stop> {
+    fn settle(&mut self, open: &Open) -> Result<OpenPlanResolution, StopReason> {
         let plan = &open.plan;
         let same_operation = plan.operation == self.operation.name();
         // The phase is ignored: a plan for the same desired state is continued, and this phase is
@@ -101,13 +103,13 @@ where
         if open.effective() == 0 && open.state != State::Unwound && !same {
             // No step has had an effect, so the plan can be dropped whichever operation created it.
             self.close(Ending::Superseded)?;
-            return Ok(Settled::Clear { changed: false });
+            return Ok(OpenPlanResolution::Clear { changed: false });
         }
         // Self-healing neither finishes nor undoes Helm's plans, and its own never block Helm.
         let is_responsible = plan.phase == REPAIR_PHASE
             || (same_operation && self.operation.phase() != REPAIR_PHASE);
         if !is_responsible && !is_abandonable::<S>(open) {
-            return Ok(Settled::Ended(Outcome::Refused(Problem {
+            return Ok(OpenPlanResolution::Ended(Outcome::Refused(Problem {
                 object: "journal".to_owned(),
                 why: format!(
                     "operation {} is unfinished, and only one operation can run at a time",
@@ -122,7 +124,7 @@ where
         let steps: Vec<S> = match plan.decode() {
             Ok(steps) => steps,
             Err(error) => {
-                return Ok(Settled::Ended(Outcome::Refused(Problem {
+                return Ok(OpenPlanResolution::Ended(Outcome::Refused(Problem {
                     object: "journal".to_owned(),
                     why: error.to_string(),
                     remedy: format!("upgrade to midships {} to finish the plan", plan.version),
@@ -139,7 +141,7 @@ where
         open: &Open,
         steps: &[S],
         same: bool,
-    ) -> Result<Settled, Stop> {
+    ) -> Result<OpenPlanResolution, StopReason> {
         let plan = &open.plan;
         let own = same && plan.phase == self.operation.phase();
         // Such a plan must not block new values, which may be the only way to repair the cluster.
@@ -183,26 +185,30 @@ where
             return self.abandon(steps);
         }
         let carried = match direction {
-            Direction::Doing => self.forward(steps)?,
-            Direction::Undoing => self.back(steps)?,
+            Direction::Doing => self.run_forward(steps)?,
+            Direction::Undoing => self.roll_back(steps)?,
         };
         let failure = open.failure().cloned().or_else(|| self.failure());
-        Ok(match self.closing(carried, failure)? {
-            Outcome::Unwound(problem) if own => Settled::Ended(Outcome::Unwound(problem)),
-            Outcome::Done { changed } if own => Settled::Ended(Outcome::Done { changed }),
+        Ok(match self.close_with_outcome(carried, failure)? {
+            Outcome::Unwound(problem) if own => {
+                OpenPlanResolution::Ended(Outcome::Unwound(problem))
+            }
+            Outcome::Done { changed } if own => {
+                OpenPlanResolution::Ended(Outcome::Done { changed })
+            }
             Outcome::Stuck(_) if may_abandon && direction == Direction::Undoing => {
                 self.abandon(steps)?
             }
-            Outcome::Stuck(problem) => Settled::Ended(Outcome::Stuck(problem)),
-            _ => Settled::Clear { changed: true },
+            Outcome::Stuck(problem) => OpenPlanResolution::Ended(Outcome::Stuck(problem)),
+            _ => OpenPlanResolution::Clear { changed: true },
         })
     }
 
     /// Cleans up after the current step and closes the plan unfinished.
-    fn abandon(&mut self, steps: &[S]) -> Result<Settled, Stop> {
-        self.leave(steps)?;
+    fn abandon(&mut self, steps: &[S]) -> Result<OpenPlanResolution, StopReason> {
+        self.clean_up_abandoned(steps)?;
         self.close(Ending::Superseded)?;
-        Ok(Settled::Clear { changed: true })
+        Ok(OpenPlanResolution::Clear { changed: true })
     }
 
     fn failure(&self) -> Option<Problem> {
@@ -210,18 +216,22 @@ where
     }
 
     /// Closes the plan in the journal, unless it is stuck, and returns the outcome.
-    fn closing(&mut self, carried: Carried, failure: Option<Problem>) -> Result<Outcome, Stop> {
+    fn close_with_outcome(
+        &mut self,
+        carried: PlanResult,
+        failure: Option<Problem>,
+    ) -> Result<Outcome, StopReason> {
         match (carried, failure) {
-            (Carried::Stuck(problem), _) => Ok(Outcome::Stuck(problem)),
-            (Carried::Done, _) => {
+            (PlanResult::Stuck(problem), _) => Ok(Outcome::Stuck(problem)),
+            (PlanResult::Done, _) => {
                 self.close(Ending::Done)?;
                 Ok(Outcome::Done { changed: true })
             }
-            (Carried::TakenBack, Some(problem)) => {
+            (PlanResult::TakenBack, Some(problem)) => {
                 self.close(Ending::Unwound)?;
                 Ok(Outcome::Unwound(problem))
             }
-            (Carried::TakenBack, None) => {
+            (PlanResult::TakenBack, None) => {
                 self.close(Ending::Superseded)?;
                 Ok(Outcome::Superseded)
             }
@@ -230,34 +240,35 @@ where
 
     /// Observes several operations once, so that they share the pause before the confirming observation. Returns since when each has had
     /// nothing to do.
-    fn glance_at(
+    fn observe_all_once(
         &mut self,
         operations: &[&'a dyn Operation<Step = S>],
-    ) -> Result<Vec<Option<Moment>>, Stop> {
+    ) -> Result<Vec<Option<Moment>>, StopReason> {
         if operations.len() < 2 {
             return Ok(vec![None; operations.len()]);
         }
         let each = operations.iter().map(|&operation| {
             let mut survey = survey(operation, Some(self.lease), None);
-            survey.glance(self.world)?;
+            survey.observe_once(self.world)?;
             Ok(survey.nothing_since)
         });
         each.collect()
     }
 
     /// Runs the operations in order, each after the previous one is done.
-    fn in_turn(
+    fn run_in_order(
         &mut self,
         operations: &[&'a dyn Operation<Step = S>],
         surveys: Surveys,
         mut changed: bool,
-    ) -> Result<Outcome, Stop> {
-        let mut nothing_since = self.glance_at(operations)?;
+    ) -> Result<Outcome, StopReason> {
+        let mut nothing_since = self.observe_all_once(operations)?;
         let mut found: Vec<Option<Planning<S>>> = Vec::new();
         if surveys == Surveys::First {
             for (&operation, since) in operations.iter().zip(&nothing_since) {
                 let began = self.world.now();
-                let planning = survey(operation, Some(self.lease), *since).carry(self.world)?;
+                let planning =
+                    survey(operation, Some(self.lease), *since).poll_until_decided(self.world)?;
                 if let Planning::Refused(problem) = planning {
                     let outcome = Outcome::Refused(problem);
                     tell_end(self.world, operation.name(), &outcome, began);
@@ -272,9 +283,8 @@ where
             let began = self.world.now();
             let planning = match found[index].take() {
                 Some(planning) => planning,
-                None => {
-                    survey(operation, Some(self.lease), nothing_since[index]).carry(self.world)?
-                }
+                None => survey(operation, Some(self.lease), nothing_since[index])
+                    .poll_until_decided(self.world)?,
             };
             let outcome = self.begin(planning)?;
             tell_end(self.world, operation.name(), &outcome, began);
@@ -285,7 +295,7 @@ where
                 // Earlier observations are outdated by the change.
                 found.fill_with(|| None);
                 nothing_since.truncate(index + 1);
-                nothing_since.extend(self.glance_at(&operations[index + 1..])?);
+                nothing_since.extend(self.observe_all_once(&operations[index + 1..])?);
             }
             changed |= now;
         }
@@ -293,7 +303,7 @@ where
     }
 
     /// Acts on the result of planning.
-    fn begin(&mut self, planning: Planning<S>) -> Result<Outcome, Stop> {
+    fn begin(&mut self, planning: Planning<S>) -> Result<Outcome, StopReason> {
         let steps = match planning {
             Planning::Steps(steps) if !steps.is_empty() => steps,
             Planning::Steps(_) => {
@@ -317,7 +327,7 @@ where
     }
 
     /// Records and runs a plan. One that is too large for the journal is split, provided that it may end after any step.
-    fn run_plan(&mut self, steps: &[S]) -> Result<Outcome, Stop> {
+    fn run_plan(&mut self, steps: &[S]) -> Result<Outcome, StopReason> {
         let now = self.world.now();
         let plan = match Plan::freeze(self.operation, steps, self.lease.epoch(), now) {
             Ok(plan) => plan,
@@ -353,33 +363,33 @@ where
             operation: self.operation.name().to_owned(),
             steps: steps.iter().map(Step::name).collect(),
         });
-        let carried = self.forward(steps)?;
+        let carried = self.run_forward(steps)?;
         let failure = self.failure();
-        self.closing(carried, failure)
+        self.close_with_outcome(carried, failure)
     }
 
     /// Runs the remaining steps. A failure before the point of no return starts a rollback.
-    fn forward(&mut self, steps: &[S]) -> Result<Carried, Stop> {
+    fn run_forward(&mut self, steps: &[S]) -> Result<PlanResult, StopReason> {
         loop {
             match self.state() {
                 State::Doing { step, started } => {
-                    if let Established::No(problem) =
+                    if let StepResult::No(problem) =
                         self.establish(steps, Direction::Doing, step, started)?
                     {
                         if self.journal.open().is_some_and(Open::reversible) {
-                            return self.back(steps);
+                            return self.roll_back(steps);
                         }
-                        return Ok(Carried::Stuck(problem));
+                        return Ok(PlanResult::Stuck(problem));
                     }
                 }
-                State::Done => return Ok(Carried::Done),
+                State::Done => return Ok(PlanResult::Done),
                 state => return Err(lease::stopped(&format!("cannot go forward from {state}"))),
             }
         }
     }
 
     /// Undoes the started steps in reverse order.
-    fn back(&mut self, steps: &[S]) -> Result<Carried, Stop> {
+    fn roll_back(&mut self, steps: &[S]) -> Result<PlanResult, StopReason> {
         if !matches!(self.state(), State::Undoing { .. } | State::Unwound) {
             self.world.report(&Report::UndoStarted {
                 steps: self.state().effective(steps.len()),
@@ -387,20 +397,20 @@ where
         }
         loop {
             let (step, started) = match self.state() {
-                State::Unwound => return Ok(Carried::TakenBack),
+                State::Unwound => return Ok(PlanResult::TakenBack),
                 State::Undoing { step, started } => (step, started),
                 state @ (State::Doing { .. } | State::Failed { .. }) => {
                     match state.effective(steps.len()).checked_sub(1) {
                         Some(last) => (last, false),
-                        None => return Ok(Carried::TakenBack),
+                        None => return Ok(PlanResult::TakenBack),
                     }
                 }
                 state => return Err(lease::stopped(&format!("cannot go back from {state}"))),
             };
-            if let Established::No(problem) =
+            if let StepResult::No(problem) =
                 self.establish(steps, Direction::Undoing, step, started)?
             {
-                return Ok(Carried::Stuck(problem));
+                return Ok(PlanResult::Stuck(problem));
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use super::context::{Runner, ask, defect};
 use crate::journal::{Event, Note, State};
-use crate::lease::{self, Stop};
+use crate::lease::{self, StopReason};
 use crate::remedy::Remedy::{Rollback, Upgrade};
 use crate::report::{Place, Report};
 use crate::step::{Direction, Limits, Memory, Moment, Problem, Progress, Seen, Step, Verdict};
@@ -19,13 +19,13 @@ const REPORT_MILLISECONDS: u64 = 10_000;
 const LAST_LOOKS: u32 = 10;
 
 /// Whether a step's condition was reached.
-pub(super) enum Established {
+pub(super) enum StepResult {
     Yes,
     No(Problem),
 }
 
 /// The result of one observation of a step. `Endless` means that it exceeded the limit on rounds.
-enum Look<C> {
+enum ObservationResult<C> {
     Settled { verdict: Verdict<C>, relief: Vec<C> },
     Endless,
 }
@@ -42,7 +42,7 @@ where
         direction: Direction,
         index: usize,
         started: bool,
-    ) -> Result<Established, Stop> {
+    ) -> Result<StepResult, StopReason> {
         let Some(effort) = self.effort(steps, direction, index, started) else {
             return Err(lease::stopped(&format!(
                 "the plan has no step {}",
@@ -52,8 +52,8 @@ where
         let began = effort.began;
         self.world
             .report(&Report::StepStarted(effort.place.clone()));
-        match self.strive(effort)? {
-            (Established::Yes, effort) => {
+        match self.run_to_verdict(effort)? {
+            (StepResult::Yes, effort) => {
                 let mut events = vec![Event::success(direction, index)];
                 if !effort.started {
                     events.insert(0, Event::intent(direction, index));
@@ -64,16 +64,16 @@ where
                     place: effort.place,
                     seconds,
                 });
-                Ok(Established::Yes)
+                Ok(StepResult::Yes)
             }
-            (Established::No(problem), effort) => {
+            (StepResult::No(problem), effort) => {
                 self.record(&[Event::failure(direction, index, problem.clone())])?;
                 let place = effort.place;
                 self.world.report(&Report::StepFailed {
                     place,
                     problem: problem.clone(),
                 });
-                Ok(Established::No(problem))
+                Ok(StepResult::No(problem))
             }
         }
     }
@@ -82,7 +82,7 @@ where
     ///
     /// No later run returns to this step, so poll until two consecutive observations find nothing
     /// to clean up. One is not enough, because a server may miss a single query.
-    pub(super) fn leave(&mut self, steps: &[S]) -> Result<(), Stop> {
+    pub(super) fn clean_up_abandoned(&mut self, steps: &[S]) -> Result<(), StopReason> {
         let (State::Doing {
             step: index,
             started: true,
@@ -99,14 +99,16 @@ where
         };
         let mut calm = 0;
         for _ in 0..LAST_LOOKS {
-            let Look::Settled { relief, .. } = self.look(&effort, &Memory::new())? else {
+            let ObservationResult::Settled { relief, .. } =
+                self.observe_once(&effort, &Memory::new())?
+            else {
                 break;
             };
             calm = if relief.is_empty() { calm + 1 } else { 0 };
             if calm == 2 {
                 break;
             }
-            self.relieve(&mut effort, &relief)?;
+            self.run_cleanup(&mut effort, &relief)?;
             self.pause(effort.limits.poll_milliseconds.max(1))?;
         }
         Ok(())
@@ -119,10 +121,10 @@ where
         direction: Direction,
         index: usize,
         started: bool,
-    ) -> Option<Effort<'s, S>> {
+    ) -> Option<StepRun<'s, S>> {
         let planned = self.journal.open()?.plan.steps.get(index)?;
         let (step, limits) = (steps.get(index)?, planned.limits);
-        Some(Effort {
+        Some(StepRun {
             step,
             direction,
             index,
@@ -138,10 +140,10 @@ where
     }
 
     /// Observes, evaluates and acts until the step succeeds or fails.
-    fn strive<'s>(
+    fn run_to_verdict<'s>(
         &mut self,
-        mut effort: Effort<'s, S>,
-    ) -> Result<(Established, Effort<'s, S>), Stop> {
+        mut effort: StepRun<'s, S>,
+    ) -> Result<(StepResult, StepRun<'s, S>), StopReason> {
         let poll = effort.limits.poll_milliseconds.max(1);
         let mut memory = Memory::new();
         // Track whether the previous verdict was `Done` or `Fail`, and whether commands have run
@@ -151,14 +153,14 @@ where
         let mut acted = false;
         let mut told: Option<(Moment, String)> = None;
         loop {
-            let (verdict, relief) = match self.look(&effort, &memory)? {
-                Look::Settled { verdict, relief } => (verdict, relief),
-                Look::Endless => {
+            let (verdict, relief) = match self.observe_once(&effort, &memory)? {
+                ObservationResult::Settled { verdict, relief } => (verdict, relief),
+                ObservationResult::Endless => {
                     let rounds = effort.limits.rounds;
                     let why = format!(
                         "the state of the servers was still incomplete after reading it {rounds} times, so the step stopped"
                     );
-                    return Ok((Established::No(defect(&effort.place.name, why)), effort));
+                    return Ok((StepResult::No(defect(&effort.place.name, why)), effort));
                 }
             };
             let late =
@@ -168,31 +170,31 @@ where
                 matches!(verdict, Verdict::Fail(_)),
             );
             if let Some(problem) = self.world.veto().filter(|_| !done) {
-                self.relieve(&mut effort, &relief)?;
-                return Ok((Established::No(problem), effort));
+                self.run_cleanup(&mut effort, &relief)?;
+                return Ok((StepResult::No(problem), effort));
             }
             match verdict {
                 // An observation may be stale. Trust it if it shows the step's own change;
                 // otherwise require the same verdict twice, one pause apart.
-                Verdict::Done if done_before || acted => return Ok((Established::Yes, effort)),
+                Verdict::Done if done_before || acted => return Ok((StepResult::Yes, effort)),
                 Verdict::Fail(problem) if failed_before => {
-                    self.relieve(&mut effort, &relief)?;
-                    return Ok((Established::No(problem), effort));
+                    self.run_cleanup(&mut effort, &relief)?;
+                    return Ok((StepResult::No(problem), effort));
                 }
                 Verdict::Done | Verdict::Fail(_) => {}
                 Verdict::Act { why, .. } | Verdict::Wait { why, .. } if late => {
-                    self.relieve(&mut effort, &relief)?;
-                    return Ok((Established::No(effort.overdue(&why)), effort));
+                    self.run_cleanup(&mut effort, &relief)?;
+                    return Ok((StepResult::No(effort.overdue(&why)), effort));
                 }
                 // Pause between attempts, and observe again before the next one.
                 Verdict::Act { .. } if acted => {}
                 Verdict::Act { why, .. } if effort.attempts >= effort.limits.attempts => {
-                    self.relieve(&mut effort, &relief)?;
-                    return Ok((Established::No(effort.exhausted(&why)), effort));
+                    self.run_cleanup(&mut effort, &relief)?;
+                    return Ok((StepResult::No(effort.exhausted(&why)), effort));
                 }
                 Verdict::Act { why, .. } if effort.failures >= effort.limits.failures => {
-                    self.relieve(&mut effort, &relief)?;
-                    return Ok((Established::No(effort.failing(&why)), effort));
+                    self.run_cleanup(&mut effort, &relief)?;
+                    return Ok((StepResult::No(effort.failing(&why)), effort));
                 }
                 Verdict::Act { commands, why } => {
                     self.act(&mut effort, &commands, &why)?;
@@ -208,13 +210,13 @@ where
                     memory: remembered,
                 } => {
                     memory = remembered;
-                    self.tell(&effort, &why, progress, &mut told)?;
+                    self.report_wait(&effort, &why, progress, &mut told)?;
                 }
             }
             if !done && !failed && takeover::should_yield(self.world, effort.needed_until()) {
                 // The successor may fail before it settles the plan, so clean up here.
-                self.relieve(&mut effort, &relief)?;
-                return Err(Stop::Yielded);
+                self.run_cleanup(&mut effort, &relief)?;
+                return Err(StopReason::Yielded);
             }
             (done_before, failed_before) = (done, failed);
             acted = false;
@@ -229,7 +231,11 @@ where
     }
 
     /// Observes a step once and evaluates the responses.
-    fn look(&mut self, effort: &Effort<'_, S>, memory: &Memory) -> Result<Look<S::Command>, Stop> {
+    fn observe_once(
+        &mut self,
+        effort: &StepRun<'_, S>,
+        memory: &Memory,
+    ) -> Result<ObservationResult<S::Command>, StopReason> {
         let (step, direction) = (effort.step, effort.direction);
         let mut seen = Seen::new(self.world.now(), memory.clone());
         for _ in 0..effort.limits.rounds {
@@ -243,12 +249,16 @@ where
         if seen.unasked(step.observe(direction, &seen)).is_empty() {
             return Ok(judged(step, direction, &seen));
         }
-        Ok(Look::Endless)
+        Ok(ObservationResult::Endless)
     }
 
     /// Runs a started step's cleanup commands before the step fails or is abandoned. Each is tried
     /// once: the step's result is already decided, and the next run handles any leftovers.
-    fn relieve(&mut self, effort: &mut Effort<'_, S>, relief: &[S::Command]) -> Result<(), Stop> {
+    fn run_cleanup(
+        &mut self,
+        effort: &mut StepRun<'_, S>,
+        relief: &[S::Command],
+    ) -> Result<(), StopReason> {
         if !effort.started {
             return Ok(());
         }
@@ -261,10 +271,10 @@ where
     /// Writes the intent if it is not written, and performs commands until one is not confirmed.
     fn act(
         &mut self,
-        effort: &mut Effort<'_, S>,
+        effort: &mut StepRun<'_, S>,
         commands: &[S::Command],
         why: &str,
-    ) -> Result<(), Stop> {
+    ) -> Result<(), StopReason> {
         effort.attempts += 1;
         if !effort.started {
             self.record(&[Event::intent(effort.direction, effort.index)])?;
@@ -288,7 +298,11 @@ where
     }
 
     /// Performs one command; returns whether it was confirmed.
-    fn command(&mut self, effort: &mut Effort<'_, S>, command: &S::Command) -> Result<bool, Stop> {
+    fn command(
+        &mut self,
+        effort: &mut StepRun<'_, S>,
+        command: &S::Command,
+    ) -> Result<bool, StopReason> {
         let permit = self.lease.permit(self.world)?;
         match self.world.perform(command, &permit) {
             Ok(()) => Ok(true),
@@ -309,13 +323,13 @@ where
 
     /// Reports a waiting step. It logs on every change and at intervals, and writes a rate-limited
     /// progress note to the journal.
-    fn tell(
+    fn report_wait(
         &mut self,
-        effort: &Effort<'_, S>,
+        effort: &StepRun<'_, S>,
         why: &str,
         progress: Option<Progress>,
         told: &mut Option<(Moment, String)>,
-    ) -> Result<(), Stop> {
+    ) -> Result<(), StopReason> {
         let now = self.world.now();
         // Elapsed seconds do not count as a change; other counters do.
         let counted = progress
@@ -356,8 +370,8 @@ fn judged<S: Step>(
     step: &S,
     direction: Direction,
     seen: &Seen<S::Query, S::Answer>,
-) -> Look<S::Command> {
-    Look::Settled {
+) -> ObservationResult<S::Command> {
+    ObservationResult::Settled {
         verdict: step.assess(direction, seen),
         relief: step.relief(seen),
     }
@@ -374,7 +388,7 @@ pub(super) fn place_of<S: Step>(steps: &[S], direction: Direction, index: usize)
 }
 
 /// The state of one step during one run.
-struct Effort<'s, S> {
+struct StepRun<'s, S> {
     step: &'s S,
     direction: Direction,
     index: usize,
@@ -392,7 +406,7 @@ struct Effort<'s, S> {
     fault: Option<String>,
 }
 
-impl<S: Step> Effort<'_, S> {
+impl<S: Step> StepRun<'_, S> {
     /// The time after which the step counts as idle and may yield to a newer run.
     fn needed_until(&self) -> Moment {
         if self.step.holds_servers(self.started) {
@@ -403,21 +417,21 @@ impl<S: Step> Effort<'_, S> {
     }
 
     fn overdue(&self, why: &str) -> Problem {
-        self.given_up(&format!("timed out after {} s: {why}", self.limits.seconds))
+        self.abandoned_problem(&format!("timed out after {} s: {why}", self.limits.seconds))
     }
 
     fn exhausted(&self, why: &str) -> Problem {
-        self.given_up(&format!("gave up after {} attempts: {why}", self.attempts))
+        self.abandoned_problem(&format!("gave up after {} attempts: {why}", self.attempts))
     }
 
     fn failing(&self, why: &str) -> Problem {
-        self.given_up(&format!(
+        self.abandoned_problem(&format!(
             "gave up after {} failed attempts in a row: {why}",
             self.failures
         ))
     }
 
-    fn given_up(&self, why: &str) -> Problem {
+    fn abandoned_problem(&self, why: &str) -> Problem {
         let fault = self
             .fault
             .as_ref()

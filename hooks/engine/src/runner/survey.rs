@@ -1,14 +1,14 @@
 //! Planning: observes the cluster until an operation can decide what to do.
 
 use super::context::{ask, defect, pause};
-use crate::lease::{Lease, Stop};
+use crate::lease::{Lease, StopReason};
 use crate::report::Report;
 use crate::step::{Limits, Memory, Moment, Operation, Planning, Seen, Step};
 use crate::takeover;
 use crate::world::World;
 
 /// The planning state of one operation. It keeps the lease renewed, if there is one.
-pub(super) struct Survey<'a, S> {
+pub(super) struct PlanningState<'a, S> {
     lease: Option<&'a mut Lease>,
     operation: &'a dyn Operation<Step = S>,
     /// Since when every observation has found nothing to do.
@@ -20,28 +20,28 @@ pub(super) fn survey<'a, S>(
     operation: &'a dyn Operation<Step = S>,
     lease: Option<&'a mut Lease>,
     nothing_since: Option<Moment>,
-) -> Survey<'a, S> {
-    Survey {
+) -> PlanningState<'a, S> {
+    PlanningState {
         lease,
         operation,
         nothing_since,
     }
 }
 
-impl<S: Step> Survey<'_, S> {
-    fn keep<W: World>(&mut self, world: &mut W) -> Result<(), Stop> {
+impl<S: Step> PlanningState<'_, S> {
+    fn keep<W: World>(&mut self, world: &mut W) -> Result<(), StopReason> {
         match &mut self.lease {
             Some(lease) => lease.keep(world),
             None => Ok(()),
         }
     }
 
-    fn pause<W: World>(&mut self, world: &mut W, milliseconds: u64) -> Result<(), Stop> {
+    fn pause<W: World>(&mut self, world: &mut W, milliseconds: u64) -> Result<(), StopReason> {
         pause(world, milliseconds, |world| self.keep(world))
     }
 
     /// Polls until the operation reaches a decision. Never returns `Planning::Wait`.
-    pub(super) fn carry<W>(&mut self, world: &mut W) -> Result<Planning<S>, Stop>
+    pub(super) fn poll_until_decided<W>(&mut self, world: &mut W) -> Result<Planning<S>, StopReason>
     where
         W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
@@ -56,7 +56,7 @@ impl<S: Step> Survey<'_, S> {
             phase: self.operation.phase().to_owned(),
         });
         loop {
-            let planning = self.glance(world)?;
+            let planning = self.observe_once(world)?;
             let mut pause = poll_milliseconds;
             match planning {
                 Planning::Wait { why, otherwise } => {
@@ -65,7 +65,7 @@ impl<S: Step> Survey<'_, S> {
                         return Ok(Planning::Refused(otherwise));
                     }
                     if self.lease.is_some() && takeover::should_yield(world, began) {
-                        return Err(Stop::Yielded);
+                        return Err(StopReason::Yielded);
                     }
                     world.report(&Report::SurveyWaiting {
                         why,
@@ -90,7 +90,7 @@ impl<S: Step> Survey<'_, S> {
     }
 
     /// Observes once, and updates `nothing_since`.
-    pub(super) fn glance<W>(&mut self, world: &mut W) -> Result<Planning<S>, Stop>
+    pub(super) fn observe_once<W>(&mut self, world: &mut W) -> Result<Planning<S>, StopReason>
     where
         W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
@@ -104,7 +104,7 @@ impl<S: Step> Survey<'_, S> {
         Ok(planning)
     }
 
-    fn look<W>(&mut self, world: &mut W) -> Result<Planning<S>, Stop>
+    fn look<W>(&mut self, world: &mut W) -> Result<Planning<S>, StopReason>
     where
         W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {

@@ -7,7 +7,7 @@ use midships_engine::step::{Limits, Moment, Operation, Planning, Problem};
 use crate::group::{Group, Kind, Member, Role};
 use crate::rebuild;
 use crate::step::{Goal, MemberStep, Observation, observed};
-use crate::switchover::{Next, releases, reopenings, stop_writes};
+use crate::switchover::{NextAction, releases, reopenings, stop_writes};
 
 /// The operation that a user has requested.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -64,7 +64,7 @@ pub struct MemberOperation {
 }
 
 /// The reason why a request cannot be planned.
-enum Hindrance {
+enum PlanningObstacle {
     Lasting(Problem),
     /// A temporary obstacle, which may clear within the operation's time limit.
     Passing(Problem),
@@ -139,7 +139,7 @@ impl MemberOperation {
         member: &Member,
         claim: &str,
         now: Moment,
-    ) -> Result<Vec<Goal>, Hindrance> {
+    ) -> Result<Vec<Goal>, PlanningObstacle> {
         let problem =
             |why: &str, remedy: &str| Problem::new(format!("pod {}", member.pod), why, remedy);
         let accepts_loss = matches!(
@@ -151,10 +151,10 @@ impl MemberOperation {
         );
         if member.is_durable() {
             if let Some(refusal) = &self.open_plan {
-                return Err(Hindrance::Lasting(refusal.clone()));
+                return Err(PlanningObstacle::Lasting(refusal.clone()));
             }
             if self.request.claims().len() > 1 {
-                return Err(Hindrance::Lasting(problem(
+                return Err(PlanningObstacle::Lasting(problem(
                     "it is ready, and only pods that are down can be rebuilt together",
                     "rebuild the pods that are down first, then each ready pod by itself",
                 )));
@@ -165,10 +165,10 @@ impl MemberOperation {
                 objection.remedy +=
                     ". To give up that data, run the rebuild with --accept-data-loss";
             }
-            Hindrance::Lasting(problem(&objection.why, &objection.remedy))
+            PlanningObstacle::Lasting(problem(&objection.why, &objection.remedy))
         })?;
         if let Some(why) = &member.eviction_refusal {
-            return Err(Hindrance::Passing(problem(
+            return Err(PlanningObstacle::Passing(problem(
                 why,
                 "remove that cause; if its PodDisruptionBudget refuses, get the other pods ready first, or rebuild those that are down; `doctor` shows them",
             )));
@@ -192,11 +192,11 @@ impl MemberOperation {
         Ok(goals)
     }
 
-    fn goals(&self, group: &Group, now: Moment) -> Result<Vec<Goal>, Hindrance> {
+    fn goals(&self, group: &Group, now: Moment) -> Result<Vec<Goal>, PlanningObstacle> {
         let when = |is_due: bool, goal| Ok(Vec::from_iter(is_due.then_some(goal)));
         match &self.request {
             Request::Switchover(to) => Self::switchover(group, to.as_ref()).map_err(|why| {
-                Hindrance::Lasting(Problem::new(
+                PlanningObstacle::Lasting(Problem::new(
                     "switchover",
                     why,
                     "choose a replica that `topology` shows in sync, or repair one first as `doctor` advises",
@@ -222,7 +222,7 @@ impl MemberOperation {
             ),
             // A broken release can be stopped too.
             Request::Stop => when(
-                !matches!(stop_writes(group, now), Ok(Next::Done) | Err(_)),
+                !matches!(stop_writes(group, now), Ok(NextAction::Done) | Err(_)),
                 Goal::WritesStopped,
             ),
             Request::Reopen => when(!reopenings(group).is_empty(), Goal::MastersReopened),
@@ -230,7 +230,7 @@ impl MemberOperation {
     }
 
     /// The refusal of a request that names no suitable member.
-    fn misfit(&self) -> Option<Problem> {
+    fn unsuitable_member(&self) -> Option<Problem> {
         let is_member = |pod: &&String| self.groups.iter().any(|group| group.member(pod).is_some());
         match &self.request {
             Request::Switchover(pod) if self.groups.is_empty() => Some(Problem::new(
@@ -288,7 +288,7 @@ impl Operation for MemberOperation {
     }
 
     fn plan(&self, seen: &Observation) -> Planning<MemberStep> {
-        if let Some(problem) = self.misfit() {
+        if let Some(problem) = self.unsuitable_member() {
             return Planning::Refused(problem);
         }
         let mut steps = Vec::new();
@@ -297,7 +297,7 @@ impl Operation for MemberOperation {
                 Ok(group) => self.goals(group, seen.now),
                 // The other groups are still made writable.
                 Err(_) if self.request == Request::Reopen => continue,
-                Err(why) => Err(Hindrance::Passing(Problem::new(
+                Err(why) => Err(PlanningObstacle::Passing(Problem::new(
                     name,
                     why,
                     "run `doctor`, and try again when the servers respond",
@@ -308,8 +308,8 @@ impl Operation for MemberOperation {
                     group: name.clone(),
                     goal,
                 })),
-                Err(Hindrance::Lasting(problem)) => return Planning::Refused(problem),
-                Err(Hindrance::Passing(otherwise)) => {
+                Err(PlanningObstacle::Lasting(problem)) => return Planning::Refused(problem),
+                Err(PlanningObstacle::Passing(otherwise)) => {
                     return Planning::Wait {
                         why: format!("{}: {}", otherwise.object, otherwise.why),
                         otherwise,

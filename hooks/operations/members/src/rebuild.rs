@@ -4,8 +4,8 @@ use midships_client_kubernetes::nodes::OUT_OF_SERVICE;
 use midships_engine::step::Moment;
 
 use crate::group::{Command, Group, Kind, Member, Order, Role};
-use crate::redundancy::{self, Objection};
-use crate::switchover::{Next, reopenings, serve_meanwhile, stop_writes};
+use crate::redundancy::{self, DiscardObjection};
+use crate::switchover::{NextAction, reopenings, stop_writes, wait_while_serving};
 
 /// Checks that a member's volume can be discarded, without considering its eviction. `accepts_loss`
 /// overrides only the objections that are marked as acceptable.
@@ -14,9 +14,9 @@ pub(crate) fn check(
     member: &Member,
     accepts_loss: bool,
     now: Moment,
-) -> Result<(), Objection> {
+) -> Result<(), DiscardObjection> {
     if let Some(node) = &member.unreachable_node {
-        return Err(Objection::new(
+        return Err(DiscardObjection::new(
             format!("its node {node} is unreachable, so the server may still be running there"),
             format!(
                 "restore the node. If it is powered off for good, run `kubectl taint node {node} {OUT_OF_SERVICE}=nodeshutdown:NoExecute`, \
@@ -36,7 +36,7 @@ pub(crate) fn next(
     member: &Member,
     (claim, accepts_loss): (&str, bool),
     now: Moment,
-) -> Result<Next, String> {
+) -> Result<NextAction, String> {
     let pod = &member.pod;
     let eviction = member
         .uid
@@ -45,7 +45,7 @@ pub(crate) fn next(
     let Some(old) = &member.claim else {
         // A Pending pod does not block the deletion of its PVC, and may outlive it.
         return match eviction.filter(|_| member.is_unschedulable) {
-            Some(eviction) => Ok(Next::Act(
+            Some(eviction) => Ok(NextAction::Act(
                 vec![eviction],
                 format!("recreating pod {pod} with a new PVC"),
             )),
@@ -53,7 +53,7 @@ pub(crate) fn next(
         };
     };
     if old.uid != claim {
-        return Ok(Next::Done);
+        return Ok(NextAction::Done);
     }
     if member.is_claim_deleted && member.uid.is_none() {
         return Err(format!("pod {pod} is stopping"));
@@ -66,7 +66,7 @@ pub(crate) fn next(
             .into_iter()
             .chain(exclusion(group, member))
             .collect();
-        return Ok(serve_meanwhile(commands, why));
+        return Ok(wait_while_serving(commands, why));
     }
     if member.role == Role::Master {
         if group.kind != Kind::Fixed {
@@ -74,7 +74,7 @@ pub(crate) fn next(
         }
         // The restore may choose any replica that has the whole log.
         match stop_writes(group, now)? {
-            Next::Done => {}
+            NextAction::Done => {}
             next => return Ok(next),
         }
     }
@@ -86,7 +86,7 @@ pub(crate) fn next(
     if is_replica(member) || (group.kind == Kind::Elected && member.is_ready) {
         commands.reverse();
     }
-    Ok(Next::Act(
+    Ok(NextAction::Act(
         commands,
         format!("replacing pod {pod} and PVC {}", old.name),
     ))

@@ -14,7 +14,7 @@ const RECONNECTION: Moment = 120_000;
 
 /// Why a volume must not be discarded.
 #[derive(Clone, Debug)]
-pub(crate) struct Objection {
+pub(crate) struct DiscardObjection {
     pub why: String,
     /// A remedy that loses no data.
     pub remedy: String,
@@ -22,7 +22,7 @@ pub(crate) struct Objection {
     pub is_acceptable: bool,
 }
 
-impl Objection {
+impl DiscardObjection {
     pub fn new(why: impl Into<String>, remedy: impl Into<String>) -> Self {
         Self {
             why: why.into(),
@@ -46,7 +46,7 @@ fn can_hold(holder: &Member, discarded: &Member) -> bool {
 }
 
 /// Checks that a member's data and vote are dispensable. A master passes if a replica could take its place or refill it.
-pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), Objection> {
+pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), DiscardObjection> {
     let (name, size) = (&group.name, group.members.len());
     let serving = || group.others(member).filter(|other| can_hold(other, member));
     if size == 1 {
@@ -55,13 +55,15 @@ pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), O
         } else {
             "keep this volume, or add a replica first if the chart has them"
         };
-        return Err(Objection::new("it holds the only copy of its data", remedy)
-            .acceptable_if(!member.is_ready));
+        return Err(
+            DiscardObjection::new("it holds the only copy of its data", remedy)
+                .acceptable_if(!member.is_ready),
+        );
     }
     let ready = serving().count();
     match group.kind {
         // Pods that are only down may return with the majority.
-        Kind::Voters if ready * 2 <= size => Err(Objection::new(
+        Kind::Voters if ready * 2 <= size => Err(DiscardObjection::new(
             format!("{name} would lose their quorum: {ready} of {size} would remain"),
             if size == 2 {
                 "scale out to three first"
@@ -72,7 +74,7 @@ pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), O
         .acceptable_if(member.is_unschedulable)),
         Kind::Voters => check_queues(member),
         Kind::Peers => match serving().max_by_key(|other| other.extent().end) {
-            None => Err(Objection::new(
+            None => Err(DiscardObjection::new(
                 format!("none of the other pods of {name} is ready, so no other copy is known"),
                 START_OTHERS,
             )
@@ -94,15 +96,15 @@ pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), O
     }
 }
 
-fn check_queues(member: &Member) -> Result<(), Objection> {
+fn check_queues(member: &Member) -> Result<(), DiscardObjection> {
     let [first, ..] = &member.sole_copies[..] else {
         return member.unreplicated.as_ref().map_or(Ok(()), |data| {
             let remedy =
                 "first clear retained messages, or remove the delayed message plugin once it has delivered all messages";
-            Err(Objection::new(format!("only its volume has {data}"), remedy).acceptable_if(true))
+            Err(DiscardObjection::new(format!("only its volume has {data}"), remedy).acceptable_if(true))
         });
     };
-    Err(Objection::new(
+    Err(DiscardObjection::new(
         format!(
             "{} queues would lose their only copy or their quorum, such as {first}{}",
             member.sole_copies.len(),
@@ -118,14 +120,15 @@ fn check_queues(member: &Member) -> Result<(), Objection> {
     .acceptable_if(!member.is_ready))
 }
 
-fn compare(member: &Member, holder: &Member, remedy: &str) -> Result<(), Objection> {
-    discard::check(member.extent(), holder.extent(), member.lineage)
-        .map_err(|risk| Objection::new(risk.against(&holder.pod), remedy).acceptable_if(true))
+fn compare(member: &Member, holder: &Member, remedy: &str) -> Result<(), DiscardObjection> {
+    discard::check(member.extent(), holder.extent(), member.lineage).map_err(|risk| {
+        DiscardObjection::new(risk.against(&holder.pod), remedy).acceptable_if(true)
+    })
 }
 
-fn require_comparison(replica: &Member) -> Result<(), Objection> {
+fn require_comparison(replica: &Member) -> Result<(), DiscardObjection> {
     replica.uncompared.as_ref().map_or(Ok(()), |why| {
-        Err(Objection::new(
+        Err(DiscardObjection::new(
             format!("replica {} {why}", replica.pod),
             "try again when both servers respond and the Job may run commands in their pods",
         )
@@ -133,29 +136,29 @@ fn require_comparison(replica: &Member) -> Result<(), Objection> {
     })
 }
 
-fn check_master(group: &Group, master: &Member) -> Result<(), Objection> {
+fn check_master(group: &Group, master: &Member) -> Result<(), DiscardObjection> {
     let successor = group.successor().map_err(|why| {
         match group
             .others(master)
             .find(|other| other.is_ready && other.is_claim_deleted)
         {
-            Some(replica) => Objection::new(
+            Some(replica) => DiscardObjection::new(
                 format!("the PVC of replica {} is being deleted", replica.pod),
                 "rebuild a replica first",
             ),
-            None => Objection::new(why, START_OTHERS),
+            None => DiscardObjection::new(why, START_OTHERS),
         }
     })?;
     // The restore needs a response from every replica, and copies the most advanced one.
     for replica in group.others(master).filter(|_| group.kind == Kind::Fixed) {
         if replica.offset.is_none() {
-            return Err(Objection::new(
+            return Err(DiscardObjection::new(
                 format!("replica {} does not respond", replica.pod),
                 START_OTHERS,
             ));
         }
         if replica.lineage == Lineage::Diverged {
-            return Err(Objection::new(
+            return Err(DiscardObjection::new(
                 format!(
                     "replica {} has diverged from it, so it cannot refill it",
                     replica.pod
@@ -171,21 +174,22 @@ fn check_master(group: &Group, master: &Member) -> Result<(), Objection> {
             Risk::Older => "run `reconcile` first, which copies the older data to the replica",
             _ => "run the rebuild again when no pod is restarting",
         };
-        Objection::new(risk.against(&successor.pod), remedy).acceptable_if(risk == Risk::Older)
+        DiscardObjection::new(risk.against(&successor.pod), remedy)
+            .acceptable_if(risk == Risk::Older)
     })?;
     let mut heirs = group
         .others(master)
         .filter(|it| group.kind == Kind::Fixed || it.pod == successor.pod);
     heirs.clone().try_for_each(require_comparison)?;
     if let Some(why) = heirs.find_map(Member::unfit) {
-        return Err(Objection::new(
+        return Err(DiscardObjection::new(
             why,
             "repair that replica if `doctor` reports it, then try again",
         )
         .acceptable_if(true));
     }
     master.unreplicated.as_ref().map_or(Ok(()), |data| {
-        Err(Objection::new(
+        Err(DiscardObjection::new(
             format!("only its volume has {data}"),
             "turn that off first, and on again afterwards",
         )
@@ -193,9 +197,9 @@ fn check_master(group: &Group, master: &Member) -> Result<(), Objection> {
     })
 }
 
-fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), Objection> {
+fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), DiscardObjection> {
     if !can_hold(master, member) {
-        return Err(Objection::new(
+        return Err(DiscardObjection::new(
             format!(
                 "the master {} is not ready or is losing its PVC, so this pod may hold the only copy",
                 master.pod
@@ -213,7 +217,7 @@ fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), 
         compare(member, master, remedy)?;
         require_comparison(member)?;
         return member.surplus.as_ref().map_or(Ok(()), |text| {
-            Err(Objection::new(
+            Err(DiscardObjection::new(
                 format!("it {text}"),
                 "run `doctor`, which shows how to keep that",
             )
@@ -225,7 +229,7 @@ fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), 
 
 /// Checks a member that does not respond. It can be ahead of `holder` only if `holder` has lost
 /// data in a restart.
-fn check_silent(group: &Group, member: &Member, holder: &Member) -> Result<(), Objection> {
+fn check_silent(group: &Group, member: &Member, holder: &Member) -> Result<(), DiscardObjection> {
     let is_intact =
         holder.has_kept_writes && holder.volume_created <= member.volume_created + CREATED_TOGETHER;
     let is_newer = holder
@@ -241,7 +245,7 @@ fn check_silent(group: &Group, member: &Member, holder: &Member) -> Result<(), O
             .is_none_or(|start| start + RECONNECTION > down),
     };
     if may_be_ahead {
-        return Err(Objection::new(
+        return Err(DiscardObjection::new(
             format!(
                 "it does not respond, and pod {} has restarted, so it may have data that this restart has lost",
                 holder.pod
@@ -258,7 +262,7 @@ fn check_without_master(
     member: &Member,
     why: &str,
     now: Moment,
-) -> Result<(), Objection> {
+) -> Result<(), DiscardObjection> {
     let responding = || {
         group
             .others(member)
@@ -269,7 +273,7 @@ fn check_without_master(
         .next()
         .filter(|_| group.kind == Kind::Fixed && !responding().any(is_usable))
     {
-        return Err(Objection::new(
+        return Err(DiscardObjection::new(
             format!(
                 "{why}, and replica {} cannot read the end of its own log, so it cannot refill this pod",
                 replica.pod
@@ -298,7 +302,7 @@ fn check_without_master(
         (true, false) => "get this pod running again, or wait for a failover if the group has one",
         (false, false) => START_OTHERS,
     };
-    Err(Objection::new(
+    Err(DiscardObjection::new(
         format!("{why}, so this pod may hold the newest data, which no replica received"),
         remedy,
     )

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::group::{Command, Group};
 use crate::rebuild;
-use crate::switchover::{self, Next};
+use crate::switchover::{self, NextAction};
 
 /// The memory key that records that the previous observation already called for a command.
 const DUE: &str = "due";
@@ -64,7 +64,7 @@ pub(crate) fn observed<'a>(seen: &'a Observation, group: &String) -> Result<&'a 
 }
 
 impl MemberStep {
-    fn next(&self, seen: &Observation) -> Result<Next, String> {
+    fn next(&self, seen: &Observation) -> Result<NextAction, String> {
         let group = observed(seen, &self.group)?;
         let member = |pod: &str| {
             group
@@ -83,13 +83,13 @@ impl MemberStep {
                 accepts_loss,
             } => rebuild::next(group, member(pod)?, (claim, *accepts_loss), seen.now),
             Goal::MemberRefilled { pod } if rebuild::is_refilled(group, member(pod)?) => {
-                Ok(Next::Done)
+                Ok(NextAction::Done)
             }
             Goal::MemberRefilled { pod } => Err(format!("pod {pod} is copying its data")),
             Goal::WritesStopped => switchover::stop_writes(group, seen.now),
             Goal::MastersReopened => Ok(match switchover::reopenings(group) {
-                commands if commands.is_empty() => Next::Done,
-                commands => Next::Act(commands, "restoring the servers' settings".to_owned()),
+                commands if commands.is_empty() => NextAction::Done,
+                commands => NextAction::Act(commands, "restoring the servers' settings".to_owned()),
             }),
         }
     }
@@ -131,11 +131,13 @@ impl Step for MemberStep {
 
     fn assess(&self, _: Direction, seen: &Observation) -> Verdict<Command> {
         match self.next(seen) {
-            Ok(Next::Done) => Verdict::Done,
-            Ok(Next::Act(commands, why)) if seen.memory.contains_key(DUE) => act(commands, why),
+            Ok(NextAction::Done) => Verdict::Done,
+            Ok(NextAction::Act(commands, why)) if seen.memory.contains_key(DUE) => {
+                act(commands, why)
+            }
             // One observation may be older than the last command, which also needs time to take effect.
-            Ok(Next::Act(_, why)) => remembering(why, DUE, 1),
-            Ok(Next::Wait(why)) | Err(why) => wait(why),
+            Ok(NextAction::Act(_, why)) => remembering(why, DUE, 1),
+            Ok(NextAction::Wait(why)) | Err(why) => wait(why),
         }
     }
 

@@ -12,23 +12,23 @@ const FENCE_LEFT: Moment = 60_000;
 const IN_FLIGHT: Moment = 3_000;
 
 /// The next action of a step.
-pub(crate) enum Next {
+pub(crate) enum NextAction {
     Done,
     Act(Vec<Command>, String),
     Wait(String),
 }
 
-fn order(member: &Member, order: Order, why: String) -> Next {
-    Next::Act(vec![Command::Server(member.pod.clone(), order)], why)
+fn order(member: &Member, order: Order, why: String) -> NextAction {
+    NextAction::Act(vec![Command::Server(member.pod.clone(), order)], why)
 }
 
 /// Waits for an obstacle that may persist, after running the `commands` that keep the group
 /// serving.
-pub(crate) fn serve_meanwhile(commands: Vec<Command>, why: String) -> Next {
+pub(crate) fn wait_while_serving(commands: Vec<Command>, why: String) -> NextAction {
     if commands.is_empty() {
-        Next::Wait(why)
+        NextAction::Wait(why)
     } else {
-        Next::Act(commands, why)
+        NextAction::Act(commands, why)
     }
 }
 
@@ -55,13 +55,13 @@ pub(crate) fn reopenings(group: &Group) -> Vec<Command> {
 }
 
 /// The next action until a replica has all the data of its fenced master, or `None` if it has.
-fn catch_up(master: &Member, replica: &Member) -> Option<Next> {
+fn catch_up(master: &Member, replica: &Member) -> Option<NextAction> {
     let pod = &replica.pod;
     if master.offset.is_none() || replica.offset < master.offset {
-        return Some(Next::Wait(format!("pod {pod} is catching up")));
+        return Some(NextAction::Wait(format!("pod {pod} is catching up")));
     }
     if let Some(backlog) = &replica.backlog {
-        return Some(Next::Wait(format!("pod {pod} {backlog}")));
+        return Some(NextAction::Wait(format!("pod {pod} {backlog}")));
     }
     // Consumers keep committing, so their offsets come last.
     replica.lacks_offsets.then(|| {
@@ -74,7 +74,7 @@ fn catch_up(master: &Member, replica: &Member) -> Option<Next> {
 }
 
 /// Fences a master, and is done when the replicas have all its data and metadata.
-fn hand_over(master: &Member, replicas: &[&Member], now: Moment) -> Next {
+fn hand_over(master: &Member, replicas: &[&Member], now: Moment) -> NextAction {
     match master
         .fenced_until
         .filter(|until| *until >= now + FENCE_LEFT)
@@ -85,17 +85,17 @@ fn hand_over(master: &Member, replicas: &[&Member], now: Moment) -> Next {
             format!("stopping writes to pod {}", master.pod),
         ),
         Some(until) if now + FENCE < until + IN_FLIGHT => {
-            Next::Wait(format!("pod {} is finishing in-flight writes", master.pod))
+            NextAction::Wait(format!("pod {} is finishing in-flight writes", master.pod))
         }
         Some(_) => replicas
             .iter()
             .find_map(|replica| catch_up(master, replica))
-            .unwrap_or(Next::Done),
+            .unwrap_or(NextAction::Done),
     }
 }
 
 /// Fences the master, and is done when every in-sync replica has all its data.
-pub(crate) fn stop_writes(group: &Group, now: Moment) -> Result<Next, String> {
+pub(crate) fn stop_writes(group: &Group, now: Moment) -> Result<NextAction, String> {
     let followers: Vec<_> = group
         .members
         .iter()
@@ -113,7 +113,7 @@ pub(crate) fn next(
     (from, to): (&str, &str),
     accepts_loss: bool,
     now: Moment,
-) -> Result<Next, String> {
+) -> Result<NextAction, String> {
     let master = group.master()?;
     if master.pod == to {
         return Ok(finish(group, master, from));
@@ -123,25 +123,25 @@ pub(crate) fn next(
         .filter(|member| member.follows())
         .ok_or_else(|| format!("pod {to} is not a ready replica in sync"))?;
     if let Some(why) = target.unfit().filter(|_| !accepts_loss) {
-        return Ok(serve_meanwhile(reopenings(group), why));
+        return Ok(wait_while_serving(reopenings(group), why));
     }
     let prepared = match group.kind {
         Kind::Monitored if group.announced.as_ref() != Some(&master.pod) => {
-            Next::Wait("the Sentinels do not agree on the master".to_owned())
+            NextAction::Wait("the Sentinels do not agree on the master".to_owned())
         }
         Kind::Monitored if !target.is_preferred => order(
             target,
             Order::Prefer,
             format!("making pod {to} the first choice of the Sentinels"),
         ),
-        Kind::Monitored if !target.is_favorite => Next::Wait(format!(
+        Kind::Monitored if !target.is_favorite => NextAction::Wait(format!(
             "the Sentinels have not seen the new priority of pod {to}"
         )),
         Kind::Elected => hand_over(master, &[target], now),
-        _ => Next::Done,
+        _ => NextAction::Done,
     };
     Ok(match prepared {
-        Next::Done => order(
+        NextAction::Done => order(
             target,
             Order::Promote,
             format!("switching over from pod {} to pod {to}", master.pod),
@@ -150,7 +150,7 @@ pub(crate) fn next(
     })
 }
 
-fn finish(group: &Group, master: &Member, from: &str) -> Next {
+fn finish(group: &Group, master: &Member, from: &str) -> NextAction {
     if group.kind == Kind::Monitored && group.announced.as_ref() != Some(&master.pod) {
         return order(
             master,
@@ -164,9 +164,9 @@ fn finish(group: &Group, master: &Member, from: &str) -> Next {
         releases(group),
     ) {
         (Some(Role::Replica { .. }), commands) if !commands.is_empty() => {
-            Next::Act(commands, "restoring the servers' settings".to_owned())
+            NextAction::Act(commands, "restoring the servers' settings".to_owned())
         }
-        (Some(Role::Replica { is_in_sync: true }), _) => Next::Done,
-        _ => Next::Wait(format!("pod {from} is not a replica in sync yet")),
+        (Some(Role::Replica { is_in_sync: true }), _) => NextAction::Done,
+        _ => NextAction::Wait(format!("pod {from} is not a replica in sync yet")),
     }
 }

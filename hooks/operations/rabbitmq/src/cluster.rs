@@ -1,7 +1,7 @@
 //! Typed access to one observation.
 //!
 //! A step or planner is a single function over a [`Cluster`]. Reading something that has not been queried yet returns
-//! [`Pending::Queries`], which the engine runs before it calls the function again.
+//! [`PendingReason::Queries`], which the engine runs before it calls the function again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,15 +20,15 @@ pub(crate) type Observation = Seen<Query, Answer>;
 
 /// Why there is no result yet.
 #[derive(Debug)]
-pub(crate) enum Pending {
+pub(crate) enum PendingReason {
     Queries(Vec<Query>),
     Wait(String),
     Refused(Problem),
 }
 
-pub(crate) type Result<T> = std::result::Result<T, Pending>;
+pub(crate) type Result<T> = std::result::Result<T, PendingReason>;
 
-impl From<Unanswered> for Pending {
+impl From<Unanswered> for PendingReason {
     fn from(Unanswered { object, why }: Unanswered) -> Self {
         Self::Wait(format!("{object}: {why}"))
     }
@@ -39,20 +39,20 @@ pub(crate) fn refuse<T>(
     why: impl Into<String>,
     remedy: impl Into<String>,
 ) -> Result<T> {
-    Err(Pending::Refused(Problem {
+    Err(PendingReason::Refused(Problem {
         object: object.to_owned(),
         why: why.into(),
         remedy: remedy.into(),
     }))
 }
 
-fn slow() -> Pending {
-    Pending::Wait("a node is slow to respond".to_owned())
+fn slow() -> PendingReason {
+    PendingReason::Wait("a node is slow to respond".to_owned())
 }
 
 fn answer(seen: &Observation, query: Query) -> Result<&Answer> {
     match seen.answer(&query) {
-        None => Err(Pending::Queries(vec![query])),
+        None => Err(PendingReason::Queries(vec![query])),
         Some(Ok(Answer::Slow)) => Err(slow()),
         Some(Ok(answer)) => Ok(answer),
         Some(Err(unanswered)) => Err(unanswered.clone().into()),
@@ -65,7 +65,7 @@ pub(crate) fn prefetch(seen: &Observation, queries: impl IntoIterator<Item = Que
     if missing.is_empty() {
         Ok(())
     } else {
-        Err(Pending::Queries(missing))
+        Err(PendingReason::Queries(missing))
     }
 }
 
@@ -74,7 +74,7 @@ macro_rules! read {
         match answer($seen, $query)? {
             Answer::$variant(value) => value,
             _ => {
-                return Err(Pending::Wait(
+                return Err(PendingReason::Wait(
                     "a response has the wrong type; this is a bug".to_owned(),
                 ))
             }
@@ -98,7 +98,7 @@ impl<'a> Cluster<'a> {
     pub(crate) fn observe(seen: &'a Observation, names: &'a Names, replicas: u32) -> Result<Self> {
         let activity = *read!(seen, Query::Activity, Activity);
         if activity.is_busy {
-            return Err(Pending::Wait(
+            return Err(PendingReason::Wait(
                 "the last command is still running".to_owned(),
             ));
         }
@@ -173,8 +173,8 @@ impl<'a> Cluster<'a> {
             .collect()
     }
 
-    pub(crate) fn waiting_for(&self, ordinal: u32, why: &str) -> Pending {
-        Pending::Wait(format!("pod {} {why}", self.names.pod(ordinal)))
+    pub(crate) fn waiting_for(&self, ordinal: u32, why: &str) -> PendingReason {
+        PendingReason::Wait(format!("pod {} {why}", self.names.pod(ordinal)))
     }
 
     /// Whether a node is one of the desired ones.
@@ -209,7 +209,7 @@ impl<'a> Cluster<'a> {
         let view = servers
             .flat_map(|server| &server.members)
             .find(|member| member.name == node);
-        let why = health::silence(report, self.pod(report.ordinal), view);
+        let why = health::unresponsive_problem(report, self.pod(report.ordinal), view);
         format!(
             "pod {} is not serving: {why}",
             self.names.pod(report.ordinal)
@@ -226,7 +226,7 @@ impl<'a> Cluster<'a> {
     pub(crate) fn broker(&self, ordinal: u32) -> Result<Broker<'a>> {
         let report = self.report(ordinal)?;
         let server = report.server.as_ref();
-        let server = server.ok_or_else(|| Pending::Wait(self.explain(report)))?;
+        let server = server.ok_or_else(|| PendingReason::Wait(self.explain(report)))?;
         Ok(Broker {
             seen: self.seen,
             ordinal,
@@ -258,7 +258,7 @@ impl<'a> Cluster<'a> {
             || "check that the pods are running and can reach each other".to_owned(),
             |report| self.explain(report),
         );
-        Err(Pending::Wait(format!(
+        Err(PendingReason::Wait(format!(
             "no majority of the nodes is running; {cause}"
         )))
     }

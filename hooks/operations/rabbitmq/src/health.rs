@@ -13,7 +13,11 @@ use crate::names::{listed, short};
 const DRAINED: &str = "is in maintenance mode; run `rabbitmq-upgrade revive` in its pod";
 
 /// Why a node's management API does not respond, and the remedy. `view` is what another node knows about it.
-pub(crate) fn silence(report: &Report, pod: Option<&Pod>, view: Option<&Node>) -> String {
+pub(crate) fn unresponsive_problem(
+    report: &Report,
+    pod: Option<&Pod>,
+    view: Option<&Node>,
+) -> String {
     let status = &report.status;
     match view {
         _ if report.is_locked_out => format!(

@@ -13,35 +13,35 @@ use serde_json::Value;
 
 use crate::Desired;
 use crate::agent::{Report, Role};
-use crate::cluster::{Cluster, Pending, Result};
+use crate::cluster::{Cluster, PendingReason, Result};
 use crate::steps::Goal;
 use crate::steps::condition::Condition;
 
 /// Which Job is running.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) enum Run {
+pub(crate) enum JobKind {
     Before,
     After,
     Scheduled,
 }
 
 /// The input of a planner.
-pub(crate) struct Context<'a> {
+pub(crate) struct PlanContext<'a> {
     pub(crate) desired: &'a Desired,
     pub(crate) cluster: Cluster<'a>,
-    pub(crate) run: Run,
+    pub(crate) run: JobKind,
 }
 
 pub(crate) type Plan = Result<Vec<Goal>>;
 
 pub(crate) const NOTHING: Plan = Ok(Vec::new());
 
-impl Context<'_> {
+impl PlanContext<'_> {
     /// Plans one step unless its condition already holds.
     fn ensure(&self, step: impl Condition + Into<Goal>) -> Plan {
         match step.assess(&self.cluster)? {
             Verdict::Done => NOTHING,
-            Verdict::Fail(problem) => Err(Pending::Refused(problem)),
+            Verdict::Fail(problem) => Err(PendingReason::Refused(problem)),
             Verdict::Act { .. } | Verdict::Wait { .. } => Ok(vec![step.into()]),
         }
     }
@@ -49,7 +49,7 @@ impl Context<'_> {
     /// Whether work on a pod must be left to the post-upgrade Job, because its server may need the new values to start.
     fn needs_apply(&self, ordinal: u32) -> bool {
         let cluster = &self.cluster;
-        self.run == Run::Before
+        self.run == JobKind::Before
             && cluster.broker(ordinal).is_err()
             && (cluster.inventory.is_failing(&cluster.names.pod(ordinal))
                 || cluster

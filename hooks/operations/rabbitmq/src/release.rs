@@ -6,14 +6,14 @@ use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::runner::Surveys;
 use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
 
-use crate::cluster::{Cluster, Observation, Pending};
+use crate::cluster::{Cluster, Observation, PendingReason};
 use crate::plans::{
-    Context, Plan, Run, definitions, membership, recovery, rollout, storage, version,
+    JobKind, Plan, PlanContext, definitions, membership, recovery, rollout, storage, version,
 };
 use crate::steps::{ROUNDS, RabbitmqStep};
 use crate::{Desired, Query};
 
-type Planner = fn(&Context<'_>) -> Plan;
+type Planner = fn(&PlanContext<'_>) -> Plan;
 
 /// Nothing here waits for a pod that the new values may fix. Lost nodes are forgotten now, because with `helm --wait` the
 /// post-upgrade Job starts only when all pods are ready.
@@ -84,22 +84,22 @@ pub struct RabbitmqOperation {
     name: &'static str,
     planner: Planner,
     desired: Arc<Desired>,
-    run: Run,
+    run: JobKind,
 }
 
 /// The operations of a hook phase.
 #[must_use]
 pub fn operations(desired: &Desired, phase: Phase) -> Vec<RabbitmqOperation> {
     match phase {
-        Phase::Before => bind(BEFORE, desired, Run::Before),
-        Phase::After => bind(AFTER, desired, Run::After),
+        Phase::Before => bind(BEFORE, desired, JobKind::Before),
+        Phase::After => bind(AFTER, desired, JobKind::After),
     }
 }
 
 /// The self-healing repairs.
 #[must_use]
 pub fn repairs(desired: &Desired) -> Vec<RabbitmqOperation> {
-    bind(SCHEDULED, desired, Run::Scheduled)
+    bind(SCHEDULED, desired, JobKind::Scheduled)
 }
 
 /// Before the apply, all operations are planned first, so that a refusal changes nothing.
@@ -111,7 +111,11 @@ pub fn surveys(phase: Phase) -> Surveys {
     }
 }
 
-fn bind(table: &[(&'static str, Planner)], desired: &Desired, run: Run) -> Vec<RabbitmqOperation> {
+fn bind(
+    table: &[(&'static str, Planner)],
+    desired: &Desired,
+    run: JobKind,
+) -> Vec<RabbitmqOperation> {
     let desired = Arc::new(desired.clone());
     table
         .iter()
@@ -125,11 +129,11 @@ fn bind(table: &[(&'static str, Planner)], desired: &Desired, run: Run) -> Vec<R
 }
 
 impl RabbitmqOperation {
-    fn evaluate(&self, seen: &Observation) -> Result<Planning<RabbitmqStep>, Pending> {
+    fn evaluate(&self, seen: &Observation) -> Result<Planning<RabbitmqStep>, PendingReason> {
         let desired = &*self.desired;
         let cluster = Cluster::observe(seen, &desired.names, desired.values.replicas)?;
         let is_installed = cluster.set().is_some();
-        let goals = (self.planner)(&Context {
+        let goals = (self.planner)(&PlanContext {
             desired,
             cluster,
             run: self.run,
@@ -162,8 +166,8 @@ impl Operation for RabbitmqOperation {
 
     fn phase(&self) -> &'static str {
         match self.run {
-            Run::Before => Phase::Before.as_str(),
-            Run::After | Run::Scheduled => Phase::After.as_str(),
+            JobKind::Before => Phase::Before.as_str(),
+            JobKind::After | JobKind::Scheduled => Phase::After.as_str(),
         }
     }
 
@@ -181,7 +185,7 @@ impl Operation for RabbitmqOperation {
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         match self.evaluate(seen) {
-            Err(Pending::Queries(queries)) => queries,
+            Err(PendingReason::Queries(queries)) => queries,
             _ => Vec::new(),
         }
     }
@@ -189,9 +193,9 @@ impl Operation for RabbitmqOperation {
     fn plan(&self, seen: &Observation) -> Planning<RabbitmqStep> {
         let why = match self.evaluate(seen) {
             Ok(planning) => return planning,
-            Err(Pending::Refused(problem)) => return Planning::Refused(problem),
-            Err(Pending::Queries(_)) => "the current state has not been read yet".to_owned(),
-            Err(Pending::Wait(why)) => why,
+            Err(PendingReason::Refused(problem)) => return Planning::Refused(problem),
+            Err(PendingReason::Queries(_)) => "the current state has not been read yet".to_owned(),
+            Err(PendingReason::Wait(why)) => why,
         };
         Planning::Wait {
             otherwise: Problem {

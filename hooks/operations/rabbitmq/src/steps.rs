@@ -18,7 +18,7 @@ use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
 use self::condition::{Assessment, Condition};
-use crate::cluster::{Cluster, Observation, Pending};
+use crate::cluster::{Cluster, Observation, PendingReason};
 use crate::{Answer, Command, Desired, Names, Query};
 
 macro_rules! goals {
@@ -122,20 +122,20 @@ impl Step for RabbitmqStep {
 
     fn observe(&self, _: Direction, seen: &Observation) -> Vec<Query> {
         match self.evaluate(seen) {
-            Err(Pending::Queries(queries)) => queries,
+            Err(PendingReason::Queries(queries)) => queries,
             _ => Vec::new(),
         }
     }
 
     fn assess(&self, _: Direction, seen: &Observation) -> Verdict<Command> {
         self.evaluate(seen).unwrap_or_else(|pending| match pending {
-            Pending::Queries(_) => wait("the current state has not been read yet"),
-            Pending::Wait(why) => Verdict::Wait {
+            PendingReason::Queries(_) => wait("the current state has not been read yet"),
+            PendingReason::Wait(why) => Verdict::Wait {
                 why,
                 progress: None,
                 memory: seen.memory.clone(),
             },
-            Pending::Refused(problem) => Verdict::Fail(problem),
+            PendingReason::Refused(problem) => Verdict::Fail(problem),
         })
     }
 

@@ -157,9 +157,9 @@ pub(crate) fn is_pruned(id: &Id) -> bool {
 
 /// A list that the hook keeps in a global runtime parameter, where it outlives plans and releases.
 #[derive(Clone, Copy)]
-pub(crate) struct Ledger(&'static str);
+pub(crate) struct StoredList(&'static str);
 
-impl Ledger {
+impl StoredList {
     /// The definitions that the hook declared and may therefore delete.
     pub(crate) const OWNED: Self = Self("midships-topology");
     /// The queues and bindings to declare again after their node is removed.

@@ -12,13 +12,13 @@ use crate::desired::Desired;
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::workloads::Adjustment;
-use crate::survey::{Run, absent, nothing};
-use crate::view::{View, ask_stateful_sets, told};
+use crate::survey::{Trigger, absent, nothing};
+use crate::view::{View, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 /// Selects one of the three operations in this module.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) enum Task {
+pub(crate) enum AdjustmentKind {
     Pin,
     Recreate,
     RemoveLeftovers,
@@ -27,21 +27,21 @@ pub(crate) enum Task {
 #[derive(Clone, Debug)]
 pub(crate) struct AdjustWorkloads {
     desired: Desired,
-    task: Task,
-    run: Run,
+    task: AdjustmentKind,
+    run: Trigger,
 }
 
 impl AdjustWorkloads {
-    pub(crate) fn new(desired: Desired, task: Task, run: Run) -> Self {
+    pub(crate) fn new(desired: Desired, task: AdjustmentKind, run: Trigger) -> Self {
         Self { desired, task, run }
     }
 
     fn adjustment(&self, view: View<'_>) -> Result<Option<Adjustment>, Unanswered> {
         let desired = &self.desired;
         Ok(match self.task {
-            Task::Pin => self.pin(),
-            Task::Recreate => Some(self.recreate(view.inventory(&desired.full_name)?)),
-            Task::RemoveLeftovers => {
+            AdjustmentKind::Pin => self.pin(),
+            AdjustmentKind::Recreate => Some(self.recreate(view.inventory(&desired.full_name)?)),
+            AdjustmentKind::RemoveLeftovers => {
                 let sets = view.stateful_sets(&desired.full_name)?;
                 let leftovers: Vec<u32> = desired
                     .leaving(sets)
@@ -64,7 +64,7 @@ impl AdjustWorkloads {
             replicas: i64::try_from(shard.servers.len()).unwrap_or(i64::MAX),
             lost_nodes: storage.lost_nodes.clone(),
             custom_affinity: requirements.has_node_affinity,
-            relocation: if self.run == Run::Before {
+            relocation: if self.run == Trigger::Before {
                 Relocation::Never
             } else {
                 Relocation::Steer
@@ -112,9 +112,9 @@ impl Operation for AdjustWorkloads {
 
     fn name(&self) -> &'static str {
         match self.task {
-            Task::Pin => "pin_host_paths",
-            Task::Recreate => "recreate_stateful_sets",
-            Task::RemoveLeftovers => "remove_leftovers",
+            AdjustmentKind::Pin => "pin_host_paths",
+            AdjustmentKind::Recreate => "recreate_stateful_sets",
+            AdjustmentKind::RemoveLeftovers => "remove_leftovers",
         }
     }
 
@@ -136,7 +136,9 @@ impl Operation for AdjustWorkloads {
             Ok(adjustment) => adjustment
                 .map(|one| one.queries(cluster))
                 .unwrap_or_default(),
-            Err(_) if self.task == Task::Recreate => vec![Query::Inventory(cluster.clone())],
+            Err(_) if self.task == AdjustmentKind::Recreate => {
+                vec![Query::Inventory(cluster.clone())]
+            }
             Err(_) => vec![ask_stateful_sets(cluster)],
         })
     }
@@ -156,6 +158,6 @@ impl Operation for AdjustWorkloads {
                 _ => nothing("no StatefulSet needs this change"),
             })
         });
-        planned.unwrap_or_else(|unanswered| absent(&told(&[unanswered])))
+        planned.unwrap_or_else(|unanswered| absent(&describe_failures(&[unanswered])))
     }
 }

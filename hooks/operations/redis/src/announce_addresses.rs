@@ -16,10 +16,10 @@ use crate::announcement::Announcement;
 use crate::desired::{Desired, Server, Shard};
 use crate::query::Observation;
 use crate::steps::RedisStep;
-use crate::steps::addresses::{self, Announced};
+use crate::steps::addresses::{self, AnnounceSettings};
 use crate::steps::restart::is_outdated;
 use crate::survey::{absent, nothing, patient_limits};
-use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets, told};
+use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 /// Changes the announced addresses of a cluster without restarting its servers.
@@ -71,11 +71,11 @@ impl AnnounceAddresses {
     }
 
     /// Plans the pre-upgrade phase: servers whose address will change announce their pod address.
-    fn leaving(&self, shards: &[Shard], view: View<'_>) -> Planning<RedisStep> {
+    fn plan_before(&self, shards: &[Shard], view: View<'_>) -> Planning<RedisStep> {
         let mut changes = Vec::new();
         for (server, wanted) in self.wanted(shards) {
             // A server that is down announces nothing.
-            let Ok(announced) = Announced::by(server, view) else {
+            let Ok(announced) = AnnounceSettings::by(server, view) else {
                 continue;
             };
             let now = announced.announcement();
@@ -100,7 +100,7 @@ impl AnnounceAddresses {
 
     /// Plans the post-upgrade phase: servers announce the configured address. Outdated pods are
     /// skipped, because they read it when they restart.
-    fn applied(&self, view: View<'_>) -> Result<Planning<RedisStep>, Unanswered> {
+    fn plan_after(&self, view: View<'_>) -> Result<Planning<RedisStep>, Unanswered> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let mut changes = Vec::new();
@@ -110,7 +110,7 @@ impl AnnounceAddresses {
                 if is_outdated(server, &name, sets, pods)? {
                     continue;
                 }
-                let now = Announced::by(server, view)?.announcement();
+                let now = AnnounceSettings::by(server, view)?.announcement();
                 if now != wanted {
                     changes.push((server, now, wanted));
                 }
@@ -184,13 +184,13 @@ impl Operation for AnnounceAddresses {
                             .is_ok_and(|nodes| !nodes.others.is_empty())
                 });
             }
-            return self.leaving(&shards, view);
+            return self.plan_before(&shards, view);
         }
         if !self.desired.version.has_hostnames() {
             return nothing("this version reads its announced address only at startup");
         }
-        self.applied(view)
-            .unwrap_or_else(|unanswered| absent(&told(&[unanswered])))
+        self.plan_after(view)
+            .unwrap_or_else(|unanswered| absent(&describe_failures(&[unanswered])))
     }
 }
 

@@ -75,7 +75,7 @@ impl<'a> Migrations<'a> {
     }
 
     /// The running migrations as their sources report them.
-    fn given(&self) -> impl Iterator<Item = (&Standing<'a>, &'a SlotMigration)> {
+    fn outgoing(&self) -> impl Iterator<Item = (&Standing<'a>, &'a SlotMigration)> {
         self.under_way()
             .filter(|(one, migration)| migration.from.as_ref() == Some(&one.myself().id))
     }
@@ -94,14 +94,14 @@ impl<'a> Migrations<'a> {
         for task in tasks {
             let (from, to) = (&task.from.id, &task.to.id);
             // A source finishes its current migration first, whatever the target.
-            if self.given().any(|(one, _)| one.myself().id == *from) {
+            if self.outgoing().any(|(one, _)| one.myself().id == *from) {
                 continue;
             }
             let before = self.between(from, to);
             let failed = |migration: &&&SlotMigration| migration.stage == Stage::Failed;
             let failures = before.iter().take_while(failed).count();
             if let Some(last) = before.first().filter(failed) {
-                let words = self.words(last);
+                let words = self.failure_message(last);
                 if failures >= FAILURES && last.seconds < RECENT {
                     return Verdict::Fail(Problem {
                         object: format!("slots {}", last.slots),
@@ -147,7 +147,7 @@ impl<'a> Migrations<'a> {
 
     /// The most informative error of a failed migration. The source may only know that the target
     /// closed the connection.
-    fn words(&self, failed: &SlotMigration) -> &'a str {
+    fn failure_message(&self, failed: &SlotMigration) -> &'a str {
         let told = self.told.iter().flat_map(|(_, migrations)| *migrations);
         let ends = told.filter(|one| one.name == failed.name && !one.message.is_empty());
         let target = |one: &&SlotMigration| one.message.starts_with("Connection lost to");
@@ -160,9 +160,17 @@ impl<'a> Migrations<'a> {
         if let Some(imports) = &self.imports {
             return imports.assess(&[], why);
         }
-        let pace = Pace::of(self, seen);
-        let why = format!("{why}{}", pace.as_ref().map(Pace::told).unwrap_or_default());
-        wait_with(why, pace.map(Pace::remembered).unwrap_or_default())
+        let pace = MigrationProgress::of(self, seen);
+        let why = format!(
+            "{why}{}",
+            pace.as_ref()
+                .map(MigrationProgress::told)
+                .unwrap_or_default()
+        );
+        wait_with(
+            why,
+            pace.map(MigrationProgress::remembered).unwrap_or_default(),
+        )
     }
 }
 
@@ -173,7 +181,7 @@ pub(crate) fn ask_keys(shards: &[Shard], seen: &Observation) -> Vec<Query> {
         return Vec::new();
     };
     match Migrations::seen(&landscape, view) {
-        Ok(migrations) if migrations.imports.is_none() && Pace::is_due(seen) => {
+        Ok(migrations) if migrations.imports.is_none() && MigrationProgress::is_due(seen) => {
             let ends = migrations.under_way();
             ends.map(|(one, migration)| keys(one, migration)).collect()
         }
@@ -190,7 +198,7 @@ fn keys(one: &Standing<'_>, migration: &SlotMigration) -> Query {
 
 /// The progress of the running migrations at the last key count.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-struct Pace {
+struct MigrationProgress {
     /// The time of the first count in milliseconds. `first` keys had arrived by then.
     since: i64,
     first: i64,
@@ -200,7 +208,7 @@ struct Pace {
     all: i64,
 }
 
-impl Pace {
+impl MigrationProgress {
     /// Whether it is time to count the keys again.
     fn is_due(seen: &Observation) -> bool {
         let now = i64::try_from(seen.now).unwrap_or(i64::MAX);

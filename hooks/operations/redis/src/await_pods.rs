@@ -2,11 +2,11 @@
 
 use midships_engine::step::Planning;
 
-use crate::planner::{Job, Planner};
+use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::survey::{absent, nothing};
-use crate::view::{View, ask_pods, told};
+use crate::view::{View, ask_pods, describe_failures};
 use crate::vocabulary::Query;
 
 pub(crate) const AWAIT_PODS: Planner = Planner {
@@ -16,14 +16,14 @@ pub(crate) const AWAIT_PODS: Planner = Planner {
     plan,
 };
 
-fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
+fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     seen.unasked([ask_pods(&job.desired.full_name)])
 }
 
-fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     let pods = match View::new(seen).pods(&job.desired.full_name) {
         Ok(pods) => pods,
-        Err(unanswered) => return absent(&told(&[unanswered])),
+        Err(unanswered) => return absent(&describe_failures(&[unanswered])),
     };
     let sentinels = job
         .desired

@@ -11,14 +11,14 @@
 use midships_engine::step::{Operation, Phase, Planning, Verdict};
 use midships_operations_workloads::operation;
 
-use crate::departure::{self, Departure};
+use crate::departure::{self, ScaleInServers};
 use crate::desired::{Desired, Server, Shard, Watch};
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::condition::Condition;
 use crate::steps::leaving::{LEAST, Leaving};
 use crate::survey::{absent, nothing, waiting};
-use crate::view::{View, ask_keyspace, ask_stateful_sets, told};
+use crate::view::{View, ask_keyspace, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 const UNTOLD: &str = "cannot list StatefulSets from the Kubernetes API";
@@ -31,7 +31,7 @@ pub struct ChangeReplicas {
 }
 
 /// The existing shards that are kept, and their servers split into remaining and removed ones.
-struct Parted {
+struct ServerSplit {
     standing: Vec<Shard>,
     staying: Vec<Shard>,
     leaving: Vec<Shard>,
@@ -45,7 +45,7 @@ impl ChangeReplicas {
     }
 
     /// Returns `None` until the StatefulSets have been listed.
-    fn parted(&self, view: View<'_>) -> Option<Parted> {
+    fn split_servers(&self, view: View<'_>) -> Option<ServerSplit> {
         let sets = view.stateful_sets(&self.desired.full_name).ok()?;
         let mut standing = self.desired.standing(sets);
         let find = |number| {
@@ -65,7 +65,7 @@ impl ChangeReplicas {
         let parts = |stays| standing.iter().map(move |shard| part(shard, stays));
         let mut leaving: Vec<Shard> = parts(false).collect();
         leaving.retain(|shard| !shard.servers.is_empty());
-        Some(Parted {
+        Some(ServerSplit {
             staying: parts(true).collect(),
             leaving,
             standing,
@@ -76,7 +76,7 @@ impl ChangeReplicas {
 impl ChangeReplicas {
     /// The removed and remaining servers of a Sentinel release, or `None` if none is removed.
     fn leaving(&self, watch: &Watch, view: View<'_>) -> Option<Leaving> {
-        let parted = self.parted(view)?;
+        let parted = self.split_servers(view)?;
         let servers = |shards: Vec<Shard>| shards.into_iter().flat_map(|shard| shard.servers);
         let least = self.desired.settings.get(LEAST);
         let set = Leaving {
@@ -90,7 +90,7 @@ impl ChangeReplicas {
     }
 
     /// Plans the scale-in of a Sentinel release.
-    fn plan_of_set(&self, watch: &Watch, seen: &Observation) -> Planning<RedisStep> {
+    fn plan_sentinel_scale_in(&self, watch: &Watch, seen: &Observation) -> Planning<RedisStep> {
         let view = View::new(seen);
         if view.stateful_sets(&self.desired.full_name).is_err() {
             return absent(UNTOLD);
@@ -134,7 +134,7 @@ impl Operation for ChangeReplicas {
                 wanted.push(Query::Inventory(set.cluster.clone()));
                 wanted.extend(set.leaving.iter().map(ask_keyspace));
             }
-        } else if let Some(parted) = self.parted(view)
+        } else if let Some(parted) = self.split_servers(view)
             && !parted.leaving.is_empty()
         {
             wanted.extend(departure::queries(
@@ -151,22 +151,22 @@ impl Operation for ChangeReplicas {
         }
         let view = View::new(seen);
         if let Some(watch) = self.desired.watch() {
-            return self.plan_of_set(watch, seen);
+            return self.plan_sentinel_scale_in(watch, seen);
         }
-        let Some(parted) = self.parted(view) else {
+        let Some(parted) = self.split_servers(view) else {
             return absent(UNTOLD);
         };
         if parted.leaving.is_empty() {
             return nothing("no replicas to remove");
         }
         let leaves = |_: &Shard, server: &Server| !self.desired.servers().any(|one| one == server);
-        let Departure {
+        let ScaleInServers {
             staying, leaving, ..
-        } = match Departure::of(&self.desired.full_name, &parted.standing, leaves, view) {
+        } = match ScaleInServers::of(&self.desired.full_name, &parted.standing, leaves, view) {
             Ok(departure) => departure,
             Err(down) => {
                 return waiting(
-                    &format!("servers are not responding: {}", told(&down)),
+                    &format!("servers are not responding: {}", describe_failures(&down)),
                     &departure::remedy(),
                 );
             }

@@ -8,12 +8,12 @@ use midships_engine::step::{Planning, Problem, Verdict};
 use midships_model::redis::takeover::SourceWrites;
 
 use crate::desired::Server;
-use crate::planner::{Job, Planner};
+use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::standby::{self, Site, Takeover};
 use crate::steps::RedisStep;
-use crate::survey::{Run, absent, nothing};
-use crate::view::{View, ask_config_map, told};
+use crate::survey::{Trigger, absent, nothing};
+use crate::view::{View, ask_config_map, describe_failures};
 use crate::vocabulary::Query;
 
 pub(crate) const CHANGE_ROLE: Planner = Planner {
@@ -23,7 +23,7 @@ pub(crate) const CHANGE_ROLE: Planner = Planner {
     plan,
 };
 
-fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
+fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     let site = site(job, View::new(seen));
     let mut queries = if site.is_involved(seen) {
         site.queries(seen)
@@ -33,25 +33,25 @@ fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
     if cutover(job, &site, seen).is_some() {
         queries.extend(standby::source::queries(&site, seen));
     }
-    if job.run == Run::Before {
+    if job.run == Trigger::Before {
         queries.push(ask_config_map(&job.desired.after_config_map()));
     }
     seen.unasked(queries)
 }
 
-fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     let site = site(job, View::new(seen));
     if let Some(problem) = check_last_copy(job, &site, seen) {
         return Planning::Refused(problem);
     }
-    if job.run == Run::Before {
+    if job.run == Trigger::Before {
         return validate(job, &site, seen);
     }
     if let Some(writes) = cutover(job, &site, seen) {
         return take_over(job, &site, writes, seen);
     }
     // Self-healing only attaches servers that missed a promotion.
-    let is_allowed = job.run == Run::After || (!site.is_standby() && site.has_master(seen));
+    let is_allowed = job.run == Trigger::After || (!site.is_standby() && site.has_master(seen));
     match (is_allowed && site.is_involved(seen)).then(|| standby::assess(&site, seen)) {
         None | Some(Verdict::Done) => nothing("no server has to change its replication role"),
         Some(Verdict::Fail(problem)) => Planning::Refused(problem),
@@ -62,15 +62,15 @@ fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
 
 /// How writes to the source are stopped, if this run promotes the standby of a master that midships
 /// does not manage.
-fn cutover(job: &Job, site: &Site, seen: &Observation) -> Option<SourceWrites> {
+fn cutover(job: &PlanInput, site: &Site, seen: &Observation) -> Option<SourceWrites> {
     let promotes = !site.is_standby() && site.is_involved(seen) && !site.has_master(seen);
     let takeover = job.desired.requirements.takeover.as_ref()?;
-    (promotes && job.run != Run::Scheduled && !site.replication.force_promotion)
+    (promotes && job.run != Trigger::Scheduled && !site.replication.force_promotion)
         .then_some(takeover.source_writes)
 }
 
 fn take_over(
-    job: &Job,
+    job: &PlanInput,
     site: &Site,
     writes: SourceWrites,
     seen: &Observation,
@@ -91,7 +91,7 @@ fn take_over(
     }
     match Takeover::plan(site, writes, seen) {
         Err(problem) => Planning::Refused(problem),
-        Ok(_) if job.run == Run::Before => nothing("the source can be taken over"),
+        Ok(_) if job.run == Trigger::Before => nothing("the source can be taken over"),
         Ok(takeover) => Planning::Steps(vec![
             RedisStep::SourceFenced {
                 takeover: takeover.clone(),
@@ -102,24 +102,24 @@ fn take_over(
     }
 }
 
-fn site(job: &Job, view: View<'_>) -> Site {
+fn site(job: &PlanInput, view: View<'_>) -> Site {
     let mut site = Site::of(&job.desired);
     let applied = view
         .config_map(&job.desired.after_config_map())
         .ok()
         .flatten();
     // A confirmation was given for one upgrade, not for a later rollback to it.
-    if job.run == Run::Scheduled || growth::is_rollback(job.desired.revision, applied) {
+    if job.run == Trigger::Scheduled || growth::is_rollback(job.desired.revision, applied) {
         site.replication.force_promotion = false;
         site.replication.discard_local_data = false;
     }
     site
 }
 
-fn validate(job: &Job, site: &Site, seen: &Observation) -> Planning<RedisStep> {
+fn validate(job: &PlanInput, site: &Site, seen: &Observation) -> Planning<RedisStep> {
     let (view, name) = (View::new(seen), job.desired.after_config_map());
     if let Err(unanswered) = view.config_map(&name) {
-        return absent(&told(&[unanswered]));
+        return absent(&describe_failures(&[unanswered]));
     }
     let applied = view.applied(&name, "/replication/role");
     let changes = (applied.as_deref() == Some("Standby")) != site.is_standby();
@@ -145,11 +145,11 @@ fn validate(job: &Job, site: &Site, seen: &Observation) -> Planning<RedisStep> {
 }
 
 /// Refuses an upgrade of a standby that would destroy what may be the last copy of the data.
-fn check_last_copy(job: &Job, site: &Site, seen: &Observation) -> Option<Problem> {
+fn check_last_copy(job: &PlanInput, site: &Site, seen: &Observation) -> Option<Problem> {
     let (view, required) = (View::new(seen), &job.desired.requirements);
     let server = site
         .stranded(seen)
-        .filter(|_| site.is_standby() && job.run != Run::Scheduled)?;
+        .filter(|_| site.is_standby() && job.run != Trigger::Scheduled)?;
     let is_used = site.agent(view).is_confirmation_used;
     if required.replication.discard_local_data && !is_used {
         // The agent cannot tell a rollback from a new confirmation.
@@ -174,14 +174,19 @@ fn check_last_copy(job: &Job, site: &Site, seen: &Observation) -> Option<Problem
 }
 
 /// Whether the values differ from the pod template of a server's StatefulSet, if that exists.
-fn changes_template(job: &Job, server: &Server, view: View<'_>) -> Option<bool> {
+fn changes_template(job: &PlanInput, server: &Server, view: View<'_>) -> Option<bool> {
     let sets = view.stateful_sets(&job.desired.full_name).ok()?;
     let set = sets.iter().find(|set| set.name == server.stateful_set())?;
     Some(set.template.as_ref() != job.desired.requirements.templates.get("server"))
 }
 
 /// Finds a reason to refuse a role change that does not depend on the other site.
-fn obstacle(job: &Job, site: &Site, applied: Option<&str>, seen: &Observation) -> Option<Problem> {
+fn obstacle(
+    job: &PlanInput,
+    site: &Site,
+    applied: Option<&str>,
+    seen: &Observation,
+) -> Option<Problem> {
     let desired = &job.desired;
     let sets = View::new(seen)
         .stateful_sets(&desired.full_name)

@@ -6,11 +6,13 @@ use midships_engine::remedy::Remedy::SkipHooks;
 use midships_engine::step::{Planning, Problem};
 
 use crate::desired::{Desired, Server, Shown};
-use crate::planner::{Job, Planner};
+use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::survey::{absent, nothing};
-use crate::view::{View, ask_config_map, ask_configuration, ask_pods, ask_program, told};
+use crate::view::{
+    View, ask_config_map, ask_configuration, ask_pods, ask_program, describe_failures,
+};
 use crate::vocabulary::Query;
 
 pub(crate) const CHECK_ACCESS: Planner = Planner {
@@ -29,7 +31,7 @@ fn links_in_plaintext(desired: &Desired) -> bool {
         && (desired.is_cluster() || desired.watch().is_some())
 }
 
-fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
+fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     let cluster = &job.desired.full_name;
     let ready = ready(job, View::new(seen).pods(cluster).unwrap_or_default());
     let servers = ready.iter().map(|(server, _)| ask_program(server));
@@ -43,20 +45,20 @@ fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
     ]))
 }
 
-fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     let view = View::new(seen);
     match view.pods(&job.desired.full_name) {
         Ok(pods) => refusal(job, &ready(job, pods), view).map_or_else(
             || nothing("authentication and TLS allow a rolling restart"),
             Planning::Refused,
         ),
-        Err(unanswered) => absent(&told(&[unanswered])),
+        Err(unanswered) => absent(&describe_failures(&[unanswered])),
     }
 }
 
 /// The servers whose pods are ready. The others serve no clients, so they can be replaced whatever
 /// changes.
-fn ready<'a>(job: &'a Job, pods: &'a [Pod]) -> Vec<(&'a Server, &'a Pod)> {
+fn ready<'a>(job: &'a PlanInput, pods: &'a [Pod]) -> Vec<(&'a Server, &'a Pod)> {
     job.desired
         .servers()
         .filter_map(|server| {
@@ -69,7 +71,7 @@ fn ready<'a>(job: &'a Job, pods: &'a [Pod]) -> Vec<(&'a Server, &'a Pod)> {
         .collect()
 }
 
-fn refusal(job: &Job, ready: &[(&Server, &Pod)], view: View<'_>) -> Option<Problem> {
+fn refusal(job: &PlanInput, ready: &[(&Server, &Pod)], view: View<'_>) -> Option<Problem> {
     let desired = &job.desired;
     let (_, first) = ready.first()?;
     let applied = |pointer| view.applied(&desired.after_config_map(), pointer);

@@ -8,12 +8,14 @@ use midships_model::fields::{Bytes, StorageMode};
 
 use crate::desired::{Server, Shard};
 use crate::fitting::{self, MEBIBYTE};
-use crate::planner::{Job, Planner};
+use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::spelling;
 use crate::steps::RedisStep;
-use crate::survey::{Run, absent, nothing};
-use crate::view::{View, ask_config_map, ask_keyspace, ask_memory, ask_stateful_sets, told};
+use crate::survey::{Trigger, absent, nothing};
+use crate::view::{
+    View, ask_config_map, ask_keyspace, ask_memory, ask_stateful_sets, describe_failures,
+};
 use crate::vocabulary::Query;
 
 /// The memory that a container needs besides `used_memory`: the program, the probes and the allocator's overhead.
@@ -26,10 +28,10 @@ pub(crate) const CHECK_DATA: Planner = Planner {
     plan,
 };
 
-fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
+fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     let cluster = &job.desired.full_name;
     let mut queries = vec![ask_stateful_sets(cluster)];
-    if job.run == Run::Before {
+    if job.run == Trigger::Before {
         queries.push(ask_config_map(&job.desired.after_config_map()));
     }
     for shard in job
@@ -46,11 +48,11 @@ fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
     seen.unasked(queries)
 }
 
-fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     let view = View::new(seen);
     let sets = match view.stateful_sets(&job.desired.full_name) {
         Ok(sets) => sets,
-        Err(unanswered) => return absent(&told(&[unanswered])),
+        Err(unanswered) => return absent(&describe_failures(&[unanswered])),
     };
     let standing = job.desired.standing(sets);
     // A server that is down is not waited for: the new values may be what it needs.
@@ -70,7 +72,7 @@ fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
     )
 }
 
-fn databases(job: &Job, server: &Server, view: View<'_>) -> Option<Problem> {
+fn databases(job: &PlanInput, server: &Server, view: View<'_>) -> Option<Problem> {
     let databases = job.desired.requirements.databases?;
     let (highest, keys) = view.keyspace(server).ok()?.pop_last()?;
     (highest >= databases).then(|| Problem {
@@ -88,7 +90,7 @@ fn databases(job: &Job, server: &Server, view: View<'_>) -> Option<Problem> {
 }
 
 /// `shards` is the current number of shards: with more of them, each server will hold less.
-fn memory(job: &Job, server: &Server, shards: usize, view: View<'_>) -> Option<Problem> {
+fn memory(job: &PlanInput, server: &Server, shards: usize, view: View<'_>) -> Option<Problem> {
     let desired = &job.desired;
     let memory = view.memory(server).ok()?;
     let wanted = u64::try_from(desired.shards.len()).ok()?;
@@ -122,7 +124,7 @@ fn memory(job: &Job, server: &Server, shards: usize, view: View<'_>) -> Option<P
         desired.revision,
         view.config_map(&desired.after_config_map()).ok().flatten(),
     );
-    (job.run == Run::Before && !is_rollback && !evicts && is_lowered && used > maxmemory).then(
+    (job.run == Trigger::Before && !is_rollback && !evicts && is_lowered && used > maxmemory).then(
         || Problem {
             object: "memory.percent".to_owned(),
             why: format!(
@@ -137,7 +139,7 @@ fn memory(job: &Job, server: &Server, shards: usize, view: View<'_>) -> Option<P
 }
 
 /// Kubernetes rejects a change of a PVC template only after the release's other objects have been applied.
-fn claim_template(job: &Job, set: &StatefulSet) -> Option<Problem> {
+fn claim_template(job: &PlanInput, set: &StatefulSet) -> Option<Problem> {
     let desired = &job.desired;
     let is_kept = |shard: &Shard| desired.stateful_set(shard.number) == set.name;
     let (section, storage) = if desired.shards.iter().any(is_kept) {
@@ -168,7 +170,7 @@ fn claim_template(job: &Job, set: &StatefulSet) -> Option<Problem> {
         _ => return None,
     };
     // A StatefulSet whose pods have never run is recreated instead.
-    (job.run == Run::Before && set.ready_replicas > 0 && !set.deleting).then(|| {
+    (job.run == Trigger::Before && set.ready_replicas > 0 && !set.deleting).then(|| {
         Problem::new(
             format!("{section}.storage.{field}"),
             format!(
@@ -181,7 +183,7 @@ fn claim_template(job: &Job, set: &StatefulSet) -> Option<Problem> {
 }
 
 /// Kubernetes rejects changes of a PVC template, but would restart a server on another, empty directory.
-fn directory(job: &Job, shard: &Shard, view: View<'_>) -> Option<Problem> {
+fn directory(job: &PlanInput, shard: &Shard, view: View<'_>) -> Option<Problem> {
     let [server] = shard.servers.as_slice() else {
         return None;
     };

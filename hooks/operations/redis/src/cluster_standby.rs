@@ -24,7 +24,7 @@ use self::site::Site;
 pub use self::site::configuration;
 pub use self::step::{OwnStep, SiteStep};
 use crate::desired::{Desired, Kind};
-use crate::formats::Line;
+use crate::formats::ReleaseLine;
 use crate::query::{Observation, Query};
 use crate::release;
 use crate::steps::RedisStep;
@@ -84,7 +84,10 @@ pub fn repairs(desired: &Desired) -> Operations {
 /// Why a running server cannot load the files of a product and version, if it cannot.
 #[must_use]
 pub fn incompatibility(server: &Information, product: &str, version: &str) -> Option<String> {
-    let (reader, writer) = (Line::running(server)?, Line::recorded(product, version)?);
+    let (reader, writer) = (
+        ReleaseLine::running(server)?,
+        ReleaseLine::recorded(product, version)?,
+    );
     (!reader.reads(writer))
         .then(|| format!("the primary runs {writer}, whose files {reader} cannot load"))
 }
@@ -95,7 +98,7 @@ fn wrap(
 ) -> Operations {
     let wrap =
         |operation: Box<dyn Operation<Step = RedisStep>>| -> Box<dyn Operation<Step = SiteStep>> {
-            Box::new(Usual {
+            Box::new(GatedOperation {
                 gate: gate(operation.name()),
                 operation,
             })
@@ -104,12 +107,12 @@ fn wrap(
 }
 
 /// Wraps a regular operation. It is skipped while the site in `gate` is being promoted.
-struct Usual {
+struct GatedOperation {
     operation: Box<dyn Operation<Step = RedisStep>>,
     gate: Option<Site>,
 }
 
-impl Usual {
+impl GatedOperation {
     fn is_skipped(&self, seen: &Observation) -> bool {
         self.gate
             .as_ref()
@@ -117,7 +120,7 @@ impl Usual {
     }
 }
 
-impl Operation for Usual {
+impl Operation for GatedOperation {
     type Step = SiteStep;
 
     fn name(&self) -> &'static str {

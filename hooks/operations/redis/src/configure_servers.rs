@@ -16,12 +16,14 @@ use midships_model::redis::version::Version;
 use midships_operations_workloads::operation;
 
 use crate::desired::{Desired, Server};
-use crate::formats::Line;
+use crate::formats::ReleaseLine;
 use crate::query::Observation;
 use crate::steps::restart::is_outdated;
 use crate::steps::{RedisStep, settings};
 use crate::survey::{absent, nothing, patient_limits};
-use crate::view::{View, ask_configuration, ask_pods, ask_program, ask_stateful_sets, told};
+use crate::view::{
+    View, ask_configuration, ask_pods, ask_program, ask_stateful_sets, describe_failures,
+};
 use crate::vocabulary::Query;
 
 /// The settings that are restored on a running server if they were changed manually.
@@ -52,7 +54,7 @@ impl ConfigureServers {
     }
 
     /// The servers that will not be restarted, because their pods are on the current revision.
-    fn going_on(&self, view: View<'_>) -> Result<Vec<&Server>, Unanswered> {
+    fn not_restarting(&self, view: View<'_>) -> Result<Vec<&Server>, Unanswered> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let mut going_on = Vec::new();
@@ -81,7 +83,7 @@ impl ConfigureServers {
     }
 
     /// The servers that can validate setting names: those of the first existing shard.
-    fn asked(&self, view: View<'_>) -> Vec<Server> {
+    fn validating_servers(&self, view: View<'_>) -> Vec<Server> {
         let sets = view.stateful_sets(&self.desired.full_name);
         let standing = sets.map(|sets| self.desired.standing(sets));
         let first = standing.unwrap_or_default().into_iter().next();
@@ -99,10 +101,10 @@ impl ConfigureServers {
     /// Refuses a version that would not start, because it cannot read the data of a running server.
     fn unreadable(&self, view: View<'_>) -> Option<Problem> {
         let tag = &self.desired.requirements.image_tag;
-        let wanted = Line::wanted(self.desired.version, tag)?;
+        let wanted = ReleaseLine::wanted(self.desired.version, tag)?;
         let pods = view.pods(&self.desired.full_name).unwrap_or_default();
         self.standing(view).into_iter().find_map(|server| {
-            let runs = Line::running(view.program(&server).ok()?)?;
+            let runs = ReleaseLine::running(view.program(&server).ok()?)?;
             // A tag such as `latest` says nothing about the version, but a pod that already runs it is not downgraded.
             let keeps_tag = pods
                 .iter()
@@ -127,15 +129,15 @@ impl ConfigureServers {
     }
 
     /// Refuses settings that a running server of the desired version does not support.
-    fn known(&self, view: View<'_>) -> Planning<RedisStep> {
-        for server in self.asked(view) {
+    fn check_supported(&self, view: View<'_>) -> Planning<RedisStep> {
+        for server in self.validating_servers(view) {
             let (Ok(program), Ok(known)) = (
                 view.program(&server),
                 view.configuration(&server, &self.desired.named),
             ) else {
                 continue;
             };
-            if !is_of(program, self.desired.version) {
+            if !runs_release_line(program, self.desired.version) {
                 return nothing(
                     "the version changes, so the running servers cannot validate \
                      tuning.configuration",
@@ -160,7 +162,7 @@ fn unready(server: &Server, why: &str) -> Unanswered {
 }
 
 /// Whether a server runs the product and the major and minor version of `version`.
-fn is_of(program: &Information, version: Version) -> bool {
+fn runs_release_line(program: &Information, version: Version) -> bool {
     let valkey = program.text("valkey_version");
     let (product, runs) = match valkey {
         Some(runs) => ("Valkey", Some(runs)),
@@ -187,11 +189,11 @@ impl Operation for ConfigureServers {
         if self.phase == Phase::Before {
             wanted.extend(self.standing(view).iter().map(ask_program));
             if !self.desired.named.is_empty() {
-                let asked = self.asked(view);
+                let asked = self.validating_servers(view);
                 let asked = asked.iter();
                 wanted.extend(asked.map(|one| ask_configuration(one, &self.desired.named)));
             }
-        } else if let Ok(servers) = self.going_on(view) {
+        } else if let Ok(servers) = self.not_restarting(view) {
             wanted.extend(settings::queries(
                 servers,
                 &enforced_settings(&self.desired),
@@ -209,12 +211,12 @@ impl Operation for ConfigureServers {
             return if self.desired.named.is_empty() {
                 nothing("tuning.configuration has no version-dependent keys")
             } else {
-                self.known(view)
+                self.check_supported(view)
             };
         }
-        let servers = match self.going_on(view) {
+        let servers = match self.not_restarting(view) {
             Ok(servers) => servers,
-            Err(unanswered) => return absent(&told(&[unanswered])),
+            Err(unanswered) => return absent(&describe_failures(&[unanswered])),
         };
         let wanted = &enforced_settings(&self.desired);
         let names: Vec<String> = wanted.keys().cloned().collect();
@@ -222,7 +224,7 @@ impl Operation for ConfigureServers {
         for server in servers {
             let found = match view.configuration(server, &names) {
                 Ok(found) => found,
-                Err(unanswered) => return absent(&told(&[unanswered])),
+                Err(unanswered) => return absent(&describe_failures(&[unanswered])),
             };
             match settings::differing(server, wanted, found) {
                 Ok(differing) if differing.is_empty() => {}
@@ -248,13 +250,13 @@ mod tests {
     fn servers_are_known_by_product_and_version() {
         let program = |text: &str| Information::of(text);
         let seven = program("redis_version:7.0.15\r\n");
-        assert!(is_of(&seven, Version::Redis7_0));
-        assert!(!is_of(&seven, Version::Redis6_2));
+        assert!(runs_release_line(&seven, Version::Redis7_0));
+        assert!(!runs_release_line(&seven, Version::Redis6_2));
         let valkey =
             program("redis_version:7.2.4\r\nserver_name:valkey\r\nvalkey_version:8.1.0\r\n");
-        assert!(is_of(&valkey, Version::Valkey8_1));
-        assert!(!is_of(&valkey, Version::Redis7_0));
+        assert!(runs_release_line(&valkey, Version::Valkey8_1));
+        assert!(!runs_release_line(&valkey, Version::Redis7_0));
         let five = program("redis_version:5.0.14\r\n");
-        assert!(is_of(&five, Version::Redis5_0));
+        assert!(runs_release_line(&five, Version::Redis5_0));
     }
 }

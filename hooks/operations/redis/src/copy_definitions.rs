@@ -2,10 +2,10 @@
 
 use midships_engine::step::{Planning, Verdict};
 
-use crate::planner::{Job, Planner};
+use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::{RedisStep, definitions};
-use crate::survey::{Run, absent, nothing};
+use crate::survey::{Trigger, absent, nothing};
 use crate::view::View;
 use crate::vocabulary::Query;
 
@@ -16,7 +16,7 @@ pub(crate) const COPY_DEFINITIONS: Planner = Planner {
     plan,
 };
 
-fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
+fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     seen.unasked(definitions::queries(
         &job.desired.shards,
         job.desired.is_cluster(),
@@ -24,11 +24,11 @@ fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
     ))
 }
 
-fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     let (view, is_cluster) = (View::new(seen), job.desired.is_cluster());
     let mut shards = job.desired.shards.clone();
     // Only a cluster upgrade must not skip a server, because slots move next.
-    if !is_cluster || job.run == Run::Scheduled {
+    if !is_cluster || job.run == Trigger::Scheduled {
         for shard in &mut shards {
             shard
                 .servers

@@ -15,7 +15,7 @@ use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
 use crate::steps::RedisStep;
 use crate::survey::{nothing, patient_limits};
-use crate::view::{Landscape, View, ask_nodes, told, without_master};
+use crate::view::{Landscape, View, ask_nodes, describe_failures, without_master};
 use crate::vocabulary::Query;
 
 /// Forms or extends a cluster once Helm has created its pods. Before the upgrade, it only resumes
@@ -102,7 +102,7 @@ impl Operation for CreateCluster {
         let view = View::new(seen);
         let landscape = match view.landscape(&self.desired.shards) {
             Ok(landscape) => landscape,
-            Err(silent) => return unanswering(&told(&silent)),
+            Err(silent) => return wait_for_unresponsive(&describe_failures(&silent)),
         };
         if let Some(problem) = refusal(&landscape) {
             return Planning::Refused(problem);
@@ -115,7 +115,9 @@ impl Operation for CreateCluster {
                 match view.keys(server) {
                     Ok(0) => {}
                     Ok(keys) => return Planning::Refused(with_keys(&server.pod, keys, &slots)),
-                    Err(unanswered) => return unanswering(&told(&[unanswered])),
+                    Err(unanswered) => {
+                        return wait_for_unresponsive(&describe_failures(&[unanswered]));
+                    }
                 }
             }
             steps.push(RedisStep::SlotsAssigned {
@@ -161,7 +163,7 @@ fn with_keys(pod: &str, keys: u64, slots: &[ShardSlots]) -> Problem {
 }
 
 /// Waits for servers that do not respond, and refuses when the time limit is reached.
-fn unanswering(why: &str) -> Planning<RedisStep> {
+fn wait_for_unresponsive(why: &str) -> Planning<RedisStep> {
     Planning::Wait {
         why: format!("servers are not responding: {why}"),
         otherwise: Problem {

@@ -18,7 +18,7 @@ pub(crate) fn remedy() -> String {
 }
 
 /// The servers that take part in a scale-in. All of them responded.
-pub(crate) struct Departure {
+pub(crate) struct ScaleInServers {
     /// The remaining shards that have a master.
     pub(crate) staying: Vec<Shard>,
     /// The servers to remove that are still members of the cluster.
@@ -27,7 +27,7 @@ pub(crate) struct Departure {
     pub(crate) has_slots: bool,
 }
 
-/// The queries that [`Departure::of`] needs for the existing shards.
+/// The queries that [`ScaleInServers::of`] needs for the existing shards.
 pub(crate) fn queries(cluster: &str, standing: &[Shard]) -> Vec<Query> {
     ask_nodes(standing)
         .chain([
@@ -38,7 +38,7 @@ pub(crate) fn queries(cluster: &str, standing: &[Shard]) -> Vec<Query> {
         .collect()
 }
 
-impl Departure {
+impl ScaleInServers {
     /// Splits the existing shards into the remaining servers and those to remove.
     ///
     /// # Errors

@@ -11,7 +11,7 @@ use crate::vocabulary::Query;
 pub(crate) const MEBIBYTE: u64 = 1024 * 1024;
 
 /// A master with the slots that it gives and receives.
-struct Change<'a> {
+struct SlotChange<'a> {
     shard: u32,
     master: &'a Server,
     given: Slots,
@@ -23,7 +23,7 @@ fn changes<'a>(
     landscape: &Landscape<'a>,
     before: &[ShardSlots],
     after: &[ShardSlots],
-) -> Vec<Change<'a>> {
+) -> Vec<SlotChange<'a>> {
     let changed = before.iter().zip(after).filter(|(had, has)| had != has);
     changed
         .filter_map(|(had, has)| {
@@ -31,7 +31,7 @@ fn changes<'a>(
                 .shards()
                 .iter()
                 .find(|shard| shard.number == has.shard)?;
-            Some(Change {
+            Some(SlotChange {
                 shard: has.shard,
                 master: landscape.master(shard)?.server,
                 given: had.slots.without(&has.slots),
@@ -45,9 +45,9 @@ fn changes<'a>(
 /// The masters that could not hold all the data of their sources. Slot sizes are measured only if
 /// there is such a master.
 fn at_risk<'a>(
-    changes: &'a [Change<'a>],
+    changes: &'a [SlotChange<'a>],
     view: View<'_>,
-) -> Result<Vec<&'a Change<'a>>, Unanswered> {
+) -> Result<Vec<&'a SlotChange<'a>>, Unanswered> {
     let mut at_risk = Vec::new();
     for taker in changes.iter().filter(|one| !one.gained.is_empty()) {
         let memory = view.memory(taker.master)?;

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::desired::{Desired, Server, Shard};
 use crate::query::Observation;
-use crate::view::{View, ask_configuration, members, told};
+use crate::view::{View, ask_configuration, describe_failures, members};
 use crate::vocabulary::{Command, Query};
 use crate::waits::patient;
 
@@ -63,7 +63,7 @@ impl Flushing {
         }
         let silent = members(shards).find_map(|server| view.configuration(server, &names()).err());
         if let Some(unanswered) = silent {
-            return patient(told(&[unanswered]), seen);
+            return patient(describe_failures(&[unanswered]), seen);
         }
         if let Verdict::Act { commands, why } = verdict {
             // Checked for every batch, because a restarted server is back on its configured policy.

@@ -10,7 +10,7 @@ use crate::desired::Desired;
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::survey::{absent, nothing};
-use crate::view::{View, ask_claims, ask_config_map, ask_stateful_sets, told};
+use crate::view::{View, ask_claims, ask_config_map, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 /// Expands the PVCs of a release. After the upgrade, it only resumes an open plan.
@@ -80,14 +80,14 @@ impl Operation for GrowVolumes {
         let cluster = &self.desired.full_name;
         let sets = match view.stateful_sets(cluster) {
             Ok(sets) => sets,
-            Err(unanswered) => return absent(&told(&[unanswered])),
+            Err(unanswered) => return absent(&describe_failures(&[unanswered])),
         };
         if self.resized(sets).is_empty() {
             return nothing(UNCHANGED);
         }
         let claims = match view.claims(cluster) {
             Ok(claims) => claims,
-            Err(unanswered) => return absent(&told(&[unanswered])),
+            Err(unanswered) => return absent(&describe_failures(&[unanswered])),
         };
         let applied = view.config_map(&self.desired.after_config_map());
         let bound = sets.iter().filter(|set| has_bound_claim(set, claims));

@@ -8,7 +8,7 @@ use midships_client_kubernetes::Pod;
 use midships_client_redis::Information;
 
 use crate::desired::{Server, Shard, Watch};
-use crate::view::{Landscape, View, told};
+use crate::view::{Landscape, View, describe_failures};
 
 /// The replication lag, in bytes, up to which a replica counts as in sync while clients write.
 const LAG: u64 = 1024 * 1024;
@@ -57,7 +57,9 @@ pub fn clear(
     for other in landscape.servers().filter(|one| one.server != server) {
         let name = &other.server.pod;
         allows(name, pod, pods)?;
-        let state = view.cluster(other.server).map_err(|one| told(&[one]))?;
+        let state = view
+            .cluster(other.server)
+            .map_err(|one| describe_failures(&[one]))?;
         if state.text("cluster_state") != Some("ok") {
             return Err(format!("pod {name} reports cluster_state:fail"));
         }
@@ -161,15 +163,15 @@ pub fn clear_sentinel(
 ) -> Result<Clearance, String> {
     for other in watch.sentinels.iter().filter(|other| *other != sentinel) {
         serving(&other.pod, pods)?;
-        agrees(other, watch, view)?;
+        check_quorum(other, watch, view)?;
     }
     Ok(Clearance::of(pod))
 }
 
 /// Checks that a Sentinel reports the quorum for a failover.
-fn agrees(sentinel: &Server, watch: &Watch, view: View<'_>) -> Result<(), String> {
+fn check_quorum(sentinel: &Server, watch: &Watch, view: View<'_>) -> Result<(), String> {
     let quorum = view.quorum(sentinel, &watch.master_name);
-    quorum.map_err(|one| told(&[one]))
+    quorum.map_err(|one| describe_failures(&[one]))
 }
 
 /// Checks that every Sentinel is ready and can fail over to at least `replicas` replicas.
@@ -196,10 +198,13 @@ pub fn may_replace(
     replicas: usize,
     view: View<'_>,
 ) -> Result<(), String> {
-    agrees(sentinel, watch, view)?;
+    check_quorum(sentinel, watch, view)?;
     let known = view.replicas(sentinel, &watch.master_name);
-    let known = known.map_err(|one| told(&[one]))?;
-    let heirs = known.iter().filter(|one| is_heir(one)).count();
+    let known = known.map_err(|one| describe_failures(&[one]))?;
+    let heirs = known
+        .iter()
+        .filter(|one| is_failover_candidate(one))
+        .count();
     if heirs < replicas {
         return Err(format!(
             "Sentinel {} sees {heirs} of {replicas} replicas as eligible for failover",
@@ -210,7 +215,7 @@ pub fn may_replace(
 }
 
 /// Whether a Sentinel would promote the replica that it describes with these fields.
-fn is_heir(replica: &Information) -> bool {
+fn is_failover_candidate(replica: &Information) -> bool {
     let is_linked = replica.text("master-link-status") == Some("ok");
     let priority = replica.value("slave-priority").unwrap_or(0u32);
     replica.text("flags") == Some("slave") && is_linked && priority > 0
@@ -223,7 +228,9 @@ fn is_heir(replica: &Information) -> bool {
 pub fn sole_master<'a>(servers: &'a [Server], view: View<'_>) -> Result<&'a Server, String> {
     let mut masters = Vec::new();
     for server in servers {
-        let replication = view.replication(server).map_err(|one| told(&[one]))?;
+        let replication = view
+            .replication(server)
+            .map_err(|one| describe_failures(&[one]))?;
         if replication.text("role") == Some("master") {
             masters.push(server);
         }
@@ -243,21 +250,23 @@ pub fn sole_master<'a>(servers: &'a [Server], view: View<'_>) -> Result<&'a Serv
 /// # Errors
 /// Fails if the replica is disconnected or too far behind, or if an offset is unknown.
 pub fn in_step(replica: &Server, master: &Server, view: View<'_>) -> Result<(), String> {
-    let behind = written(master, view)?.saturating_sub(copied(replica, view)?);
+    let behind = master_offset(master, view)?.saturating_sub(copied(replica, view)?);
     if behind > LAG {
-        return Err(lacks(replica, behind));
+        return Err(lag_message(replica, behind));
     }
     Ok(())
 }
 
 /// The message for a replica that is too far behind.
-fn lacks(replica: &Server, bytes: u64) -> String {
+fn lag_message(replica: &Server, bytes: u64) -> String {
     format!("pod {} is {bytes} bytes behind its master", replica.pod)
 }
 
 /// The replication offset of a master, in bytes.
-fn written(master: &Server, view: View<'_>) -> Result<u64, String> {
-    let replication = view.replication(master).map_err(|one| told(&[one]))?;
+fn master_offset(master: &Server, view: View<'_>) -> Result<u64, String> {
+    let replication = view
+        .replication(master)
+        .map_err(|one| describe_failures(&[one]))?;
     let written = replication.value("master_repl_offset");
     written.ok_or_else(|| format!("pod {} does not report master_repl_offset", master.pod))
 }
@@ -276,7 +285,9 @@ fn serving(name: &str, pods: &[Pod]) -> Result<(), String> {
 /// # Errors
 /// Fails if the replica does not report it, or is not connected to its master.
 pub fn copied(replica: &Server, view: View<'_>) -> Result<u64, String> {
-    let replication = view.replication(replica).map_err(|one| told(&[one]))?;
+    let replication = view
+        .replication(replica)
+        .map_err(|one| describe_failures(&[one]))?;
     let pod = &replica.pod;
     if replication.text("master_link_status") != Some("up") {
         return Err(format!("pod {pod} is not connected to its master"));
@@ -295,13 +306,13 @@ pub fn heir<'a>(
     landscape: &Landscape<'a>,
     view: View<'_>,
 ) -> Result<&'a Server, String> {
-    let written = written(master, view)?;
+    let written = master_offset(master, view)?;
     let (mut heirs, mut lacking) = (Vec::new(), Vec::new());
     for one in landscape.of(shard).filter(|one| one.server != master) {
         let behind = |offset| written.saturating_sub(offset);
         match copied(one.server, view) {
             Ok(offset) if behind(offset) <= LAG => heirs.push((offset, one.server)),
-            Ok(offset) => lacking.push(lacks(one.server, behind(offset))),
+            Ok(offset) => lacking.push(lag_message(one.server, behind(offset))),
             Err(why) => lacking.push(why),
         }
     }

@@ -18,7 +18,7 @@ pub struct Move {
 }
 
 /// A master and the number of slots that it must give or receive.
-struct Share<'a> {
+struct SlotQuota<'a> {
     id: &'a NodeId,
     slots: u16,
 }
@@ -55,20 +55,20 @@ pub fn moves(owners: &BTreeMap<NodeId, Slots>, staying: &[NodeId]) -> Vec<Move> 
         .map(|(place, id)| (id, each + u16::from(place < over)))
         .collect();
     let wants = |id: &NodeId| wanted.get(id).copied().unwrap_or(0);
-    let mut takers: Vec<Share<'_>> = staying
+    let mut takers: Vec<SlotQuota<'_>> = staying
         .iter()
         .filter_map(|id| {
             let slots = wants(id).checked_sub(has(id)).filter(|slots| *slots > 0)?;
-            Some(Share { id, slots })
+            Some(SlotQuota { id, slots })
         })
         .collect();
     // Match the largest deficit with the largest surplus, to keep the number of pairs low.
     takers.sort_by_key(|taker| Reverse(taker.slots));
-    let mut givers: Vec<(Share<'_>, Slots)> = owners
+    let mut givers: Vec<(SlotQuota<'_>, Slots)> = owners
         .iter()
         .filter_map(|(id, slots)| {
             let spare = has(id).checked_sub(wants(id)).filter(|slots| *slots > 0)?;
-            Some((Share { id, slots: spare }, slots.clone()))
+            Some((SlotQuota { id, slots: spare }, slots.clone()))
         })
         .collect();
     givers.sort_by_key(|(giver, _)| Reverse(giver.slots));

@@ -11,7 +11,7 @@ use crate::atomic::Migrations;
 use crate::fitting;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
-use crate::view::{Landscape, Standing, View, told, without_master};
+use crate::view::{Landscape, Standing, View, describe_failures, without_master};
 use crate::vocabulary::Command;
 use crate::waits::patient;
 
@@ -19,7 +19,7 @@ use crate::waits::patient;
 const STRAYS: &str = "strays";
 
 /// A shard's master and the slots that it should own.
-struct Holder<'a> {
+struct ShardMaster<'a> {
     shard: u32,
     master: Standing<'a>,
     wanted: Slots,
@@ -27,7 +27,7 @@ struct Holder<'a> {
     strays: Slots,
 }
 
-impl Holder<'_> {
+impl ShardMaster<'_> {
     fn id(&self) -> &NodeId {
         &self.master.myself().id
     }
@@ -66,7 +66,7 @@ pub(crate) fn assess(
             }
             return Verdict::Fail(without_master(shard));
         };
-        holders.push(Holder {
+        holders.push(ShardMaster {
             shard: shard.number,
             master,
             wanted,
@@ -158,7 +158,7 @@ pub(crate) fn repair(
             continue;
         };
         let has = &master.myself().slots;
-        holders.push(Holder {
+        holders.push(ShardMaster {
             shard: shard.number,
             master,
             wanted: has.clone(),
@@ -170,7 +170,7 @@ pub(crate) fn repair(
         let why = "assigning unassigned slots to the masters that have their keys";
         return Ok(act(orphans, why));
     }
-    let is_stray = |holder: &Holder<'_>| !holder.strays.is_empty();
+    let is_stray = |holder: &ShardMaster<'_>| !holder.strays.is_empty();
     if holders.iter().any(is_stray) && !seen.memory.contains_key(STRAYS) {
         // Responses are not simultaneous. Observe again, or keys that have just arrived could be
         // sent back.
@@ -179,7 +179,7 @@ pub(crate) fn repair(
         let why = "masters have keys in slots that they do not own";
         return Ok(wait_with(why, memory));
     }
-    let number: u16 = under_way(landscape, &holders)
+    let number: u16 = open_slots(landscape, &holders)
         .values()
         .map(|way| way.sent.or(&way.doubtful).len())
         .sum();
@@ -189,11 +189,11 @@ pub(crate) fn repair(
 
 /// The commands that assign each unassigned slot with keys to a master that has keys in it,
 /// preferring the master with the most such slots. Empty slots stay unassigned.
-fn orphans(landscape: &Landscape<'_>, holders: &[Holder<'_>]) -> Vec<Command> {
+fn orphans(landscape: &Landscape<'_>, holders: &[ShardMaster<'_>]) -> Vec<Command> {
     // A slot counts as assigned as long as any server lists an owner for it.
     let mut left = Slots::all().without(&landscape.assigned());
     let mut commands = Vec::new();
-    let mut by_strays: Vec<&Holder<'_>> = holders.iter().collect();
+    let mut by_strays: Vec<&ShardMaster<'_>> = holders.iter().collect();
     by_strays.sort_by_key(|holder| std::cmp::Reverse(holder.strays.len()));
     for holder in by_strays {
         let found = left.and(&holder.strays);
@@ -210,14 +210,14 @@ fn orphans(landscape: &Landscape<'_>, holders: &[Holder<'_>]) -> Vec<Command> {
 fn moved(
     landscape: &Landscape<'_>,
     view: View<'_>,
-    holders: &[Holder<'_>],
+    holders: &[ShardMaster<'_>],
     seen: &Observation,
     why: impl Fn(u16) -> String,
 ) -> Verdict<Command> {
     if let Some(why) = disagreement(landscape, holders) {
         return patient(why, seen);
     }
-    if let Some(problem) = astray(landscape, holders) {
+    if let Some(problem) = foreign_migration(landscape, holders) {
         return Verdict::Fail(problem);
     }
     let settle = leftovers(landscape);
@@ -227,9 +227,9 @@ fn moved(
     }
     let migrations = match Migrations::seen(landscape, view) {
         Ok(migrations) => migrations,
-        Err(unanswered) => return patient(told(&[unanswered]), seen),
+        Err(unanswered) => return patient(describe_failures(&[unanswered]), seen),
     };
-    let begun = under_way(landscape, holders);
+    let begun = open_slots(landscape, holders);
     // Atomic migration does not start while a key-by-key migration is open.
     let is_atomic = migrations.can() && begun.is_empty();
     let (tasks, left) = tasks(holders, begun, migrations.can());
@@ -246,21 +246,25 @@ fn moved(
         match view.cluster(holder.master.server) {
             Ok(cluster) if cluster.text("cluster_state") == Some("ok") => {}
             Ok(_) => return patient(format!("{pod} does not report cluster_state:ok yet"), seen),
-            Err(unanswered) => return patient(told(&[unanswered]), seen),
+            Err(unanswered) => return patient(describe_failures(&[unanswered]), seen),
         }
     }
     if is_atomic {
         return migrations.assess(&tasks, why(left), seen);
     }
     let why = why(left);
-    act([Command::Move(one_way(tasks, holders, view))], why)
+    act([Command::Move(compatible_tasks(tasks, holders, view))], why)
 }
 
 /// The tasks that can run together: no master is both a source and a target. `MIGRATE` blocks its source, so masters that send to each
 /// other stall until it times out.
 ///
 /// Open slots go first, unless their target is known to be full: moving other slots off it makes room for them.
-fn one_way(mut tasks: Vec<Task>, holders: &[Holder<'_>], view: View<'_>) -> Vec<Task> {
+fn compatible_tasks(
+    mut tasks: Vec<Task>,
+    holders: &[ShardMaster<'_>],
+    view: View<'_>,
+) -> Vec<Task> {
     let has_room = |task: &Task| {
         let target = holders.iter().find(|holder| *holder.id() == task.to.id);
         !target.is_some_and(|target| {
@@ -295,7 +299,7 @@ fn moving(before: &[ShardSlots], wanted: &[ShardSlots]) -> u16 {
 }
 
 /// Describes how the servers disagree about slot ownership, if they do.
-fn disagreement(landscape: &Landscape<'_>, holders: &[Holder<'_>]) -> Option<String> {
+fn disagreement(landscape: &Landscape<'_>, holders: &[ShardMaster<'_>]) -> Option<String> {
     let mut taken = Slots::default();
     for holder in holders {
         let both = taken.and(holder.has());
@@ -335,7 +339,7 @@ fn disagreement(landscape: &Landscape<'_>, holders: &[Holder<'_>]) -> Option<Str
 }
 
 /// Detects a slot that is migrating to a node outside the release.
-fn astray(landscape: &Landscape<'_>, holders: &[Holder<'_>]) -> Option<Problem> {
+fn foreign_migration(landscape: &Landscape<'_>, holders: &[ShardMaster<'_>]) -> Option<Problem> {
     for holder in holders {
         for (slot, migration) in &holder.master.myself().migrations {
             if let Migration::To(id) = migration
@@ -361,7 +365,11 @@ fn astray(landscape: &Landscape<'_>, holders: &[Holder<'_>]) -> Option<Problem> 
 }
 
 /// The index in `holders` of the master of the shard that contains the node `id`.
-fn destination(landscape: &Landscape<'_>, holders: &[Holder<'_>], id: &NodeId) -> Option<usize> {
+fn destination(
+    landscape: &Landscape<'_>,
+    holders: &[ShardMaster<'_>],
+    id: &NodeId,
+) -> Option<usize> {
     let (shard, _) = landscape
         .numbered()
         .find(|(_, one)| one.myself().id == *id)?;
@@ -370,7 +378,7 @@ fn destination(landscape: &Landscape<'_>, holders: &[Holder<'_>], id: &NodeId) -
 
 /// The open slots between one source and one target.
 #[derive(Clone, Debug, Default)]
-struct UnderWay {
+struct OpenSlots {
     /// The slots that the source marks as migrating.
     sent: Slots,
     /// The slots that only the target marks as importing, that it imports from a former master, or
@@ -380,11 +388,11 @@ struct UnderWay {
 }
 
 /// The open slots, keyed by the indexes of their source and target in `holders`.
-fn under_way(
+fn open_slots(
     landscape: &Landscape<'_>,
-    holders: &[Holder<'_>],
-) -> BTreeMap<(usize, usize), UnderWay> {
-    let mut all: BTreeMap<(usize, usize), UnderWay> = BTreeMap::new();
+    holders: &[ShardMaster<'_>],
+) -> BTreeMap<(usize, usize), OpenSlots> {
+    let mut all: BTreeMap<(usize, usize), OpenSlots> = BTreeMap::new();
     let mut sent = Slots::default();
     for (from, holder) in holders.iter().enumerate() {
         for (slot, migration) in &holder.master.myself().migrations {
@@ -415,7 +423,7 @@ fn under_way(
 
 /// Whether `from` has been the only source of a migrating slot, which is the case unless the target
 /// imports it from another node.
-fn is_sent(from: &Holder<'_>, to: &Holder<'_>, slot: Slot) -> bool {
+fn is_sent(from: &ShardMaster<'_>, to: &ShardMaster<'_>, slot: Slot) -> bool {
     !matches!(to.master.myself().migrations.get(&slot), Some(Migration::From(id)) if id != from.id())
 }
 
@@ -449,8 +457,8 @@ fn leftovers(landscape: &Landscape<'_>) -> Vec<Command> {
 /// only those two know how. If atomic migration is available, no other slots are added to such a
 /// task.
 fn tasks(
-    holders: &[Holder<'_>],
-    mut begun: BTreeMap<(usize, usize), UnderWay>,
+    holders: &[ShardMaster<'_>],
+    mut begun: BTreeMap<(usize, usize), OpenSlots>,
     can_migrate: bool,
 ) -> (Vec<Task>, u16) {
     let is_alone = can_migrate && !begun.is_empty();
@@ -466,7 +474,7 @@ fn tasks(
             None => (0..holders.len()).filter(|to| *to != place).collect(),
         };
         for to in targets {
-            let UnderWay { sent, doubtful } = begun.remove(&(place, to)).unwrap_or_default();
+            let OpenSlots { sent, doubtful } = begun.remove(&(place, to)).unwrap_or_default();
             let elsewhere: Slots = begun
                 .iter()
                 .filter(|((source, _), _)| *source == place)

@@ -9,14 +9,16 @@ use std::collections::BTreeMap;
 use midships_client_redis::{NodeId, Slot, Slots};
 use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
 
-use crate::departure::{self, Departure};
+use crate::departure::{self, ScaleInServers};
 use crate::desired::{Desired, SHARD_LABEL, Shard};
 use crate::flushing::Flushing;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
 use crate::steps::RedisStep;
 use crate::survey::{nothing, waiting};
-use crate::view::{Landscape, View, ask_nodes, ask_pods, ask_stateful_sets, told, without_master};
+use crate::view::{
+    Landscape, View, ask_nodes, ask_pods, ask_stateful_sets, describe_failures, without_master,
+};
 use crate::vocabulary::Query;
 use crate::{fitting, layout};
 
@@ -69,7 +71,7 @@ impl PlaceSlots {
     }
 
     /// Whether `placing` belongs to the other phase.
-    fn is_over(&self) -> bool {
+    fn is_other_phase(&self) -> bool {
         self.phase
             != match self.placing {
                 Placing::DrainShards => Phase::Before,
@@ -96,10 +98,10 @@ impl PlaceSlots {
     }
 
     /// The servers that take part, or the result of planning if that is known without a layout.
-    fn involved(&self, view: View<'_>) -> Result<Departure, Planning<RedisStep>> {
+    fn involved(&self, view: View<'_>) -> Result<ScaleInServers, Planning<RedisStep>> {
         let desired = &self.desired;
         if self.placing == Placing::RebalanceSlots {
-            return Ok(Departure {
+            return Ok(ScaleInServers {
                 staying: desired.shards.clone(),
                 leaving: Vec::new(),
                 has_slots: false,
@@ -107,7 +109,7 @@ impl PlaceSlots {
         }
         let sets = view
             .stateful_sets(&desired.full_name)
-            .map_err(|one| silent(&told(&[one])))?;
+            .map_err(|one| wait_for_cluster(&describe_failures(&[one])))?;
         if let Some(pod) = self.orphan(view) {
             return Err(waiting(
                 &format!(
@@ -120,13 +122,15 @@ impl PlaceSlots {
             return Err(nothing("no shards to remove"));
         }
         let leaves = |shard: &Shard, _: &_| !desired.has_shard(shard.number);
-        let departure = Departure::of(&desired.full_name, &desired.standing(sets), leaves, view)
-            .map_err(|down| {
-                waiting(
-                    &format!("servers are not responding: {}", told(&down)),
-                    &departure::remedy(),
-                )
-            })?;
+        let departure =
+            ScaleInServers::of(&desired.full_name, &desired.standing(sets), leaves, view).map_err(
+                |down| {
+                    waiting(
+                        &format!("servers are not responding: {}", describe_failures(&down)),
+                        &departure::remedy(),
+                    )
+                },
+            )?;
         if departure.leaving.is_empty() {
             return Err(nothing(
                 "the shards to remove have no slots and no running members",
@@ -137,7 +141,7 @@ impl PlaceSlots {
 
     /// Where the slots are and where they go, or the result of planning if none can or must move.
     fn placement(&self, view: View<'_>) -> Result<Placement, Planning<RedisStep>> {
-        let Departure {
+        let ScaleInServers {
             staying,
             leaving,
             has_slots,
@@ -149,15 +153,18 @@ impl PlaceSlots {
             }]));
         }
         let shards: Vec<Shard> = staying.iter().chain(&leaving).cloned().collect();
-        let landscape = view
-            .landscape(&shards)
-            .map_err(|down| silent(&format!("servers are not responding: {}", told(&down))))?;
+        let landscape = view.landscape(&shards).map_err(|down| {
+            wait_for_cluster(&format!(
+                "servers are not responding: {}",
+                describe_failures(&down)
+            ))
+        })?;
         let before = owned(&landscape, &leaving).map_err(Planning::Refused)?;
         let lacking = Slots::all().without(&landscape.owned());
         if !lacking.is_empty() {
             let why = format!("slots {lacking} have no running master");
             return Err(if leaving.is_empty() {
-                silent(&why)
+                wait_for_cluster(&why)
             } else {
                 waiting(&why, &departure::remedy())
             });
@@ -199,7 +206,7 @@ fn owned(
 
 /// The layout `after`, except that each drained shard keeps one of its slots. Up to that point, the
 /// migration can be undone.
-fn with_last(before: &[ShardSlots], after: &[ShardSlots]) -> Vec<ShardSlots> {
+fn keeping_last_slot(before: &[ShardSlots], after: &[ShardSlots]) -> Vec<ShardSlots> {
     let kept: Vec<(u32, Slot)> = before
         .iter()
         .zip(after)
@@ -266,7 +273,7 @@ impl Operation for PlaceSlots {
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
-        if self.is_over() {
+        if self.is_other_phase() {
             return Vec::new();
         }
         let view = View::new(seen);
@@ -303,7 +310,7 @@ impl Operation for PlaceSlots {
     }
 
     fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
-        if self.is_over() {
+        if self.is_other_phase() {
             return nothing(format!(
                 "this operation does not run {} Helm applies the release",
                 self.phase.as_str()
@@ -326,11 +333,11 @@ impl Operation for PlaceSlots {
                 return nothing("slots are rebalanced after the memory settings are applied");
             }
             Ok(Some(problem)) => return Planning::Refused(problem),
-            Err(unanswered) => return silent(&told(&[unanswered])),
+            Err(unanswered) => return wait_for_cluster(&describe_failures(&[unanswered])),
         }
         let mut steps = Vec::new();
         let flushing = Flushing::of(&self.desired, &shards);
-        let middle = with_last(&before, &after);
+        let middle = keeping_last_slot(&before, &after);
         if middle != before {
             steps.push(RedisStep::SlotsPlaced {
                 shards: shards.clone(),
@@ -358,7 +365,7 @@ impl Operation for PlaceSlots {
 }
 
 /// Waits for a cluster whose state cannot be evaluated yet.
-fn silent(why: &str) -> Planning<RedisStep> {
+fn wait_for_cluster(why: &str) -> Planning<RedisStep> {
     waiting(
         why,
         "get a master running in every shard (check `kubectl describe pod`), then run the upgrade again",

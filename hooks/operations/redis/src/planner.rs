@@ -5,13 +5,13 @@ use midships_engine::step::{Limits, Operation, Planning};
 use crate::desired::Desired;
 use crate::query::Observation;
 use crate::steps::RedisStep;
-use crate::survey::{Run, patient_limits};
+use crate::survey::{Trigger, patient_limits};
 use crate::vocabulary::Query;
 
 /// The input of an operation.
-pub(crate) struct Job {
+pub(crate) struct PlanInput {
     pub desired: Desired,
-    pub run: Run,
+    pub run: Trigger,
 }
 
 /// An operation that is not yet bound to a release.
@@ -19,19 +19,19 @@ pub(crate) struct Planner {
     pub name: &'static str,
     /// Whether planning waits as long as servers may take to start.
     pub waits_for_servers: bool,
-    pub observe: fn(&Job, &Observation) -> Vec<Query>,
-    pub plan: fn(&Job, &Observation) -> Planning<RedisStep>,
+    pub observe: fn(&PlanInput, &Observation) -> Vec<Query>,
+    pub plan: fn(&PlanInput, &Observation) -> Planning<RedisStep>,
 }
 
 impl Planner {
-    pub(crate) fn bind(self, desired: Desired, run: Run) -> impl Operation<Step = RedisStep> {
-        Bound(self, Job { desired, run })
+    pub(crate) fn bind(self, desired: Desired, run: Trigger) -> impl Operation<Step = RedisStep> {
+        BoundPlanner(self, PlanInput { desired, run })
     }
 }
 
-struct Bound(Planner, Job);
+struct BoundPlanner(Planner, PlanInput);
 
-impl Operation for Bound {
+impl Operation for BoundPlanner {
     type Step = RedisStep;
 
     fn name(&self) -> &'static str {

@@ -9,7 +9,7 @@ use midships_model::fields::Bytes;
 
 use crate::desired::{Server, Shard};
 use crate::fitting::{self, MEBIBYTE};
-use crate::planner::{Job, Planner};
+use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::spelling;
 use crate::steps::RedisStep;
@@ -28,7 +28,7 @@ pub(crate) const RAISE_MEMORY: Planner = Planner {
     plan,
 };
 
-fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
+fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     let view = View::new(seen);
     let mut queries = vec![
         ask_stateful_sets(&job.desired.full_name),
@@ -39,7 +39,7 @@ fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
     seen.unasked(queries)
 }
 
-fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     let view = View::new(seen);
     let bytes = bytes(job, view).unwrap_or(0);
     let mut servers = importing(job, view);
@@ -56,7 +56,7 @@ fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
     }])
 }
 
-fn standing(job: &Job, view: View<'_>) -> Vec<Shard> {
+fn standing(job: &PlanInput, view: View<'_>) -> Vec<Shard> {
     job.desired.standing(
         view.stateful_sets(&job.desired.full_name)
             .unwrap_or_default(),
@@ -64,7 +64,7 @@ fn standing(job: &Job, view: View<'_>) -> Vec<Shard> {
 }
 
 /// The servers that import slots.
-fn importing(job: &Job, view: View<'_>) -> Vec<Server> {
+fn importing(job: &PlanInput, view: View<'_>) -> Vec<Server> {
     let servers = standing(job, view)
         .into_iter()
         .flat_map(|shard| shard.servers);
@@ -76,7 +76,7 @@ fn importing(job: &Job, view: View<'_>) -> Vec<Server> {
         .collect()
 }
 
-fn bytes(job: &Job, view: View<'_>) -> Option<u64> {
+fn bytes(job: &PlanInput, view: View<'_>) -> Option<u64> {
     let wanted = u64::try_from(spelling::bytes(job.desired.settings.get(MAXMEMORY)?)?).ok()?;
     let limit = Bytes(view.applied(
         &job.desired.after_config_map(),

@@ -8,7 +8,7 @@ use midships_model::redis::replication::Role;
 
 use crate::desired::Desired;
 use crate::guard::sole_master;
-use crate::planner::{Job, Planner};
+use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::spelling;
 use crate::steps::RedisStep;
@@ -65,7 +65,7 @@ fn has_unready_server(desired: &Desired, view: View<'_>) -> bool {
     })
 }
 
-fn observe(Job { desired, .. }: &Job, seen: &Observation) -> Vec<Query> {
+fn observe(PlanInput { desired, .. }: &PlanInput, seen: &Observation) -> Vec<Query> {
     let mut wanted = vec![ask_pods(&desired.full_name)];
     if has_unready_server(desired, View::new(seen)) {
         wanted.extend(ask_replication(desired.servers()));
@@ -78,7 +78,7 @@ fn observe(Job { desired, .. }: &Job, seen: &Observation) -> Vec<Query> {
     seen.unasked(wanted)
 }
 
-fn plan(Job { desired, .. }: &Job, seen: &Observation) -> Planning<RedisStep> {
+fn plan(PlanInput { desired, .. }: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     let view = View::new(seen);
     let servers: Vec<_> = desired.servers().cloned().collect();
     let is_settled = has_unready_server(desired, view) && sole_master(&servers, view).is_ok();

@@ -3,7 +3,7 @@
 use midships_engine::runner::Surveys;
 use midships_engine::step::{Operation, Phase};
 
-use crate::adjust_workloads::{AdjustWorkloads, Task};
+use crate::adjust_workloads::{AdjustWorkloads, AdjustmentKind};
 use crate::announce_addresses::AnnounceAddresses;
 use crate::await_pods::AWAIT_PODS;
 use crate::change_replicas::ChangeReplicas;
@@ -26,17 +26,21 @@ use crate::restart_servers::RestartServers;
 use crate::rotate_passwords::RotatePasswords;
 use crate::spread_masters::SPREAD_MASTERS;
 use crate::steps::RedisStep;
-use crate::survey::Run;
+use crate::survey::Trigger;
 
-type OnRelease = Box<dyn Operation<Step = RedisStep>>;
+type BoxedOperation = Box<dyn Operation<Step = RedisStep>>;
 
 /// The operations of a phase. Those whose plans can be undone or take long are in both, so that either phase can settle an open plan.
 ///
 /// Before Helm applies anything, no operation waits for a pod that the new values may fix. Afterwards, such pods are replaced first.
 #[must_use]
-pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
+pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     let (is_before, is_after) = (phase == Phase::Before, phase == Phase::After);
-    let run = if is_before { Run::Before } else { Run::After };
+    let run = if is_before {
+        Trigger::Before
+    } else {
+        Trigger::After
+    };
     let (is_cluster, is_pinned) = (
         desired.is_cluster(),
         desired.requirements.host_path().is_some(),
@@ -50,8 +54,11 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
             CHECK_ACCESS.bind(own(), run),
         ),
         when(is_before, CHECK_DATA.bind(own(), run)),
-        when(is_pinned, adjust(Task::Pin)),
-        when(is_after && is_cluster, adjust(Task::RemoveLeftovers)),
+        when(is_pinned, adjust(AdjustmentKind::Pin)),
+        when(
+            is_after && is_cluster,
+            adjust(AdjustmentKind::RemoveLeftovers),
+        ),
         when(is_after, REPLACE_PODS.bind(own(), run)),
         // The later operations need the hook and the servers to authenticate with the same
         // password.
@@ -86,13 +93,13 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
         // These two run last before the apply, because earlier operations read the StatefulSets
         // that they delete.
         when(true, GrowVolumes::new(own(), phase)),
-        when(is_before, adjust(Task::Recreate)),
+        when(is_before, adjust(AdjustmentKind::Recreate)),
         when(is_after, AWAIT_PODS.bind(own(), run)),
         when(
             is_after && is_cluster && desired.requirements.zones.enabled,
             SPREAD_MASTERS.bind(own(), run),
         ),
-        when(is_after && is_pinned, adjust(Task::Pin)),
+        when(is_after && is_pinned, adjust(AdjustmentKind::Pin)),
     ]
     .into_iter()
     .flatten()
@@ -101,12 +108,12 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
 
 /// The repairs of a scheduled run. None loses data, scales or restarts a healthy pod, and all plan nothing on a healthy release.
 #[must_use]
-pub fn repairs(desired: &Desired) -> Vec<OnRelease> {
-    let (own, run) = (|| desired.clone(), Run::Scheduled);
+pub fn repairs(desired: &Desired) -> Vec<BoxedOperation> {
+    let (own, run) = (|| desired.clone(), Trigger::Scheduled);
     [
         when(
             desired.requirements.host_path().is_some(),
-            AdjustWorkloads::new(own(), Task::Pin, run),
+            AdjustWorkloads::new(own(), AdjustmentKind::Pin, run),
         ),
         when(true, REPLACE_PODS.bind(own(), run)),
         when(desired.is_cluster(), REPAIR_MEMBERS.bind(own(), run)),
@@ -126,7 +133,10 @@ pub fn repairs(desired: &Desired) -> Vec<OnRelease> {
     .collect()
 }
 
-fn when(applies: bool, operation: impl Operation<Step = RedisStep> + 'static) -> Option<OnRelease> {
+fn when(
+    applies: bool,
+    operation: impl Operation<Step = RedisStep> + 'static,
+) -> Option<BoxedOperation> {
     if applies {
         Some(Box::new(operation))
     } else {

@@ -2,11 +2,11 @@
 
 use midships_engine::step::{Planning, Verdict};
 
-use crate::planner::{Job, Planner};
+use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::{RedisStep, membership};
-use crate::survey::{Run, absent, nothing};
-use crate::view::{View, ask_nodes, told};
+use crate::survey::{Trigger, absent, nothing};
+use crate::view::{View, ask_nodes, describe_failures};
 use crate::vocabulary::Query;
 
 pub(crate) const REPAIR_MEMBERS: Planner = Planner {
@@ -16,17 +16,20 @@ pub(crate) const REPAIR_MEMBERS: Planner = Planner {
     plan,
 };
 
-fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
+fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     let shards = &job.desired.shards;
     seen.unasked(ask_nodes(shards).chain(membership::queries(shards, View::new(seen))))
 }
 
-fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     let (view, shards) = (View::new(seen), &job.desired.shards);
-    let is_upgrade = job.run == Run::After;
+    let is_upgrade = job.run == Trigger::After;
     // The rest of an upgrade needs every server. A scheduled run repairs the shards that it can.
     if is_upgrade && let Err(silent) = view.landscape(shards) {
-        return absent(&format!("servers are not responding: {}", told(&silent)));
+        return absent(&format!(
+            "servers are not responding: {}",
+            describe_failures(&silent)
+        ));
     }
     let discards_lost_slots = is_upgrade && job.desired.requirements.discards_lost_slots;
     match membership::assess(shards, discards_lost_slots, view) {

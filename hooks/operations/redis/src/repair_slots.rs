@@ -10,7 +10,7 @@ use midships_client_redis::Slots;
 use midships_engine::step::{Operation, Phase, Planning, Verdict};
 use midships_operations_workloads::operation;
 
-use crate::departure::{self, Departure};
+use crate::departure::{self, ScaleInServers};
 use crate::desired::{Desired, Shard};
 use crate::flushing::Flushing;
 use crate::moving;
@@ -18,7 +18,8 @@ use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::survey::{absent, nothing};
 use crate::view::{
-    View, ask_cluster, ask_filled, ask_nodes, ask_slot_migrations, ask_stateful_sets, told,
+    View, ask_cluster, ask_filled, ask_nodes, ask_slot_migrations, ask_stateful_sets,
+    describe_failures,
 };
 use crate::vocabulary::Query;
 
@@ -73,7 +74,7 @@ impl RepairSlots {
         let leaves = |shard: &Shard, _: &_| !desired.has_shard(shard.number);
         // `drain_shards` reports the servers that a scale-in has to wait for.
         Some(
-            match Departure::of(&desired.full_name, &standing, leaves, view) {
+            match ScaleInServers::of(&desired.full_name, &standing, leaves, view) {
                 Ok(departure)
                     if !departure.leaving.is_empty()
                         && view.answering(&standing).owned() == Slots::all() =>
@@ -124,12 +125,15 @@ impl Operation for RepairSlots {
         let landscape = match view.landscape(&shards) {
             Ok(landscape) => landscape,
             Err(silent) => {
-                return absent(&format!("servers are not responding: {}", told(&silent)));
+                return absent(&format!(
+                    "servers are not responding: {}",
+                    describe_failures(&silent)
+                ));
             }
         };
         let verdict = match moving::repair(&landscape, view, seen) {
             Ok(verdict) => verdict,
-            Err(unanswered) => return absent(&told(&[unanswered])),
+            Err(unanswered) => return absent(&describe_failures(&[unanswered])),
         };
         match verdict {
             Verdict::Done => nothing("no open slots and no misplaced keys"),

@@ -2,12 +2,12 @@
 
 use midships_engine::step::{Planning, Verdict};
 
-use crate::planner::{Job, Planner};
+use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::RedisStep;
-use crate::steps::condition::{Condition, Pending};
+use crate::steps::condition::{Condition, PendingReason};
 use crate::steps::dead_pods::Fleet;
-use crate::survey::{Run, absent, nothing};
+use crate::survey::{Trigger, absent, nothing};
 use crate::vocabulary::Query;
 
 pub(crate) const REPLACE_PODS: Planner = Planner {
@@ -17,19 +17,19 @@ pub(crate) const REPLACE_PODS: Planner = Planner {
     plan,
 };
 
-fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
+fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     seen.unasked(fleet(job).queries(seen))
 }
 
-fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     let fleet = fleet(job);
     match fleet.assess(seen) {
         Ok(Verdict::Done) => nothing("no unhealthy pods on an outdated revision"),
         Ok(_) => Planning::Steps(vec![RedisStep::PodsReplaced { fleet }]),
-        Err(Pending(why)) => absent(&why),
+        Err(PendingReason(why)) => absent(&why),
     }
 }
 
-fn fleet(job: &Job) -> Fleet {
-    Fleet::of(&job.desired, job.run == Run::Scheduled)
+fn fleet(job: &PlanInput) -> Fleet {
+    Fleet::of(&job.desired, job.run == Trigger::Scheduled)
 }

@@ -13,7 +13,7 @@ use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::restart::{Renewal, is_outdated};
 use crate::survey::{absent, nothing, patient_limits};
-use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets, told};
+use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 /// Restarts the outdated pods of a cluster, one at a time.
@@ -78,7 +78,7 @@ impl Operation for RestartNodes {
         }
         let mut outdated = match self.outdated(View::new(seen)) {
             Ok(outdated) => outdated,
-            Err(unanswered) => return absent(&told(&[unanswered])),
+            Err(unanswered) => return absent(&describe_failures(&[unanswered])),
         };
         if outdated.is_empty() {
             return nothing("all servers are on the current revision");

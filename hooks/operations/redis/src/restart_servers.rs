@@ -14,7 +14,7 @@ use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::restart::{Renewal, is_outdated};
 use crate::survey::{absent, nothing, patient_limits};
-use crate::view::{View, ask_pods, ask_replication, ask_stateful_sets, told};
+use crate::view::{View, ask_pods, ask_replication, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 /// Restarts the outdated pods of a standalone or Sentinel release, one at a time.
@@ -116,17 +116,17 @@ impl RestartServers {
 /// The restart order: unresponsive servers first, because the others wait for them, and the master
 /// last.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-enum Turn {
+enum RestartOrder {
     Silent,
     Replica,
     Master,
 }
 
-fn turn(server: &Server, view: View<'_>) -> Turn {
+fn turn(server: &Server, view: View<'_>) -> RestartOrder {
     match view.replication(server).map(|told| told.text("role")) {
-        Err(_) => Turn::Silent,
-        Ok(Some("master")) => Turn::Master,
-        Ok(_) => Turn::Replica,
+        Err(_) => RestartOrder::Silent,
+        Ok(Some("master")) => RestartOrder::Master,
+        Ok(_) => RestartOrder::Replica,
     }
 }
 
@@ -153,7 +153,7 @@ impl Operation for RestartServers {
         match self.steps(View::new(seen)) {
             Ok(steps) if steps.is_empty() => nothing("all pods are on the current revision"),
             Ok(steps) => Planning::Steps(steps),
-            Err(unanswered) => absent(&told(&[unanswered])),
+            Err(unanswered) => absent(&describe_failures(&[unanswered])),
         }
     }
 }

@@ -20,7 +20,7 @@ use crate::steps::RedisStep;
 use crate::steps::passwords::TAKEN;
 pub use crate::steps::passwords::Told;
 use crate::survey::{absent, nothing};
-use crate::view::{View, ask_passwords, ask_pods, ask_stateful_sets, told};
+use crate::view::{View, ask_passwords, ask_pods, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 /// The values field that configures the passwords.
@@ -78,7 +78,7 @@ impl RotatePasswords {
 
     /// The servers and Sentinels to configure: those with ready pods. The others read the Secret
     /// when they start.
-    fn told(&self, view: View<'_>) -> Result<Told, Unanswered> {
+    fn rotation_targets(&self, view: View<'_>) -> Result<Told, Unanswered> {
         let pods = view.pods(&self.desired.full_name)?;
         let is_ready = |server: &Server| {
             let mut pods = pods.iter().filter(|pod| pod.ready && !pod.terminating);
@@ -154,7 +154,7 @@ impl Operation for RotatePasswords {
                     .map(|server| ask_passwords(server, Holder::Server)),
             );
         }
-        if let Ok(told) = self.told(View::new(seen)) {
+        if let Ok(told) = self.rotation_targets(View::new(seen)) {
             wanted.extend(told.queries());
         }
         seen.unasked(wanted)
@@ -169,9 +169,9 @@ impl Operation for RotatePasswords {
                 "authentication is off, or this version reads its password only at startup",
             );
         }
-        let everybody = match self.told(View::new(seen)) {
+        let everybody = match self.rotation_targets(View::new(seen)) {
             Ok(everybody) => everybody,
-            Err(unanswered) => return absent(&told(&[unanswered])),
+            Err(unanswered) => return absent(&describe_failures(&[unanswered])),
         };
         let step = |everybody| RedisStep::PasswordsRotated {
             everybody,

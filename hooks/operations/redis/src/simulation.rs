@@ -76,7 +76,7 @@ type Keys = BTreeMap<u32, u64>;
 
 /// One server's view of another node.
 #[derive(Clone, Debug, Eq, PartialEq)]
-struct Known {
+struct KnownNode {
     /// Its address and its name, as it announces them.
     place: (String, String),
     role: Role,
@@ -89,13 +89,13 @@ struct Known {
 /// The password state of a server: whether it accepts the current and the previous password, and
 /// whether it authenticates with the current one.
 #[derive(Clone, Copy, Debug)]
-struct Taken {
+struct PasswordState {
     takes: bool,
     takes_before: bool,
     shows: bool,
 }
 
-impl Taken {
+impl PasswordState {
     /// The state of a server that started after the Secret changed.
     fn fresh(shown: Shown) -> Self {
         Self {
@@ -149,7 +149,7 @@ struct SimulatedServer {
     template: u32,
     /// The current values of its runtime settings.
     settings: BTreeMap<String, String>,
-    passwords: Taken,
+    passwords: PasswordState,
     role: Role,
     slots: Slots,
     epoch: u64,
@@ -161,7 +161,7 @@ struct SimulatedServer {
     /// Its outgoing atomic migrations with their start times, newest first. `None` if it does not
     /// support them.
     given: Option<Vec<(SlotMigration, Moment)>>,
-    known: BTreeMap<NodeId, Known>,
+    known: BTreeMap<NodeId, KnownNode>,
     /// The forgotten nodes, and until when it ignores gossip about each.
     forgotten: BTreeMap<NodeId, Moment>,
     /// The time from which it is in sync with its master.
@@ -175,7 +175,7 @@ struct SimulatedServer {
 struct SimulatedSentinel {
     server: Server,
     up_from: Moment,
-    passwords: Taken,
+    passwords: PasswordState,
     /// How often its pod was recreated. `template` is the revision of the current pod.
     pods: u32,
     template: u32,

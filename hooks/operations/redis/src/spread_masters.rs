@@ -2,10 +2,10 @@
 
 use midships_engine::step::{Planning, Verdict};
 
-use crate::planner::{Job, Planner};
+use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::{RedisStep, master_zones};
-use crate::survey::{Run, absent, nothing};
+use crate::survey::{Trigger, absent, nothing};
 use crate::vocabulary::Query;
 
 pub(crate) const SPREAD_MASTERS: Planner = Planner {
@@ -15,19 +15,19 @@ pub(crate) const SPREAD_MASTERS: Planner = Planner {
     plan,
 };
 
-fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
+fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     seen.unasked(master_zones::queries(
         &job.desired.full_name,
         &job.desired.shards,
     ))
 }
 
-fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     let (cluster, shards) = (job.desired.full_name.clone(), job.desired.shards.clone());
     match master_zones::assess(&cluster, &shards, seen) {
         Verdict::Done => nothing("no zone has half of the masters"),
         Verdict::Act { .. } => Planning::Steps(vec![RedisStep::MastersSpread { cluster, shards }]),
-        Verdict::Wait { why, .. } if job.run == Run::Scheduled => nothing(&why),
+        Verdict::Wait { why, .. } if job.run == Trigger::Scheduled => nothing(&why),
         Verdict::Wait { why, .. } => absent(&why),
         Verdict::Fail(problem) => Planning::Refused(problem),
     }

@@ -27,10 +27,10 @@ use midships_operations_workloads::steps;
 use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
-use self::condition::{Condition, Pending};
+use self::condition::{Condition, PendingReason};
 use self::dead_pods::Fleet;
 use self::leaving::Leaving;
-use self::migration::{Goal, Migration};
+use self::migration::{Migration, SlotGoal};
 use self::passwords::Told;
 use self::restart::Renewal;
 use self::workloads::Adjustment;
@@ -66,7 +66,7 @@ steps! {
             /// The `appendfsync` override during the migration, if the servers use an AOF.
             flushing: Option<Flushing>,
         } as "slots_placed"
-            => &Migration { shards, flushing: *flushing, goal: Goal::Placed(before, after) },
+            => &Migration { shards, flushing: *flushing, goal: SlotGoal::Placed(before, after) },
         /// The shards being removed own no slots. This cannot be undone: a master that loses its
         /// last slot becomes a replica of the new owner, and so do its replicas.
         ShardsEmptied {
@@ -79,14 +79,14 @@ steps! {
             /// The `appendfsync` override during the migration, if the servers use an AOF.
             flushing: Option<Flushing>,
         } as "shards_emptied"
-            => &Migration { shards, flushing: *flushing, goal: Goal::Emptied(before, after) },
+            => &Migration { shards, flushing: *flushing, goal: SlotGoal::Emptied(before, after) },
         /// No slot is open, and no master has keys in a slot that it does not own.
         SlotsRepaired {
             /// The shards of the cluster, including those being removed.
             shards: Vec<Shard>,
             /// The `appendfsync` override during the migration, if the servers use an AOF.
             flushing: Option<Flushing>,
-        } as "slots_repaired" => &Migration { shards, flushing: *flushing, goal: Goal::Repaired },
+        } as "slots_repaired" => &Migration { shards, flushing: *flushing, goal: SlotGoal::Repaired },
         /// The remaining servers have forgotten the removed ones (`CLUSTER FORGET`).
         NodesForgotten {
             /// The remaining servers, by shard.
@@ -100,7 +100,7 @@ steps! {
             shards: Vec<Shard>,
             /// The same shards with only the remaining servers.
             staying: Vec<Shard>,
-        } as "masters_stay" => &handing_over::MastersStay { shards, staying },
+        } as "masters_stay" => &handing_over::MastersSwitchedOver { shards, staying },
         /// All servers know each other.
         NodesMet {
             /// The shards of the cluster.
@@ -190,7 +190,7 @@ steps! {
             /// The PVC size of the new StatefulSet, in MiB.
             mebibytes: u64,
         } as format!("room_made/{stateful_set}")
-            => &volumes::RoomMade { cluster, stateful_set, mebibytes: *mebibytes },
+            => &volumes::PodsOrphaned { cluster, stateful_set, mebibytes: *mebibytes },
         /// StatefulSets are changed in a way that Helm cannot.
         WorkloadsAdjusted {
             /// The release's full name.
@@ -290,7 +290,7 @@ impl Step for RedisStep {
                 Direction::Undoing => step.undo(seen),
             }
         })
-        .unwrap_or_else(|Pending(why)| wait(why))
+        .unwrap_or_else(|PendingReason(why)| wait(why))
     }
 
     fn relief(&self, seen: &Observation) -> Vec<Command> {

@@ -593,7 +593,7 @@ impl<'a> Landscape<'a> {
 }
 
 /// Formats the failed queries as one line.
-pub(crate) fn told(silent: &[Unanswered]) -> String {
+pub(crate) fn describe_failures(silent: &[Unanswered]) -> String {
     let told = silent
         .iter()
         .map(|one| format!("{}: {}", one.object, one.why));

@@ -38,7 +38,7 @@ use crate::scene::Scene;
 use crate::steps::addition::{agreed_order, copied_topics, version};
 use crate::steps::key_values::order_queries;
 use crate::steps::{Addition, AdditionPart, Gone, RocketmqStep};
-use crate::survey::{self, nothing, unanswering};
+use crate::survey::{self, nothing, wait_for_unresponsive};
 use crate::view::{
     View, ask_claims, ask_config_map, ask_elections, ask_inventory, ask_log_end, ask_pods,
     ask_stateful_sets,
@@ -59,7 +59,7 @@ pub struct AddBrokers {
 
 /// Whether a master still needs topics copied to it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum State {
+enum MasterState {
     /// It has user topics, user subscription groups or messages.
     Used,
     /// It has no user data.
@@ -69,7 +69,7 @@ enum State {
 }
 
 /// The source and targets of the copy, and the state of each master.
-type Found = (Addition, Vec<(Broker, State)>);
+type AdditionFindings = (Addition, Vec<(Broker, MasterState)>);
 
 impl AddBrokers {
     /// Creates the operation that fills a release's new groups.
@@ -96,7 +96,7 @@ impl AddBrokers {
     }
 
     /// The brokers that this upgrade adds. Empty on the first install.
-    fn coming(&self, view: View<'_>) -> Vec<&Broker> {
+    fn added_brokers(&self, view: View<'_>) -> Vec<&Broker> {
         let Ok((sets, pods)) = view.sets_and_pods(&self.desired.full_name) else {
             return Vec::new();
         };
@@ -114,7 +114,7 @@ impl AddBrokers {
     }
 
     /// The controllers' stale records of brokers that will be added with empty volumes.
-    fn gone(&self, coming: &[&Broker], view: View<'_>) -> Result<Gone, Unanswered> {
+    fn stale_registrations(&self, coming: &[&Broker], view: View<'_>) -> Result<Gone, Unanswered> {
         let mut gone = Gone {
             controllers: self.desired.controllers.clone(),
             cluster: coming
@@ -191,10 +191,10 @@ impl AddBrokers {
     fn plan_before(&self, view: View<'_>) -> Result<Planning<RocketmqStep>, Unanswered> {
         let (sets, _) = view.sets_and_pods(&self.desired.full_name)?;
         if sets.is_empty() {
-            return Ok(survey::nothing_stands());
+            return Ok(survey::release_absent());
         }
-        let coming = self.coming(view);
-        let gone = self.gone(&coming, view)?;
+        let coming = self.added_brokers(view);
+        let gone = self.stale_registrations(&coming, view)?;
         let forgetting = |why: String| {
             if gone.groups.is_empty() {
                 Planning::Nothing { why }
@@ -239,7 +239,7 @@ impl AddBrokers {
     }
 
     /// Finds the new masters and the master to copy from.
-    fn addition(&self, view: View<'_>) -> Result<Option<Found>, Unanswered> {
+    fn addition(&self, view: View<'_>) -> Result<Option<AdditionFindings>, Unanswered> {
         view.inventory(&self.desired.full_name)?;
         let is_lost = |master: &Broker| {
             Health::of(&self.desired.full_name, view).lost_volume(master, &self.desired)
@@ -255,7 +255,7 @@ impl AddBrokers {
         // A source that lost its volume is itself filled, from the first group that is in use.
         let mut used = found
             .iter()
-            .filter(|(_, state)| *state == State::Used)
+            .filter(|(_, state)| *state == MasterState::Used)
             .map(|(master, _)| master);
         let source = if is_lost(source) && used.clone().all(|master| master != source) {
             used.next().unwrap_or(source)
@@ -264,9 +264,9 @@ impl AddBrokers {
         };
         let targets = found
             .iter()
-            .filter(|(master, state)| *state != State::Used && master.name != source.name)
+            .filter(|(master, state)| *state != MasterState::Used && master.name != source.name)
             .filter(|(master, state)| {
-                !self.only_repairs || *state == State::Marked || is_lost(master)
+                !self.only_repairs || *state == MasterState::Marked || is_lost(master)
             })
             .filter(|(master, _)| lost_volumes::only_copy(master, &self.desired, view).is_none())
             .map(|(master, _)| master.clone())
@@ -298,7 +298,7 @@ impl AddBrokers {
         let source = &addition.source;
         if found
             .iter()
-            .any(|(master, state)| *state == State::Marked && master.name == source.name)
+            .any(|(master, state)| *state == MasterState::Marked && master.name == source.name)
         {
             return Ok(Planning::Refused(Problem {
                 object: format!("broker {}", source.pod),
@@ -309,7 +309,7 @@ impl AddBrokers {
             }));
         }
         let topics = copied_topics(&addition, view)?;
-        let has_marks = found.iter().any(|(_, state)| *state == State::Marked);
+        let has_marks = found.iter().any(|(_, state)| *state == MasterState::Marked);
         if topics.is_empty() && user_groups(source, view)?.is_empty() && !has_marks {
             return nothing(format!(
                 "{} groups are new, and group {} has no topics or subscription groups to copy",
@@ -325,9 +325,9 @@ impl AddBrokers {
         {
             return Ok(Planning::Refused(problem));
         }
-        let empty = found
-            .into_iter()
-            .filter(|(master, state)| *state == State::Empty && addition.targets.contains(master));
+        let empty = found.into_iter().filter(|(master, state)| {
+            *state == MasterState::Empty && addition.targets.contains(master)
+        });
         let unmarked = empty.map(|(master, _)| master.name).collect();
         Ok(Planning::Steps(self.steps(&addition, unmarked)))
     }
@@ -396,12 +396,12 @@ fn claim_of(broker: &Broker) -> String {
     format!("data-{}", broker.pod)
 }
 
-fn state(master: &Broker, lost_volume: bool, view: View<'_>) -> Result<State, Unanswered> {
+fn state(master: &Broker, lost_volume: bool, view: View<'_>) -> Result<MasterState, Unanswered> {
     if view
         .subscription_groups(&master.address)?
         .contains_key(MARK)
     {
-        return Ok(State::Marked);
+        return Ok(MasterState::Marked);
     }
     // Message traces from clients that reached the new broker early do not count as use.
     let is_traced = metadata::is_traced(
@@ -414,7 +414,11 @@ fn state(master: &Broker, lost_volume: bool, view: View<'_>) -> Result<State, Un
             .iter()
             .any(|topic| !(lost_volume && topic.name.starts_with('%')))
         || (view.log_end(&master.address)? > 0 && !is_traced);
-    Ok(if is_used { State::Used } else { State::Empty })
+    Ok(if is_used {
+        MasterState::Used
+    } else {
+        MasterState::Empty
+    })
 }
 
 impl Operation for AddBrokers {
@@ -431,7 +435,7 @@ impl Operation for AddBrokers {
         let mut wanted = vec![ask_pods(cluster)];
         if self.phase == Phase::Before {
             wanted.push(ask_stateful_sets(cluster));
-            let coming = self.coming(view);
+            let coming = self.added_brokers(view);
             if !coming.is_empty() && (self.desired.is_elected() || !self.reuses_volumes()) {
                 wanted.push(ask_claims(cluster));
                 wanted.push(ask_inventory(cluster));
@@ -466,9 +470,9 @@ impl Operation for AddBrokers {
     fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
         let view = View::new(seen);
         if self.phase == Phase::Before {
-            return self
-                .plan_before(view)
-                .unwrap_or_else(|unanswered| unanswering(&unanswered.object, &unanswered.why));
+            return self.plan_before(view).unwrap_or_else(|unanswered| {
+                wait_for_unresponsive(&unanswered.object, &unanswered.why)
+            });
         }
         let masters: Vec<&Broker> = self.desired.masters().collect();
         if masters.len() < 2 {
@@ -479,7 +483,7 @@ impl Operation for AddBrokers {
         }
         match self.survey(view) {
             Ok(planning) => planning,
-            Err(unanswered) => unanswering(&unanswered.object, &unanswered.why),
+            Err(unanswered) => wait_for_unresponsive(&unanswered.object, &unanswered.why),
         }
     }
 }

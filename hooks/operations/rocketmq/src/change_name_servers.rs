@@ -29,7 +29,7 @@ use crate::health::{self, Health};
 use crate::recovery::stateful_sets;
 use crate::scene::Scene;
 use crate::steps::{self, Reason, RocketmqStep, ToldBroker};
-use crate::survey::{self, Planned, nothing, or_wait};
+use crate::survey::{self, PlanningResult, nothing, or_wait};
 use crate::view::{BrokerSettings, View, ask_config_map, ask_pods, ask_stateful_sets, list_of};
 use crate::vocabulary::{Answer, Query};
 
@@ -158,7 +158,7 @@ impl Operation for ChangeNameServers {
 }
 
 /// The servers that Helm will remove or keep, according to the existing StatefulSets.
-struct Leaving<'a> {
+struct ServerChanges<'a> {
     /// The addresses of this release's name servers that Helm will remove.
     servers: Vec<String>,
     /// The StatefulSets of existing brokers that the new values remove.
@@ -168,7 +168,7 @@ struct Leaving<'a> {
 }
 
 impl ChangeNameServers {
-    fn leaving<'a>(&'a self, sets: &'a [kubernetes::StatefulSet]) -> Leaving<'a> {
+    fn leaving<'a>(&'a self, sets: &'a [kubernetes::StatefulSet]) -> ServerChanges<'a> {
         let name_server_set = self.desired.name_server_set();
         let servers = sets
             .iter()
@@ -184,7 +184,7 @@ impl ChangeNameServers {
             .map(Broker::stateful_set)
             .collect();
         let standing: BTreeSet<&str> = sets.iter().map(|set| set.name.as_str()).collect();
-        Leaving {
+        ServerChanges {
             servers,
             brokers: sets
                 .iter()
@@ -200,7 +200,7 @@ impl ChangeNameServers {
     }
 
     /// Whether the upgrade changes the name servers that brokers must use.
-    fn changes(&self, view: View<'_>, leaving: &Leaving<'_>) -> bool {
+    fn changes(&self, view: View<'_>, leaving: &ServerChanges<'_>) -> bool {
         let read = view
             .config_map(&self.desired.broker_config_map())
             .ok()
@@ -240,10 +240,10 @@ impl ChangeNameServers {
         wanted
     }
 
-    fn plan_before(&self, view: View<'_>) -> Planned {
+    fn plan_before(&self, view: View<'_>) -> PlanningResult {
         let (sets, pods) = view.sets_and_pods(&self.desired.full_name)?;
         if sets.is_empty() {
-            return Ok(survey::nothing_stands());
+            return Ok(survey::release_absent());
         }
         let mut leaving = self.leaving(sets);
         let configuration = view.config_map(&self.desired.broker_config_map())?;
@@ -283,7 +283,7 @@ impl ChangeNameServers {
             .cloned()
             .collect();
         if !leaving.servers.is_empty()
-            && let Some(planning) = self.check_strangers(view, &leaving)
+            && let Some(planning) = self.check_foreign_brokers(view, &leaving)
         {
             return Ok(planning);
         }
@@ -325,7 +325,7 @@ impl ChangeNameServers {
     }
 
     /// Whether every remaining name server is failing, and the removed ones hold no keys that would be lost.
-    fn only_new_values_help(&self, view: View<'_>, leaving: &Leaving<'_>) -> bool {
+    fn only_new_values_help(&self, view: View<'_>, leaving: &ServerChanges<'_>) -> bool {
         let health = Health::of(&self.desired.full_name, view);
         let namespaces = &self.desired.key_value_namespaces;
         let is_empty = |server: &String| {
@@ -342,10 +342,10 @@ impl ChangeNameServers {
     }
 
     /// Waits, then refuses, while a name server to be removed lists brokers of other releases.
-    fn check_strangers(
+    fn check_foreign_brokers(
         &self,
         view: View<'_>,
-        leaving: &Leaving<'_>,
+        leaving: &ServerChanges<'_>,
     ) -> Option<Planning<RocketmqStep>> {
         let going = leaving.brokers.iter();
         let going = going.filter_map(|set| self.desired.standing_broker(set));
@@ -418,9 +418,10 @@ impl ChangeNameServers {
                 |namespace| match steps::key_values::agreed(&kept, namespace, view) {
                     Ok(Err(problem)) => Some(Planning::Refused(problem)),
                     Ok(Ok(_)) => None,
-                    Err(unanswered) => {
-                        Some(survey::unanswering(&unanswered.object, &unanswered.why))
-                    }
+                    Err(unanswered) => Some(survey::wait_for_unresponsive(
+                        &unanswered.object,
+                        &unanswered.why,
+                    )),
                 },
             )
     }
@@ -445,7 +446,7 @@ impl ChangeNameServers {
     }
 
     /// The step that gives new name servers the key-value configuration.
-    fn copying(&self, sources: Vec<String>, targets: Vec<String>) -> RocketmqStep {
+    fn copy_key_values_step(&self, sources: Vec<String>, targets: Vec<String>) -> RocketmqStep {
         let own: BTreeSet<String> = self
             .desired
             .own_name_servers
@@ -526,7 +527,7 @@ impl ChangeNameServers {
     fn plan_leaving(
         &self,
         view: View<'_>,
-        leaving: &Leaving<'_>,
+        leaving: &ServerChanges<'_>,
         settings: &[(&Broker, BrokerSettings<'_>)],
         remaining: Vec<String>,
     ) -> Planning<RocketmqStep> {
@@ -571,7 +572,7 @@ impl ChangeNameServers {
         let mut steps = Vec::new();
         let targets = self.servers_without_brokers(view, &remaining);
         if !targets.is_empty() {
-            steps.push(self.copying(leaving.servers.clone(), targets));
+            steps.push(self.copy_key_values_step(leaving.servers.clone(), targets));
         }
         let scene = Scene {
             brokers: brokers.clone(),
@@ -627,7 +628,7 @@ impl ChangeNameServers {
         wanted
     }
 
-    fn plan_after(&self, view: View<'_>) -> Planned {
+    fn plan_after(&self, view: View<'_>) -> PlanningResult {
         let (_, pods) = view.sets_and_pods(&self.desired.full_name)?;
         if let Some(planning) = self.check_name_servers(view, pods) {
             return Ok(planning);
@@ -646,7 +647,7 @@ impl ChangeNameServers {
         if let Some(planning) = self.check_config_map(view) {
             return Ok(planning);
         }
-        Ok(self.plan_telling(view, &settings))
+        Ok(self.plan_list_update(view, &settings))
     }
 
     /// Waits until every desired name server responds and the pods of the removed ones are gone.
@@ -712,7 +713,10 @@ impl ChangeNameServers {
         let found = match view.config_map(&name) {
             Ok(found) => found.and_then(|map| map.data.get("name-servers")),
             Err(unanswered) => {
-                return Some(survey::unanswering(&unanswered.object, &unanswered.why));
+                return Some(survey::wait_for_unresponsive(
+                    &unanswered.object,
+                    &unanswered.why,
+                ));
             }
         };
         if found.map(|list| list.trim()) == Some(self.desired.list().as_str()) {
@@ -731,7 +735,7 @@ impl ChangeNameServers {
         }))
     }
 
-    fn plan_telling(
+    fn plan_list_update(
         &self,
         view: View<'_>,
         settings: &[(&Broker, BrokerSettings<'_>)],
@@ -767,7 +771,7 @@ impl ChangeNameServers {
         }
         let mut steps = Vec::new();
         if !targets.is_empty() && !kept.is_empty() {
-            steps.push(self.copying(kept, targets));
+            steps.push(self.copy_key_values_step(kept, targets));
         }
         if !told.is_empty() {
             steps.push(RocketmqStep::BrokersTold {

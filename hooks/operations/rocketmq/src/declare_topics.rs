@@ -200,7 +200,7 @@ impl Operation for DeclareTopics {
             );
         }
         match self.declaration.commands(view) {
-            Err(unanswered) => survey::unanswering(&unanswered.object, &unanswered.why),
+            Err(unanswered) => survey::wait_for_unresponsive(&unanswered.object, &unanswered.why),
             Ok(commands) if commands.is_empty() => {
                 nothing("topics and consumer groups are as declared")
             }

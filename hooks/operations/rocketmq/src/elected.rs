@@ -34,7 +34,7 @@ impl<O: Operation<Step = RocketmqStep>> Elected<O> {
     }
 
     /// The brokers that have a pod, including those that the new values remove.
-    fn standing(&self, view: View<'_>) -> Vec<Broker> {
+    fn existing_brokers(&self, view: View<'_>) -> Vec<Broker> {
         let cluster = &self.desired.full_name;
         let Ok((sets, pods)) = view.sets_and_pods(cluster) else {
             return Vec::new();
@@ -53,7 +53,8 @@ impl<O: Operation<Step = RocketmqStep>> Elected<O> {
 
     /// The desired state with the currently observed broker IDs.
     fn desired(&self, view: View<'_>) -> Desired {
-        self.desired.with_ids(view.ids(self.standing(view).iter()))
+        self.desired
+            .with_ids(view.ids(self.existing_brokers(view).iter()))
     }
 
     fn seen(&self, view: View<'_>) -> O {
@@ -89,7 +90,7 @@ impl<O: Operation<Step = RocketmqStep>> Operation for Elected<O> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = vec![ask_stateful_sets(cluster), ask_pods(cluster)];
-        wanted.extend(self.standing(view).iter().map(settings_query));
+        wanted.extend(self.existing_brokers(view).iter().map(settings_query));
         let unasked = view.unasked(wanted);
         if unasked.is_empty() {
             self.seen(view).observe(seen)

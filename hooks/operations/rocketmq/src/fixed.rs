@@ -33,7 +33,8 @@ pub fn changed(
                     "another source",
                 ));
             }
-            if let Some(found) = moved(set, &desired.fixed.name_server_data, "nameServers.storage")
+            if let Some(found) =
+                changed_storage(set, &desired.fixed.name_server_data, "nameServers.storage")
             {
                 return Some(found);
             }
@@ -49,7 +50,7 @@ pub fn changed(
         if is_numbered == Some(!desired.is_numbered()) && !desired.brokers.is_empty() {
             return Some(renamed(desired, &set.name));
         }
-        if let Some(found) = moved(set, &desired.fixed.broker_data, "brokers.storage") {
+        if let Some(found) = changed_storage(set, &desired.fixed.broker_data, "brokers.storage") {
             return Some(found);
         }
         let Some(broker) = desired
@@ -199,7 +200,7 @@ fn other_controllers(desired: &Desired, set: &StatefulSet) -> Option<Problem> {
     let (field, wanted) = ("controllers.consensus", &desired.fixed.consensus);
     match set.environment.get(CONSENSUS_VARIABLE) {
         Some(stands) if stands != wanted => Some(problem(&set.name, field, stands, wanted)),
-        _ => moved(set, &desired.fixed.controller_data, "controllers.storage"),
+        _ => changed_storage(set, &desired.fixed.controller_data, "controllers.storage"),
     }
 }
 
@@ -221,7 +222,11 @@ fn name_prefix(name: &str) -> &str {
 }
 
 /// The refusal for a changed create-only field of a component's storage, if any.
-pub(crate) fn moved(set: &StatefulSet, wanted: &DataPlace, section: &str) -> Option<Problem> {
+pub(crate) fn changed_storage(
+    set: &StatefulSet,
+    wanted: &DataPlace,
+    section: &str,
+) -> Option<Problem> {
     let differs = |field: &str, stands: &str, wants: &str| {
         Some(problem(
             &set.name,

@@ -10,7 +10,7 @@ use crate::desired::{Desired, Phase};
 use crate::health;
 use crate::recovery::stateful_sets::is_recreated;
 use crate::steps::RocketmqStep;
-use crate::survey::{self, nothing, unanswering};
+use crate::survey::{self, nothing, wait_for_unresponsive};
 use crate::view::{View, ask_claims, ask_config_map, ask_stateful_sets};
 use crate::vocabulary::{Answer, Query};
 
@@ -85,10 +85,10 @@ impl Operation for GrowVolumes {
         let cluster = &self.desired.full_name;
         let sets = match view.stateful_sets(cluster) {
             Ok(sets) => sets,
-            Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
+            Err(unanswered) => return wait_for_unresponsive(&unanswered.object, &unanswered.why),
         };
         if sets.is_empty() {
-            return survey::nothing_stands();
+            return survey::release_absent();
         }
         let mut kept: Vec<_> = sets.iter().collect();
         if let Ok(inventory) = view.inventory(cluster) {
@@ -99,7 +99,7 @@ impl Operation for GrowVolumes {
         }
         let claims = match view.claims(cluster) {
             Ok(claims) => claims,
-            Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
+            Err(unanswered) => return wait_for_unresponsive(&unanswered.object, &unanswered.why),
         };
         let applied = view.config_map(&self.desired.after_config_map());
         self.grow(

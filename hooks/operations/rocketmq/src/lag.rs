@@ -99,7 +99,10 @@ pub(crate) struct Lag {
 }
 
 /// The refusal if a master's settings make its undelivered messages impossible to count.
-pub(crate) fn untold(master: &Broker, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
+pub(crate) fn check_countable(
+    master: &Broker,
+    view: View<'_>,
+) -> Result<Option<Problem>, Unanswered> {
     let settings = view.settings(&master.address)?;
     let is_hidden = settings
         .properties
@@ -160,7 +163,7 @@ pub(crate) fn queries(master: &Broker, discard_unread: bool, view: View<'_>) -> 
             })
         }));
     }
-    for topic in half_told(master, view).unwrap_or_default() {
+    for topic in topics_with_read_only_queues(master, view).unwrap_or_default() {
         wanted.push(ask(progress(NO_GROUP, topic)));
         let groups = waiting(master, topic, &BTreeSet::new(), view).unwrap_or_default();
         wanted.extend(groups.into_iter().map(|group| ask(progress(group, topic))));

@@ -70,7 +70,7 @@ impl Safeguards {
         let writable: Vec<&Broker> = self.remaining.iter().filter(is_writable).collect();
         for master in removed {
             if !self.remaining.is_empty()
-                && let Some(problem) = only_there(master, &writable, view)?
+                && let Some(problem) = check_topics_remain_writable(master, &writable, view)?
             {
                 let remedy = "make sure that a remaining group is up and accepts writes to these \
                               topics, then retry the upgrade"
@@ -162,7 +162,7 @@ pub(crate) fn unread(master: &Broker, view: View<'_>) -> Result<Option<Problem>,
 }
 
 /// Refuses if a topic is writable on this master and on no remaining one.
-pub(crate) fn only_there(
+pub(crate) fn check_topics_remain_writable(
     master: &Broker,
     staying: &[&Broker],
     view: View<'_>,

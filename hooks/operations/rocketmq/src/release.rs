@@ -17,10 +17,10 @@ use crate::restart_name_servers::RestartNameServers;
 use crate::steps::RocketmqStep;
 
 /// A type-erased operation on a release.
-type OnRelease = Box<dyn Operation<Step = RocketmqStep>>;
+type BoxedOperation = Box<dyn Operation<Step = RocketmqStep>>;
 
 /// Builds an operation. With controllers, wraps it so that it observes the elected masters first.
-fn operation<O>(desired: &Desired, phase: Phase, make: fn(Desired, Phase) -> O) -> OnRelease
+fn operation<O>(desired: &Desired, phase: Phase, make: fn(Desired, Phase) -> O) -> BoxedOperation
 where
     O: Operation<Step = RocketmqStep> + 'static,
 {
@@ -39,14 +39,14 @@ where
 /// 3. New groups are filled before any serving broker stops, because clients then switch to them.
 /// 4. Brokers restart last, as RocketMQ's upgrade guidance recommends.
 #[must_use]
-pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
+pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     ordered(desired, desired, phase)
 }
 
 /// Like `operations`, but `brokers.discardUnreadMessages` covers only a scale-in, and not the data
 /// of the remaining brokers.
 #[must_use]
-pub fn operations_keeping_data(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
+pub fn operations_keeping_data(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     ordered(&keeping_data(desired), desired, phase)
 }
 
@@ -57,7 +57,7 @@ fn keeping_data(desired: &Desired) -> Desired {
 }
 
 /// `scaling` is the desired state for the operations that remove brokers.
-fn ordered(desired: &Desired, scaling: &Desired, phase: Phase) -> Vec<OnRelease> {
+fn ordered(desired: &Desired, scaling: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     let removal = operation(scaling, phase, RemoveBrokers::new);
     let mut operations = renewal(desired, phase);
     if phase == Phase::After {
@@ -102,7 +102,7 @@ fn ordered(desired: &Desired, scaling: &Desired, phase: Phase) -> Vec<OnRelease>
 /// The operations of a scheduled self-healing run. They lose no data, never scale or restart a healthy pod, and plan nothing on a
 /// healthy release.
 #[must_use]
-pub fn repairs(desired: &Desired) -> Vec<OnRelease> {
+pub fn repairs(desired: &Desired) -> Vec<BoxedOperation> {
     let phase = Phase::After;
     let desired = &keeping_data(desired);
     let mut repairs = renewal(desired, phase);
@@ -114,24 +114,24 @@ pub fn repairs(desired: &Desired) -> Vec<OnRelease> {
 
 /// The operation that makes masters writable again after another operation left them read-only.
 #[must_use]
-pub fn reopening(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
+pub fn reopening(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     vec![recovery(Task::ReopenBrokers, desired, phase)]
 }
 
 /// The operations that give failing pods the template that lets them start.
 #[must_use]
-pub fn renewal(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
+pub fn renewal(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     // Before any pod is replaced, so that it returns to its node.
     let mut operations = Vec::from_iter(pinning(Task::PinKnownPods, desired, phase));
     operations.push(Box::new(RenewPods::new(desired.clone(), phase)));
     operations
 }
 
-fn recovery(task: Task, desired: &Desired, phase: Phase) -> OnRelease {
+fn recovery(task: Task, desired: &Desired, phase: Phase) -> BoxedOperation {
     Box::new(Recovery::new(task, desired.clone(), phase))
 }
 
-fn pinning(task: Task, desired: &Desired, phase: Phase) -> Option<OnRelease> {
+fn pinning(task: Task, desired: &Desired, phase: Phase) -> Option<BoxedOperation> {
     (!desired.host_paths.is_empty()).then(|| recovery(task, desired, phase))
 }
 

@@ -28,12 +28,12 @@ use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopics};
 use crate::desired::{Broker, Desired, Phase, without_one_master};
 use crate::health::{self, Health};
 use crate::lag;
-use crate::losses::{self, Safeguards, dead_letters, only_there};
+use crate::losses::{self, Safeguards, check_topics_remain_writable, dead_letters};
 use crate::metadata::{DRAINED_MARK, LEAVING_MARK, is_compacted, static_topics, user_topics};
 use crate::scene::Scene;
 use crate::steps::key_values::{disagreement, order_queries};
 use crate::steps::{Removal, RemovalPart, RocketmqStep, ShortenedEntry};
-use crate::survey::{self, Planned, nothing, or_wait, unanswering, waiting};
+use crate::survey::{self, PlanningResult, nothing, or_wait, wait_for_unresponsive, waiting};
 use crate::view::{View, ask_log_end, list_of, settings_query};
 use crate::vocabulary::{Answer, Query};
 
@@ -143,7 +143,7 @@ impl RemoveBrokers {
     }
 
     /// The switchover steps for masters that are removed from remaining groups.
-    fn handing_over(&self, view: View<'_>) -> Result<Vec<RocketmqStep>, Unanswered> {
+    fn switchover_steps(&self, view: View<'_>) -> Result<Vec<RocketmqStep>, Unanswered> {
         let leaving = self.leaving_brokers(view);
         let sets = view.stateful_sets(&self.desired.full_name)?;
         // Use the brokers that exist now: added ones are not created yet, and removed ones still
@@ -209,10 +209,10 @@ impl RemoveBrokers {
             .collect()
     }
 
-    fn plan_before(&self, view: View<'_>) -> Planned {
+    fn plan_before(&self, view: View<'_>) -> PlanningResult {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         if sets.is_empty() {
-            return Ok(survey::nothing_stands());
+            return Ok(survey::release_absent());
         }
         if let Some(pod) = self.orphan(sets, view) {
             let why = "the new values remove this broker, but no StatefulSet owns its pod, so \
@@ -246,13 +246,13 @@ impl RemoveBrokers {
             }));
         }
         if !self.leaving_elected(view).is_empty() {
-            return Ok(self.plan_handing_over(view));
+            return Ok(self.plan_switchovers(view));
         }
         Ok(self.plan_leaving(&leaving, view))
     }
 
     /// Plans the switchovers. The same upgrade must not remove a whole group.
-    fn plan_handing_over(&self, view: View<'_>) -> Planning<RocketmqStep> {
+    fn plan_switchovers(&self, view: View<'_>) -> Planning<RocketmqStep> {
         if let Some(master) = self.leaving_masters(view).first() {
             return Planning::Refused(Problem {
                 object: "brokers.groups".to_owned(),
@@ -265,9 +265,9 @@ impl RemoveBrokers {
                     .to_owned(),
             });
         }
-        match self.handing_over(view) {
+        match self.switchover_steps(view) {
             Ok(steps) => Planning::Steps(steps),
-            Err(unanswered) => unanswering(&unanswered.object, &unanswered.why),
+            Err(unanswered) => wait_for_unresponsive(&unanswered.object, &unanswered.why),
         }
     }
 
@@ -312,7 +312,7 @@ impl RemoveBrokers {
         if let Some(planning) = self.check_replicas(view) {
             return planning;
         }
-        if let Some(problem) = self.left_alone(view) {
+        if let Some(problem) = self.check_last_replica(view) {
             return Planning::Refused(problem);
         }
         if masters.is_empty() {
@@ -328,13 +328,13 @@ impl RemoveBrokers {
         }
         match self.plan_removal(&masters, &staying, view) {
             Ok(planning) => planning,
-            Err(unanswered) => unanswering(&unanswered.object, &unanswered.why),
+            Err(unanswered) => wait_for_unresponsive(&unanswered.object, &unanswered.why),
         }
     }
 
     /// Refuses to remove the last replica of a master that replicates synchronously until its
     /// restart.
-    fn left_alone(&self, view: View<'_>) -> Option<Problem> {
+    fn check_last_replica(&self, view: View<'_>) -> Option<Problem> {
         let keeps_replica = |master: &Broker| {
             let mut brokers = self.desired.brokers.iter();
             brokers.any(|other| other.name == master.name && !other.is_master())
@@ -372,7 +372,9 @@ impl RemoveBrokers {
             match losses::replica_ahead(&replica, master, view) {
                 Ok(None) => {}
                 Ok(Some(problem)) => return Some(survey::waiting(problem)),
-                Err(unanswered) => return Some(unanswering(&unanswered.object, &unanswered.why)),
+                Err(unanswered) => {
+                    return Some(wait_for_unresponsive(&unanswered.object, &unanswered.why));
+                }
             }
         }
         // A master that is failing or also being removed cannot be compared byte for byte, but one
@@ -487,13 +489,13 @@ impl RemoveBrokers {
         staying: &[&Broker],
         view: View<'_>,
     ) -> Result<Option<Problem>, Unanswered> {
-        if let Some(problem) = lag::untold(master, view)? {
+        if let Some(problem) = lag::check_countable(master, view)? {
             return Ok(Some(problem));
         }
-        if let Some(problem) = bound(master, view)? {
+        if let Some(problem) = check_drainable(master, view)? {
             return Ok(Some(problem));
         }
-        match only_there(master, staying, view)? {
+        match check_topics_remain_writable(master, staying, view)? {
             Some(problem) if staying.len() < self.desired.masters().count() => Ok(Some(Problem {
                 remedy: format!(
                     "a remaining group is down: {Upgrade} with working values that \
@@ -571,7 +573,7 @@ impl RemoveBrokers {
         Ok(Ok(entries))
     }
 
-    fn plan_after(&self, view: View<'_>) -> Planned {
+    fn plan_after(&self, view: View<'_>) -> PlanningResult {
         let mut marked = Vec::new();
         for master in self.desired.masters() {
             let groups = view.subscription_groups(&master.address)?;
@@ -636,7 +638,7 @@ fn is_marked(master: &Broker, view: View<'_>) -> Result<bool, Unanswered> {
 
 /// Refuses if this master has topics that cannot be drained: static topics, whose queues are mapped
 /// to it, and compacted topics, which retain the last message of each key.
-fn bound(master: &Broker, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
+fn check_drainable(master: &Broker, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
     let fixed = static_topics(view.topic_table(&master.address)?);
     let refused = |topic: &str, why: &str, remedy: &str| {
         Some(Problem {

@@ -16,7 +16,7 @@ use crate::guard;
 use crate::health::{self, Health};
 use crate::restart_targets::{Server, Silent};
 use crate::steps::RocketmqStep;
-use crate::survey::{self, nothing, unanswering};
+use crate::survey::{self, nothing, wait_for_unresponsive};
 use crate::view::View;
 use crate::vocabulary::{Answer, Query};
 
@@ -92,10 +92,10 @@ impl Operation for RenewPods {
         let cluster = &self.desired.full_name;
         let (sets, pods) = match view.sets_and_pods(cluster) {
             Ok(found) => found,
-            Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
+            Err(unanswered) => return wait_for_unresponsive(&unanswered.object, &unanswered.why),
         };
         if sets.is_empty() && self.phase == Phase::Before {
-            return survey::nothing_stands();
+            return survey::release_absent();
         }
         let mut steps = Vec::new();
         for silent in self.pods() {
@@ -119,7 +119,9 @@ impl Operation for RenewPods {
             match set_is_newer(pod, &silent.stateful_set, sets) {
                 Ok(true) => steps.push(RocketmqStep::PodRenewed { silent }),
                 Ok(false) => {}
-                Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
+                Err(unanswered) => {
+                    return wait_for_unresponsive(&unanswered.object, &unanswered.why);
+                }
             }
         }
         if steps.is_empty() {

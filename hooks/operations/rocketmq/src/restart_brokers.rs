@@ -20,7 +20,7 @@ use crate::metadata::user_topics;
 use crate::restart_name_servers::RestartNameServers;
 use crate::scene::Scene;
 use crate::steps::{Reason, RocketmqStep, SetBroker};
-use crate::survey::{self, Planned, nothing, or_wait, unanswering};
+use crate::survey::{self, PlanningResult, nothing, or_wait, wait_for_unresponsive};
 use crate::version;
 use crate::view::{BrokerSettings, View, ask_log_end};
 use crate::vocabulary::{Answer, Query};
@@ -40,7 +40,10 @@ impl RestartBrokers {
     }
 
     /// The desired brokers that already exist, with their StatefulSets.
-    fn standing<'a>(&'a self, sets: &'a [StatefulSet]) -> Vec<(&'a Broker, &'a StatefulSet)> {
+    fn existing_brokers<'a>(
+        &'a self,
+        sets: &'a [StatefulSet],
+    ) -> Vec<(&'a Broker, &'a StatefulSet)> {
         self.desired
             .brokers
             .iter()
@@ -56,7 +59,7 @@ impl RestartBrokers {
         let cluster = &self.desired.full_name;
         let sets = view.stateful_sets(cluster).unwrap_or_default();
         let pods = view.pods(cluster).unwrap_or_default();
-        let mut standing = self.standing(sets);
+        let mut standing = self.existing_brokers(sets);
         standing.retain(|(broker, set)| {
             let pod = pods.iter().find(|pod| pod.name == broker.pod);
             set.template != self.desired.broker_template
@@ -66,11 +69,11 @@ impl RestartBrokers {
     }
 
     /// Validates the restarts and version changes before Helm applies anything.
-    fn plan_before(&self, view: View<'_>) -> Planned {
+    fn plan_before(&self, view: View<'_>) -> PlanningResult {
         let cluster = &self.desired.full_name;
         let (sets, pods) = view.sets_and_pods(cluster)?;
         if sets.is_empty() {
-            return Ok(survey::nothing_stands());
+            return Ok(survey::release_absent());
         }
         let changing = self.changing(view);
         let health = Health::of(cluster, view);
@@ -92,7 +95,7 @@ impl RestartBrokers {
                     .iter()
                     .any(|pod| pod.name == broker.pod && set.is_newer_than(pod) == Ok(true))
         });
-        if !is_recovering && let Some(problem) = self.check_leave(&restarted, view) {
+        if !is_recovering && let Some(problem) = self.check_restarts_allowed(&restarted, view) {
             return Ok(Planning::Refused(problem));
         }
         for (broker, set) in &changing {
@@ -109,7 +112,7 @@ impl RestartBrokers {
                     }
                     let Some(running) = pod.and_then(|pod| version::of_image(&pod.image)) else {
                         let told = view.describe_pod(cluster, &broker.pod);
-                        return Ok(unanswering(&told, &unanswered.why));
+                        return Ok(wait_for_unresponsive(&told, &unanswered.why));
                     };
                     running
                 }
@@ -131,7 +134,11 @@ impl RestartBrokers {
     }
 
     /// Refuses restarts that the values do not allow, or that would lose messages.
-    fn check_leave(&self, changing: &[(&Broker, &StatefulSet)], view: View<'_>) -> Option<Problem> {
+    fn check_restarts_allowed(
+        &self,
+        changing: &[(&Broker, &StatefulSet)],
+        view: View<'_>,
+    ) -> Option<Problem> {
         if !changing.is_empty() && !self.desired.allow_restart {
             return Some(Problem {
                 object: "brokers".to_owned(),
@@ -162,7 +169,7 @@ impl RestartBrokers {
         })
     }
 
-    fn plan_after(&self, view: View<'_>) -> Planned {
+    fn plan_after(&self, view: View<'_>) -> PlanningResult {
         let cluster = &self.desired.full_name;
         let (sets, pods) = view.sets_and_pods(cluster)?;
         if self.desired.brokers.is_empty() {
@@ -189,11 +196,11 @@ impl RestartBrokers {
         }
         if !outdated.is_empty() {
             let standing: Vec<_> = self
-                .standing(sets)
+                .existing_brokers(sets)
                 .into_iter()
                 .filter(|(broker, _)| outdated.contains(broker))
                 .collect();
-            if let Some(problem) = self.check_leave(&standing, view) {
+            if let Some(problem) = self.check_restarts_allowed(&standing, view) {
                 return Ok(Planning::Refused(problem));
             }
             if let Some(planning) = survey::check_all_open(&self.desired, view, &settings) {

@@ -12,7 +12,7 @@ use crate::fixed::is_encryption_changing;
 use crate::health::{self, Health};
 use crate::restart_targets::NameServerRenewal;
 use crate::steps::{RocketmqStep, key_values};
-use crate::survey::{self, Planned, nothing, or_wait, steps_or, unanswering};
+use crate::survey::{self, PlanningResult, nothing, or_wait, steps_or, wait_for_unresponsive};
 use crate::version;
 use crate::view::{View, ask_config_map, ask_name_server};
 use crate::vocabulary::{Answer, Query};
@@ -37,10 +37,10 @@ impl RestartNameServers {
     }
 
     /// Validates the restarts and version changes before Helm applies anything.
-    fn plan_before(&self, view: View<'_>) -> Planned {
+    fn plan_before(&self, view: View<'_>) -> PlanningResult {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         if sets.is_empty() {
-            return Ok(survey::nothing_stands());
+            return Ok(survey::release_absent());
         }
         let Some(set) = self.set(sets).filter(|set| self.changes(set)) else {
             return Ok(nothing("the name server pod template is unchanged"));
@@ -109,13 +109,15 @@ impl RestartNameServers {
                         remedy: "set `nameServers.count: 2` in a separate upgrade first".to_owned(),
                     }));
                 }
-                Err(unanswered) => return Some(unanswering(&unanswered.object, &unanswered.why)),
+                Err(unanswered) => {
+                    return Some(wait_for_unresponsive(&unanswered.object, &unanswered.why));
+                }
             }
         }
         None
     }
 
-    fn plan_after(&self, view: View<'_>) -> Planned {
+    fn plan_after(&self, view: View<'_>) -> PlanningResult {
         let cluster = &self.desired.full_name;
         let (sets, pods) = view.sets_and_pods(cluster)?;
         if self.desired.own_name_servers.is_empty() {

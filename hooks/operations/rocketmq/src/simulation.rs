@@ -87,7 +87,7 @@ struct NameServer {
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum State {
+enum BrokerState {
     Up,
     /// Its pod can never start with its current template.
     Broken,
@@ -107,7 +107,7 @@ enum State {
 #[derive(Clone, Debug)]
 struct SimulatedBroker {
     identity: Broker,
-    state: State,
+    state: BrokerState,
     generation: u32,
     /// The configured name server list, which request code 25 sets and code 26 returns.
     configured: String,
@@ -180,7 +180,7 @@ impl Cluster {
         let away = |broker: &&SimulatedBroker| {
             matches!(
                 broker.state,
-                State::Stopping { .. } | State::Starting { .. }
+                BrokerState::Stopping { .. } | BrokerState::Starting { .. }
             )
         };
         if self.brokers.iter().filter(away).count() > 1 {
@@ -193,7 +193,7 @@ impl Cluster {
         let (mut total, mut writable) = (0, 0);
         for master in masters {
             total += 1;
-            writable += usize::from(master.state == State::Up && master.permission == OPEN);
+            writable += usize::from(master.state == BrokerState::Up && master.permission == OPEN);
         }
         if total > 1 && writable == 0 {
             self.breach = Some("no master takes messages".to_owned());
@@ -209,7 +209,7 @@ impl Cluster {
         for broker in self
             .brokers
             .iter()
-            .filter(|broker| broker.state == State::Up)
+            .filter(|broker| broker.state == BrokerState::Up)
         {
             let serving = |address: &String| {
                 self.name_servers
@@ -229,7 +229,7 @@ impl Cluster {
     fn is_at_rest(&self) -> bool {
         self.brokers
             .iter()
-            .all(|broker| broker.state == State::Up && self.is_listed(broker))
+            .all(|broker| broker.state == BrokerState::Up && self.is_listed(broker))
     }
 
     fn is_listed(&self, broker: &SimulatedBroker) -> bool {

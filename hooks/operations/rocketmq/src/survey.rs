@@ -68,7 +68,10 @@ pub(crate) fn settings_of<'a>(
             match view.is_named(&broker.address) {
                 Ok(named) => named,
                 Err(unanswered) => {
-                    return Err(Box::new(unanswering(&unanswered.object, &unanswered.why)));
+                    return Err(Box::new(wait_for_unresponsive(
+                        &unanswered.object,
+                        &unanswered.why,
+                    )));
                 }
             }
         } else {
@@ -125,7 +128,7 @@ pub(crate) fn check_all_open(
 }
 
 /// Waits for an object that does not respond, and refuses if the wait times out.
-pub(crate) fn unanswering(object: &str, why: &str) -> Planning<RocketmqStep> {
+pub(crate) fn wait_for_unresponsive(object: &str, why: &str) -> Planning<RocketmqStep> {
     waiting(Problem {
         object: object.to_owned(),
         why: why.to_owned(),
@@ -134,7 +137,7 @@ pub(crate) fn unanswering(object: &str, why: &str) -> Planning<RocketmqStep> {
 }
 
 /// The result of planning when the release has no StatefulSets.
-pub(crate) fn nothing_stands() -> Planning<RocketmqStep> {
+pub(crate) fn release_absent() -> Planning<RocketmqStep> {
     Planning::Absent {
         why: "this release has no StatefulSets yet".to_owned(),
     }
@@ -148,7 +151,7 @@ pub(crate) fn waiting(problem: Problem) -> Planning<RocketmqStep> {
     }
 }
 
-pub(crate) type Planned = Result<Planning<RocketmqStep>, Unanswered>;
+pub(crate) type PlanningResult = Result<Planning<RocketmqStep>, Unanswered>;
 
 /// Plans these steps or, if there are none, reports `why` there is nothing to do.
 pub(crate) fn steps_or(
@@ -169,6 +172,6 @@ pub(crate) fn nothing(why: impl Into<String>) -> Planning<RocketmqStep> {
 }
 
 /// The result of planning, or a wait for the object that did not respond.
-pub(crate) fn or_wait(planned: Planned) -> Planning<RocketmqStep> {
-    planned.unwrap_or_else(|silent| unanswering(&silent.object, &silent.why))
+pub(crate) fn or_wait(planned: PlanningResult) -> Planning<RocketmqStep> {
+    planned.unwrap_or_else(|silent| wait_for_unresponsive(&silent.object, &silent.why))
 }

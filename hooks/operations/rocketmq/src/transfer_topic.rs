@@ -74,7 +74,7 @@ impl TransferTopic {
     }
 
     /// Those of the masters that have the topic.
-    fn having<'b>(&self, masters: &'b [Broker], view: View<'_>) -> Vec<&'b Broker> {
+    fn masters_with_topic<'b>(&self, masters: &'b [Broker], view: View<'_>) -> Vec<&'b Broker> {
         let has = |master: &&Broker| {
             view.topic_configurations(&master.address)
                 .is_ok_and(|topics| topics.contains_key(&self.wish.topic))

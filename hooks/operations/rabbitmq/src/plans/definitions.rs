@@ -5,32 +5,32 @@ use std::collections::BTreeSet;
 use midships_client_rabbitmq::definitions::{Definitions, Id};
 
 use super::recovery::may_replace_nodes;
-use super::{Context, NOTHING, Plan, Run};
+use super::{JobKind, NOTHING, Plan, PlanContext};
 use crate::cluster::refuse;
 use crate::steps::credentials::AccessGranted;
 use crate::steps::definitions::DefinitionsApplied;
-use crate::topology::{self, Ledger, difference, is_pruned};
+use crate::topology::{self, StoredList, difference, is_pruned};
 
 /// How many definitions one step handles, so that it fits into the journal even with the longest names.
 const STEP_SIZE: usize = 100;
 
-pub(crate) fn grant_access(context: &Context<'_>) -> Plan {
+pub(crate) fn grant_access(context: &PlanContext<'_>) -> Plan {
     let cluster = &context.cluster;
     if cluster.matching(|report| report.is_locked_out).is_empty() {
         match (context.run, cluster.entry()) {
             // A lockout shows only once the servers have started, and `replace_nodes` cannot fix
             // it.
-            (Run::After, Err(starting)) if may_replace_nodes(cluster) => return Err(starting),
+            (JobKind::After, Err(starting)) if may_replace_nodes(cluster) => return Err(starting),
             // Repairs grant the permissions that they need, so a new virtual host alone needs no
             // repair.
-            (Run::Scheduled, _) | (_, Err(_)) => return NOTHING,
+            (JobKind::Scheduled, _) | (_, Err(_)) => return NOTHING,
             _ => {}
         }
     }
     context.ensure(AccessGranted {})
 }
 
-pub(crate) fn check_topology(context: &Context<'_>) -> Plan {
+pub(crate) fn check_topology(context: &PlanContext<'_>) -> Plan {
     let Ok(entry) = context.cluster.entry() else {
         return NOTHING;
     };
@@ -58,10 +58,10 @@ pub(crate) fn check_topology(context: &Context<'_>) -> Plan {
 }
 
 /// Plans only what differs, which keeps the journal small.
-fn apply(context: &Context<'_>, mut wanted: Definitions, prunes: bool) -> Plan {
+fn apply(context: &PlanContext<'_>, mut wanted: Definitions, prunes: bool) -> Plan {
     let entry = context.cluster.entry()?;
     let found = entry.objects(wanted.keys().cloned())?;
-    let owned: BTreeSet<Id> = Ledger::OWNED
+    let owned: BTreeSet<Id> = StoredList::OWNED
         .read(entry.bookkeeping()?)
         // Without the list, nothing is deleted.
         .unwrap_or_default()
@@ -101,15 +101,15 @@ fn apply(context: &Context<'_>, mut wanted: Definitions, prunes: bool) -> Plan {
         .collect())
 }
 
-pub(crate) fn import_definitions(context: &Context<'_>) -> Plan {
+pub(crate) fn import_definitions(context: &PlanContext<'_>) -> Plan {
     apply(context, topology::imported(&context.desired.values), false)
 }
 
-pub(crate) fn rotate_passwords(context: &Context<'_>) -> Plan {
+pub(crate) fn rotate_passwords(context: &PlanContext<'_>) -> Plan {
     apply(context, topology::users(&context.desired.values), false)
 }
 
-pub(crate) fn declare_topology(context: &Context<'_>) -> Plan {
+pub(crate) fn declare_topology(context: &PlanContext<'_>) -> Plan {
     check_topology(context)?;
     apply(context, topology::declared(&context.desired.values), true)
 }

@@ -3,10 +3,10 @@
 use midships_model::rabbitmq::MAX_REPLICAS;
 
 use super::recovery::check_confirmed;
-use super::{Context, NOTHING, Plan, Run};
+use super::{JobKind, NOTHING, Plan, PlanContext};
 use crate::Inspection;
 use crate::agent::Report;
-use crate::cluster::{Pending, refuse};
+use crate::cluster::{PendingReason, refuse};
 use crate::names::{listed, short};
 use crate::redundancy::{UNKNOWN_COUNT, retains_messages, unreplicated};
 use crate::steps::classic::{self, ClassicQueuesMoved, QueuesRestored};
@@ -17,14 +17,14 @@ use crate::steps::replicas::{
 };
 
 /// The ordinals above the desired ones that have a pod or are about to get one.
-fn surplus(Context { cluster, .. }: &Context<'_>) -> Vec<u32> {
+fn surplus(PlanContext { cluster, .. }: &PlanContext<'_>) -> Vec<u32> {
     let applied = cluster.set().map_or(0, |set| set.replicas);
     (cluster.replicas..MAX_REPLICAS)
         .filter(|ordinal| i64::from(*ordinal) < applied || cluster.pod(*ordinal).is_some())
         .collect()
 }
 
-pub(crate) fn limit_joins(context: &Context<'_>) -> Plan {
+pub(crate) fn limit_joins(context: &PlanContext<'_>) -> Plan {
     context.ensure(JoinsLimited {
         limit: (!surplus(context).is_empty()).then_some(context.cluster.replicas),
     })
@@ -32,7 +32,7 @@ pub(crate) fn limit_joins(context: &Context<'_>) -> Plan {
 
 /// Validates a scale-in of a cluster that is down. It may only remove pods that never became
 /// members.
-fn remove_without_majority(context: &Context<'_>) -> Plan {
+fn remove_without_majority(context: &PlanContext<'_>) -> Plan {
     let cluster = &context.cluster;
     let workload = cluster.inventory.workload(&cluster.names.stateful_set);
     let is_unused = |ordinal: u32| {
@@ -64,11 +64,11 @@ fn remove_without_majority(context: &Context<'_>) -> Plan {
                 && (has_silent_witness || !(is_unused(ordinal) || cluster.is_blank(&node))))
     };
     let mut removed = surplus(context);
-    if context.run == Run::Before && workload.is_none() {
+    if context.run == JobKind::Before && workload.is_none() {
         // An interrupted upgrade may have deleted the StatefulSet, and the pods may be gone too.
         removed.extend(cluster.replicas..context.applied_replicas()?);
     }
-    if context.run == Run::Before && removed.into_iter().any(may_be_member) {
+    if context.run == JobKind::Before && removed.into_iter().any(may_be_member) {
         if !cluster.matching(|report| report.is_locked_out).is_empty() {
             return refuse(
                 "replicas",
@@ -85,7 +85,9 @@ fn remove_without_majority(context: &Context<'_>) -> Plan {
     // An apply without hooks removes pods whose nodes remain members.
     let witnesses = cluster.reports.values().filter(|report| report.has_data());
     match witnesses.map(|report| report.record.members.len()).min() {
-        Some(members) if context.run == Run::Before && members >= 2 * cluster.replicas as usize => {
+        Some(members)
+            if context.run == JobKind::Before && members >= 2 * cluster.replicas as usize =>
+        {
             refuse(
                 "replicas",
                 format!(
@@ -101,8 +103,8 @@ fn remove_without_majority(context: &Context<'_>) -> Plan {
     }
 }
 
-pub(crate) fn remove_nodes(context: &Context<'_>) -> Plan {
-    let Context {
+pub(crate) fn remove_nodes(context: &PlanContext<'_>) -> Plan {
+    let PlanContext {
         desired,
         cluster,
         run,
@@ -116,7 +118,7 @@ pub(crate) fn remove_nodes(context: &Context<'_>) -> Plan {
         .filter(|node| !cluster.stays(node))
         .cloned()
         .collect();
-    if *run == Run::Scheduled {
+    if *run == JobKind::Scheduled {
         nodes.retain(|node| {
             !entry.server.sees(node)
                 && cluster
@@ -138,7 +140,7 @@ pub(crate) fn remove_nodes(context: &Context<'_>) -> Plan {
     check_removable(context, &nodes)?;
     // Consent to delete messages applies only to an upgrade. A scheduled repair runs unattended, so
     // it never discards.
-    let discards_messages = desired.values.scale_in.discard_messages && *run != Run::Scheduled;
+    let discards_messages = desired.values.scale_in.discard_messages && *run != JobKind::Scheduled;
     if !discards_messages {
         // The checks of an earlier run do not count, because the node may have received messages since.
         classic::check_empty(cluster, &nodes)?;
@@ -170,11 +172,11 @@ pub(crate) fn remove_nodes(context: &Context<'_>) -> Plan {
 
 /// Refuses to remove a node on which a plugin stores messages.
 fn check_unreplicated(
-    Context {
+    PlanContext {
         desired, cluster, ..
-    }: &Context<'_>,
+    }: &PlanContext<'_>,
     nodes: &[String],
-) -> Result<(), Pending> {
+) -> Result<(), PendingReason> {
     let plugins = &desired.values.plugins;
     for node in nodes.iter().filter(|node| !cluster.is_blank(node)) {
         let count = match cluster.names.ordinal(node) {
@@ -200,7 +202,10 @@ fn check_unreplicated(
 }
 
 /// Refuses a scale-in that could not finish. Nodes that lost their data do not count as down, because they are replaced first.
-fn check_removable(Context { cluster, .. }: &Context<'_>, nodes: &[String]) -> Result<(), Pending> {
+fn check_removable(
+    PlanContext { cluster, .. }: &PlanContext<'_>,
+    nodes: &[String],
+) -> Result<(), PendingReason> {
     let entry = cluster.entry()?;
     let is_down = |node: &&String| !entry.server.sees(node) && !cluster.is_blank(node);
     if let Some(node) = nodes
@@ -251,18 +256,18 @@ fn check_removable(Context { cluster, .. }: &Context<'_>, nodes: &[String]) -> R
     )
 }
 
-pub(crate) fn add_nodes(context: &Context<'_>) -> Plan {
+pub(crate) fn add_nodes(context: &PlanContext<'_>) -> Plan {
     check_confirmed(context)?;
     let step = NodesJoined {
         ordinals: (0..context.cluster.replicas).collect(),
     };
     match context.ensure(step.clone()) {
-        Err(Pending::Wait(_)) => Ok(vec![step.into()]),
+        Err(PendingReason::Wait(_)) => Ok(vec![step.into()]),
         plan => plan,
     }
 }
 
-pub(crate) fn grow_queues(context: &Context<'_>) -> Plan {
+pub(crate) fn grow_queues(context: &PlanContext<'_>) -> Plan {
     let mut steps = context.ensure(QueuesRestored {})?;
     let growth = ReplicasAdded::of(&context.desired.values);
     if steps.is_empty() && context.ensure(growth)?.is_empty() {
@@ -273,7 +278,7 @@ pub(crate) fn grow_queues(context: &Context<'_>) -> Plan {
     Ok(steps)
 }
 
-pub(crate) fn rebalance_leaders(context: &Context<'_>) -> Plan {
+pub(crate) fn rebalance_leaders(context: &PlanContext<'_>) -> Plan {
     if context.desired.values.queues.rebalance {
         context.ensure(LeadersBalanced {})
     } else {

@@ -7,7 +7,7 @@ use midships_engine::journal::hash;
 use midships_model::rabbitmq::MAX_REPLICAS;
 use serde_json::{Value, json};
 
-use super::{Context, NOTHING, Plan, Run};
+use super::{JobKind, NOTHING, Plan, PlanContext};
 use crate::agent::{Mode, Record, Report, Role};
 use crate::cluster::{Broker, Cluster, Result, refuse};
 use crate::names::listed;
@@ -22,7 +22,7 @@ use crate::steps::replicas::id;
 /// The expected text includes a digest of `incident`, so a confirmation that is left in the values
 /// cannot approve another loss.
 fn confirmed(
-    context: &Context<'_>,
+    context: &PlanContext<'_>,
     candidates: &[String],
     incident: &Value,
     why: String,
@@ -37,7 +37,7 @@ fn confirmed(
         .iter()
         .position(|text| *text == context.desired.values.recovery.confirmation)
     {
-        Some(index) if context.run != Run::Scheduled => Ok(index),
+        Some(index) if context.run != JobKind::Scheduled => Ok(index),
         _ => refuse(
             "recovery.confirmation",
             why,
@@ -76,7 +76,7 @@ fn survivors(cluster: &Cluster<'_>) -> Vec<u32> {
     })
 }
 
-pub(crate) fn force_recovery(context: &Context<'_>) -> Plan {
+pub(crate) fn force_recovery(context: &PlanContext<'_>) -> Plan {
     let cluster = &context.cluster;
     let recovering =
         cluster.matching(|report| report.has_data() && report.record.mode == Mode::Recovering);
@@ -98,7 +98,7 @@ pub(crate) fn force_recovery(context: &Context<'_>) -> Plan {
     let is_silent = |ordinal: &u32| is_member(*ordinal) && !cluster.reports.contains_key(ordinal);
     if let Some(ordinal) = (0..MAX_REPLICAS).find(is_silent) {
         let pod = cluster.names.pod(ordinal);
-        if context.run == Run::Before && cluster.inventory.is_failing(&pod) {
+        if context.run == JobKind::Before && cluster.inventory.is_failing(&pod) {
             return NOTHING;
         }
         return refuse(
@@ -168,7 +168,7 @@ pub(super) fn may_replace_nodes(cluster: &Cluster<'_>) -> bool {
 /// The lost members to replace next, and whether that forces queues to continue from one replica.
 ///
 /// Members that can be replaced without a confirmation come first. The others stay untouched, so that their volumes can be restored.
-fn replaceable(context: &Context<'_>, entry: Broker<'_>) -> Result<(Vec<u32>, bool)> {
+fn replaceable(context: &PlanContext<'_>, entry: Broker<'_>) -> Result<(Vec<u32>, bool)> {
     let cluster = &context.cluster;
     let mut lost = cluster.matching(|report| !report.has_data());
     lost.retain(|ordinal| entry.server.lists(&cluster.names.node(*ordinal)));
@@ -207,14 +207,14 @@ fn replaceable(context: &Context<'_>, entry: Broker<'_>) -> Result<(Vec<u32>, bo
 }
 
 /// Refuses if [`replace_nodes`] has left lost members that need a confirmation.
-pub(super) fn check_confirmed(context: &Context<'_>) -> Result<()> {
+pub(super) fn check_confirmed(context: &PlanContext<'_>) -> Result<()> {
     let entry = context.cluster.entry();
     entry.map_or(Ok(()), |entry| replaceable(context, entry).map(drop))
 }
 
-pub(crate) fn replace_nodes(context: &Context<'_>) -> Plan {
+pub(crate) fn replace_nodes(context: &PlanContext<'_>) -> Plan {
     let cluster = &context.cluster;
-    if !may_replace_nodes(cluster) || (context.run == Run::Before && cluster.entry().is_err()) {
+    if !may_replace_nodes(cluster) || (context.run == JobKind::Before && cluster.entry().is_err()) {
         return NOTHING;
     }
     let entry = cluster.entry()?;
@@ -233,7 +233,7 @@ pub(crate) fn replace_nodes(context: &Context<'_>) -> Plan {
     steps.extend(lost.iter().map(|&ordinal| NodeForgotten { ordinal }.into()));
     steps.push(QueuesRestored {}.into());
     // Before the apply, a pod may need the new values to start. Only a scale-in depends on it there.
-    if context.run != Run::Before
+    if context.run != JobKind::Before
         || entry
             .members()
             .any(|node| !cluster.stays(node) && entry.server.sees(node))

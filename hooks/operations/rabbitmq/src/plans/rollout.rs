@@ -1,6 +1,6 @@
 //! Pod replacement, rolling restarts, cookie rotation and the final check.
 
-use super::{Context, NOTHING, Plan, Run};
+use super::{JobKind, NOTHING, Plan, PlanContext};
 use crate::agent::Report;
 use crate::cluster::{Result, prefetch, refuse};
 use crate::steps::credentials::CookieAdopted;
@@ -9,13 +9,13 @@ use crate::steps::replicas::ReplicasAdded;
 use crate::steps::restart::{DeadPodsReplaced, NodeRestarted, outdated};
 use crate::{Inspection, Query, Read};
 
-pub(crate) fn replace_pods(context: &Context<'_>) -> Plan {
+pub(crate) fn replace_pods(context: &PlanContext<'_>) -> Plan {
     context.ensure(DeadPodsReplaced {
-        is_scheduled: context.run == Run::Scheduled,
+        is_scheduled: context.run == JobKind::Scheduled,
     })
 }
 
-pub(crate) fn replace_unmanaged_pods(context: &Context<'_>) -> Plan {
+pub(crate) fn replace_unmanaged_pods(context: &PlanContext<'_>) -> Plan {
     let (cluster, growth) = (&context.cluster, ReplicasAdded::of(&context.desired.values));
     let mut pods = outdated(cluster)?;
     pods.retain(|(ordinal, pod)| {
@@ -51,9 +51,9 @@ pub(crate) fn replace_unmanaged_pods(context: &Context<'_>) -> Plan {
 
 /// Nodes with and without inter-node TLS cannot communicate, so a rolling restart cannot change it.
 pub(crate) fn check_inter_node_tls(
-    Context {
+    PlanContext {
         desired, cluster, ..
-    }: &Context<'_>,
+    }: &PlanContext<'_>,
 ) -> Plan {
     let (pods, wanted) = (cluster.pods(), desired.values.tls.inter_node);
     let differing = pods.iter().filter(|pod| {
@@ -73,7 +73,7 @@ pub(crate) fn check_inter_node_tls(
 }
 
 /// Waits for every pod's agent, because only the agent knows whether the pod still has its data.
-pub(crate) fn await_agents(Context { cluster, .. }: &Context<'_>) -> Plan {
+pub(crate) fn await_agents(PlanContext { cluster, .. }: &PlanContext<'_>) -> Plan {
     for ordinal in 0..cluster.replicas {
         cluster.report(ordinal)?;
         if cluster.pod(ordinal).is_some_and(|pod| pod.terminating) {
@@ -83,7 +83,7 @@ pub(crate) fn await_agents(Context { cluster, .. }: &Context<'_>) -> Plan {
     NOTHING
 }
 
-pub(crate) fn restart_nodes(context: &Context<'_>) -> Plan {
+pub(crate) fn restart_nodes(context: &PlanContext<'_>) -> Plan {
     let growth = ReplicasAdded::of(&context.desired.values);
     let mut pods = outdated(&context.cluster)?;
     // The PodDisruptionBudget blocks the eviction of ready pods while another pod is not ready.
@@ -95,9 +95,9 @@ pub(crate) fn restart_nodes(context: &Context<'_>) -> Plan {
 }
 
 fn await_mounted_cookie(
-    Context {
+    PlanContext {
         desired, cluster, ..
-    }: &Context<'_>,
+    }: &PlanContext<'_>,
 ) -> Result<()> {
     for ordinal in 0..cluster.replicas {
         if cluster.report(ordinal)?.secret_cookie != desired.cookie {
@@ -110,8 +110,8 @@ fn await_mounted_cookie(
     Ok(())
 }
 
-pub(crate) fn rotate_cookie(context: &Context<'_>) -> Plan {
-    let Context {
+pub(crate) fn rotate_cookie(context: &PlanContext<'_>) -> Plan {
+    let PlanContext {
         desired,
         cluster,
         run,
@@ -121,7 +121,7 @@ pub(crate) fn rotate_cookie(context: &Context<'_>) -> Plan {
     // Nodes with different cookies cannot communicate, so an interrupted rotation is finished
     // without a new confirmation.
     let is_interrupted = stale.len() < holders.len();
-    if stale.is_empty() || (*run == Run::Scheduled && !is_interrupted) {
+    if stale.is_empty() || (*run == JobKind::Scheduled && !is_interrupted) {
         return NOTHING;
     }
     if !is_interrupted && !desired.values.cookie.allow_rotation {
@@ -131,7 +131,7 @@ pub(crate) fn rotate_cookie(context: &Context<'_>) -> Plan {
             "restore the previous cookie, or set `cookie.allowRotation=true` to accept the downtime",
         );
     }
-    if *run == Run::Before
+    if *run == JobKind::Before
         && cluster
             .set()
             .is_some_and(|set| set.replicas < cluster.replicas.into())
@@ -143,7 +143,7 @@ pub(crate) fn rotate_cookie(context: &Context<'_>) -> Plan {
         );
     }
     let mounted = await_mounted_cookie(context);
-    let is_deferred = if *run == Run::Before {
+    let is_deferred = if *run == JobKind::Before {
         // With `helm --wait`, the post-upgrade Job does not start while a pod waits for the rotation.
         let blocks_pods = is_interrupted || holders.len() < cluster.reports.len();
         !blocks_pods
@@ -159,13 +159,13 @@ pub(crate) fn rotate_cookie(context: &Context<'_>) -> Plan {
     mounted.map(|()| vec![CookieAdopted {}.into()])
 }
 
-pub(crate) fn await_cluster(context: &Context<'_>) -> Plan {
+pub(crate) fn await_cluster(context: &PlanContext<'_>) -> Plan {
     context.cluster.agreed()?;
     NOTHING
 }
 
 /// Alarms are not checked: they depend on the load, and must not fail an upgrade or a rollback.
-pub(crate) fn verify_cluster(Context { cluster, .. }: &Context<'_>) -> Plan {
+pub(crate) fn verify_cluster(PlanContext { cluster, .. }: &PlanContext<'_>) -> Plan {
     cluster.agreed()?;
     for ordinal in 0..cluster.replicas {
         if !cluster.pod(ordinal).is_some_and(|pod| pod.ready) {

@@ -8,12 +8,12 @@ use midships_operations_workloads::reset::Reset;
 use midships_operations_workloads::volumes::{self, Planner};
 use serde_json::json;
 
-use super::{Context, NOTHING, Plan};
-use crate::cluster::{Pending, refuse};
+use super::{NOTHING, Plan, PlanContext};
+use crate::cluster::{PendingReason, refuse};
 use crate::steps::Goal;
 use crate::steps::storage::{ClaimsExpanded, PodsOrphaned, StatefulSetReset};
 
-pub(crate) fn check_immutable(context: &Context<'_>) -> Plan {
+pub(crate) fn check_immutable(context: &PlanContext<'_>) -> Plan {
     let (values, cluster) = (&context.desired.values, &context.cluster);
     let changed = |field: &str, old: &str| {
         refuse(
@@ -65,7 +65,7 @@ pub(crate) fn check_immutable(context: &Context<'_>) -> Plan {
     }
 }
 
-impl Planner for Context<'_> {
+impl Planner for PlanContext<'_> {
     type Step = Goal;
 
     fn wanted(&self, _: &StatefulSet) -> Option<(u64, &'static str)> {
@@ -83,7 +83,7 @@ impl Planner for Context<'_> {
     }
 }
 
-pub(crate) fn grow_volumes(context: &Context<'_>) -> Plan {
+pub(crate) fn grow_volumes(context: &PlanContext<'_>) -> Plan {
     let (cluster, claims) = (&context.cluster, context.cluster.claims());
     let set = cluster
         .set()
@@ -93,13 +93,13 @@ pub(crate) fn grow_volumes(context: &Context<'_>) -> Plan {
     }
     match context.grow(set, &claims, (context.desired.revision, cluster.applied()?)) {
         Planning::Steps(steps) => Ok(steps),
-        Planning::Refused(problem) => Err(Pending::Refused(problem)),
+        Planning::Refused(problem) => Err(PendingReason::Refused(problem)),
         _ => NOTHING,
     }
 }
 
-pub(crate) fn reset_stateful_set(context: &Context<'_>) -> Plan {
-    let Context {
+pub(crate) fn reset_stateful_set(context: &PlanContext<'_>) -> Plan {
+    let PlanContext {
         desired, cluster, ..
     } = context;
     let volume = desired.values.persistence.storage.clone();

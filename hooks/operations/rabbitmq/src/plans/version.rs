@@ -4,7 +4,7 @@ use midships_client_rabbitmq::FeatureFlag;
 use midships_model::rabbitmq::Values;
 use midships_model::rabbitmq::version::Version;
 
-use super::{Context, NOTHING, Plan, Run};
+use super::{JobKind, NOTHING, Plan, PlanContext};
 use crate::Read;
 use crate::cluster::{Broker, Result, refuse};
 use crate::names::listed;
@@ -47,7 +47,7 @@ fn check_path(current: Version, target: Version) -> Result<()> {
 }
 
 /// The series that have written the members' data, oldest first.
-fn series(context: &Context<'_>) -> Vec<Version> {
+fn series(context: &PlanContext<'_>) -> Vec<Version> {
     let reports = context
         .cluster
         .reports
@@ -62,7 +62,7 @@ fn series(context: &Context<'_>) -> Vec<Version> {
 }
 
 /// Also runs after the apply, so that values that bypassed the pre-upgrade Job restart no pod.
-pub(crate) fn check_version(context: &Context<'_>) -> Plan {
+pub(crate) fn check_version(context: &PlanContext<'_>) -> Plan {
     for current in series(context) {
         check_path(current, context.desired.values.version)?;
     }
@@ -143,14 +143,14 @@ fn required_flags(flags: &[FeatureFlag], current: Version, values: &Values) -> R
     Ok(names)
 }
 
-pub(crate) fn enable_flags(context: &Context<'_>) -> Plan {
+pub(crate) fn enable_flags(context: &PlanContext<'_>) -> Plan {
     let values = &context.desired.values;
     let found = series(context);
     if found.contains(&values.version) {
         return NOTHING;
     }
     let (Ok(entry), [current]) = (context.cluster.entry(), found.as_slice()) else {
-        if context.run != Run::Before || !context.has_served() {
+        if context.run != JobKind::Before || !context.has_served() {
             return NOTHING;
         }
         return match context
@@ -175,7 +175,7 @@ pub(crate) fn enable_flags(context: &Context<'_>) -> Plan {
     })
 }
 
-pub(crate) fn enable_khepri(context: &Context<'_>) -> Plan {
+pub(crate) fn enable_khepri(context: &PlanContext<'_>) -> Plan {
     if !context.desired.values.feature_flags.khepri {
         return NOTHING;
     }

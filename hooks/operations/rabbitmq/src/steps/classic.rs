@@ -14,7 +14,7 @@ use super::condition::{Assessment, Condition, pause, require};
 use super::replicas::{BATCH, id};
 use crate::cluster::{Broker, Cluster, Result, refuse};
 use crate::names::{listed, short};
-use crate::topology::Ledger;
+use crate::topology::StoredList;
 use crate::{Action, Command, Write};
 
 /// The remedy when a node's messages cannot be counted. An upgrade restarts a node that an
@@ -135,7 +135,7 @@ fn is_restorable(queue: &Queue) -> bool {
 }
 
 fn displaced(definitions: &Definitions) -> Result<Definitions> {
-    let entries = Ledger::DISPLACED.read::<(Id, Value)>(definitions)?;
+    let entries = StoredList::DISPLACED.read::<(Id, Value)>(definitions)?;
     Ok(entries.into_iter().collect())
 }
 
@@ -162,7 +162,7 @@ pub(crate) fn save<'a>(
     let mut saved = displaced(entry.bookkeeping()?)?;
     let known = saved.len();
     saved.extend(definitions_of(entry, queues)?);
-    Ok((saved.len() > known).then(|| Ledger::DISPLACED.write(saved).on(entry.ordinal)))
+    Ok((saved.len() > known).then(|| StoredList::DISPLACED.write(saved).on(entry.ordinal)))
 }
 
 /// The empty, unused, durable classic queues of the nodes that a scale-in removes are recreated on other nodes.
@@ -261,7 +261,10 @@ impl Condition for QueuesRestored {
 
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
         let entry = cluster.entry()?;
-        if !entry.bookkeeping()?.contains_key(&Ledger::DISPLACED.id()) {
+        if !entry
+            .bookkeeping()?
+            .contains_key(&StoredList::DISPLACED.id())
+        {
             return Ok(Verdict::Done);
         }
         require!(redeclare(entry)?);
@@ -271,7 +274,7 @@ impl Condition for QueuesRestored {
             "confirming that all displaced queues exist"
         ));
         Ok(act(
-            [Write::Delete(Ledger::DISPLACED.id()).on(entry.ordinal)],
+            [Write::Delete(StoredList::DISPLACED.id()).on(entry.ordinal)],
             "clearing the list of displaced queues",
         ))
     }

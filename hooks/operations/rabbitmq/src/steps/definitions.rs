@@ -11,7 +11,7 @@ use super::condition::{Assessment, Condition, require};
 use crate::Write;
 use crate::cluster::Cluster;
 use crate::names::listed;
-use crate::topology::{Ledger, difference, is_pruned};
+use crate::topology::{StoredList, difference, is_pruned};
 
 /// The `declared` definitions exist, and the `removed` ones are deleted.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -36,7 +36,7 @@ impl Condition for DefinitionsApplied {
         let ids = self.declared.iter().map(|(id, _)| id).chain(&self.removed);
         let found = entry.objects(ids.cloned())?;
         // Ownership is recorded first and released last, so that an interrupted run leaves nothing untracked.
-        let mut owned: BTreeSet<Id> = Ledger::OWNED
+        let mut owned: BTreeSet<Id> = StoredList::OWNED
             .read(entry.bookkeeping()?)
             .unwrap_or_default()
             .into_iter()
@@ -48,7 +48,7 @@ impl Condition for DefinitionsApplied {
                 .map(|(id, _)| id.clone())
                 .filter(is_pruned),
         );
-        let claim = (owned.len() > known).then(|| Ledger::OWNED.write(&owned));
+        let claim = (owned.len() > known).then(|| StoredList::OWNED.write(&owned));
         let differing = self.declared.iter().filter(|(id, wanted)| {
             found
                 .get(id)
@@ -63,7 +63,7 @@ impl Condition for DefinitionsApplied {
             format!("declaring {names}"),
         ));
         owned.retain(|id| !self.removed.contains(id));
-        let release = (owned.len() < known).then(|| Ledger::OWNED.write(&owned));
+        let release = (owned.len() < known).then(|| StoredList::OWNED.write(&owned));
         let deletions = self
             .removed
             .iter()

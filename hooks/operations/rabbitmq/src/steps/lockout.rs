@@ -12,7 +12,7 @@ use super::replicas::ReplicasAdded;
 use super::restart::stage;
 use crate::agent::{Report, Role, Server};
 use crate::cli::Cli;
-use crate::cluster::{Cluster, Pending};
+use crate::cluster::{Cluster, PendingReason};
 use crate::{Inspection, Write};
 
 /// How long the lockout must persist, to rule out a slow node or a stale readiness status.
@@ -55,7 +55,7 @@ impl Condition for UnmanagedPodReplaced {
             Stage::Outdated(pod) => pod,
             _ if cluster.lost_majority(members) => return Ok(Verdict::Done),
             // If the new values have the same fault, the remaining pods are left alone.
-            _ => return Err(Pending::Wait(cluster.explain(report))),
+            _ => return Err(PendingReason::Wait(cluster.explain(report))),
         };
         require!(restore_user(cluster)?);
         // Replacing a lost member and verifying a join need the management API, so waiting for a spare replica would never end.

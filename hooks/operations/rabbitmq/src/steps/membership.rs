@@ -11,7 +11,7 @@ use super::replicas::ReplicasRemoved;
 use super::restart::explain_critical;
 use crate::agent::{Mode, Order};
 use crate::cli::Cli;
-use crate::cluster::{Cluster, Pending};
+use crate::cluster::{Cluster, PendingReason};
 use crate::names::short;
 use crate::{Command, Read, Write};
 
@@ -170,7 +170,7 @@ impl Condition for NodesJoined {
             if report.established().is_none()
                 || !cluster.entry()?.server.sees(&cluster.names.node(ordinal))
             {
-                return Err(Pending::Wait(cluster.explain(report)));
+                return Err(PendingReason::Wait(cluster.explain(report)));
             }
         }
         Ok(Verdict::Done)

@@ -12,7 +12,7 @@ use super::credentials::{grant_permissions, restore_user};
 use super::replicas::{id, removal};
 use crate::agent::{Mode, Order};
 use crate::cli::Cli;
-use crate::cluster::{Broker, Cluster, Pending, Result, refuse};
+use crate::cluster::{Broker, Cluster, PendingReason, Result, refuse};
 use crate::names::listed;
 use crate::{Command, Write};
 
@@ -109,7 +109,7 @@ impl Condition for LostReplicasRemoved {
                 .min_by_key(|node| **node != queue.node)
                 .and_then(|node| cluster.names.ordinal(node));
             let Some(survivor) = survivor.filter(|_| self.is_forced && is_complete) else {
-                return Err(Pending::Wait(format!(
+                return Err(PendingReason::Wait(format!(
                     "{} has no quorum; start its nodes, or upgrade again to force a recovery",
                     id(queue)
                 )));

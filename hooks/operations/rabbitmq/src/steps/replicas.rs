@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition, pause, require};
 use crate::cli::Cli;
-use crate::cluster::{Broker, Cluster, Pending, prefetch};
+use crate::cluster::{Broker, Cluster, PendingReason, prefetch};
 use crate::names::{listed, short};
 use crate::redundancy::{can_spare, is_unplaced, keeps_quorum, leader_offset};
 use crate::{Inspection, Read, Write};
@@ -148,7 +148,7 @@ impl ReplicasRemoved {
         let name = id(stream).to_string();
         let replicas = entry.stream_replicas(stream)?;
         let written = leader_offset(replicas).ok_or_else(|| {
-            Pending::Wait(format!(
+            PendingReason::Wait(format!(
                 "{name} has no leader; start its nodes, or run `rabbitmq-streams restart_stream`"
             ))
         })?;
@@ -273,7 +273,7 @@ impl Condition for CoordinatorGrown {
         }
         match cluster.inspect(entry.ordinal, Inspection::UncoordinatedNodes) {
             Ok([]) => Ok(Verdict::Done),
-            Err(queries @ Pending::Queries(_)) => Err(queries),
+            Err(queries @ PendingReason::Queries(_)) => Err(queries),
             // The server keeps trying by itself, so this must not block Helm.
             _ => Ok(pause(
                 cluster,

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition, pause, require};
 use super::replicas::ReplicasAdded;
-use crate::cluster::{Cluster, Pending, Result};
+use crate::cluster::{Cluster, PendingReason, Result};
 use crate::names::{listed, short};
 use crate::{Inspection, Read};
 
@@ -130,7 +130,7 @@ impl Condition for NodeRestarted {
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
         let pod = match stage(cluster, self.ordinal)? {
             Stage::Outdated(pod) => pod,
-            Stage::Replacing(why) => return Err(Pending::Wait(why)),
+            Stage::Replacing(why) => return Err(PendingReason::Wait(why)),
             Stage::Ready => return Ok(Verdict::Done),
         };
         cluster.agreed()?;

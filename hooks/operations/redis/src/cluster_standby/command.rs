@@ -5,7 +5,7 @@ use midships_client_redis::site_role::Order;
 use crate::vocabulary::Command;
 
 /// The keys of a ConfigMap to set, or to remove.
-pub(super) type Entries = Vec<(String, Option<String>)>;
+pub(super) type ConfigMapEntries = Vec<(String, Option<String>)>;
 
 /// A command that the operations of a site issue. Each is safe to repeat or to deliver late.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -27,7 +27,7 @@ pub enum SiteCommand {
         /// The release's full name.
         cluster: String,
         /// The keys to set or to remove.
-        entries: Entries,
+        entries: ConfigMapEntries,
     },
 }
 
@@ -37,6 +37,6 @@ pub(super) fn set(key: &str, value: &impl serde::Serialize) -> (String, Option<S
 }
 
 /// Entries that remove `keys`.
-pub(super) fn remove(keys: &[&str]) -> Entries {
+pub(super) fn remove(keys: &[&str]) -> ConfigMapEntries {
     keys.iter().map(|key| ((*key).to_owned(), None)).collect()
 }

@@ -20,7 +20,7 @@ use crate::layout;
 use crate::query::{Observation, Query};
 use crate::shard_slots::ShardSlots;
 use crate::steps::RedisStep;
-use crate::steps::condition::Pending;
+use crate::steps::condition::PendingReason;
 use crate::view::{View, ask_config_map, ask_stateful_sets};
 
 const ROLE: &str = "replication.role";
@@ -44,24 +44,28 @@ pub(super) struct SiteOperation {
 }
 
 /// The reason why planning cannot produce steps.
-enum Obstacle {
+enum PlanningObstacle {
     Waiting(String),
     Refused(Problem),
 }
 
-impl From<Pending> for Obstacle {
-    fn from(Pending(why): Pending) -> Self {
+impl From<PendingReason> for PlanningObstacle {
+    fn from(PendingReason(why): PendingReason) -> Self {
         Self::Waiting(why)
     }
 }
 
-type Steps = Result<Vec<SiteStep>, Obstacle>;
+type Steps = Result<Vec<SiteStep>, PlanningObstacle>;
 
-fn refuse<T>(object: &str, why: &str, remedy: impl std::fmt::Display) -> Result<T, Obstacle> {
-    Err(Obstacle::Refused(Problem::new(object, why, remedy)))
+fn refuse<T>(
+    object: &str,
+    why: &str,
+    remedy: impl std::fmt::Display,
+) -> Result<T, PlanningObstacle> {
+    Err(PlanningObstacle::Refused(Problem::new(object, why, remedy)))
 }
 
-fn recorded(site: &Site, entries: super::command::Entries, why: &str) -> SiteStep {
+fn recorded(site: &Site, entries: super::command::ConfigMapEntries, why: &str) -> SiteStep {
     Goal::StateRecorded {
         entries,
         why: why.to_owned(),
@@ -76,7 +80,7 @@ fn attempt(seen: &Observation) -> u64 {
 
 impl SiteOperation {
     /// The site. In the pre-upgrade phase, it has the existing servers instead of the desired ones.
-    fn standing(&self, seen: &Observation) -> Result<Site, Pending> {
+    fn standing(&self, seen: &Observation) -> Result<Site, PendingReason> {
         let mut site = self.site.clone();
         if self.phase == Phase::Before {
             let shards = self
@@ -94,7 +98,7 @@ impl SiteOperation {
     }
 
     /// A rollback must not repeat a confirmation that an old revision contains.
-    fn is_rollback(&self, seen: &Observation) -> Result<bool, Pending> {
+    fn is_rollback(&self, seen: &Observation) -> Result<bool, PendingReason> {
         Ok(self.phase == Phase::Before
             && growth::is_rollback(
                 self.desired.revision,
@@ -103,7 +107,7 @@ impl SiteOperation {
     }
 
     /// The site to store in the steps. Refuses a role change that also adds or removes servers.
-    fn unscaled(&self, seen: &Observation) -> Result<Site, Obstacle> {
+    fn unscaled(&self, seen: &Observation) -> Result<Site, PlanningObstacle> {
         if self.standing(seen)?.shards != self.site.shards {
             return refuse(
                 "shards",
@@ -244,7 +248,7 @@ impl SiteOperation {
         standing: &Site,
         record: &Record,
         seen: &Observation,
-    ) -> Result<(), Obstacle> {
+    ) -> Result<(), PlanningObstacle> {
         let removed = standing.only(|server| self.desired.servers().all(|it| it != server));
         let is_empty = removed.all_respond(seen).is_ok()
             && !removed
@@ -475,8 +479,8 @@ impl Operation for SiteOperation {
                 why: "the servers have the site's role".to_owned(),
             },
             Ok(steps) => Planning::Steps(steps),
-            Err(Obstacle::Refused(problem)) => Planning::Refused(problem),
-            Err(Obstacle::Waiting(why)) => Planning::Wait {
+            Err(PlanningObstacle::Refused(problem)) => Planning::Refused(problem),
+            Err(PlanningObstacle::Waiting(why)) => Planning::Wait {
                 otherwise: Problem::new(
                     ROLE,
                     format!("the role cannot change: {why}"),

@@ -12,7 +12,7 @@ use midships_operations_workloads::verdict::{act, wait};
 use super::command::{SiteCommand, remove, set};
 use super::site::{Assessment, BACK_OFF_SECONDS, Member, Site, failure, now, wait_up_to};
 use crate::query::Observation;
-use crate::steps::condition::Pending;
+use crate::steps::condition::PendingReason;
 use crate::view::{Standing, View};
 
 /// How long the feeder may take to acknowledge a request. `SERVER_SECONDS` is how long a server may
@@ -385,7 +385,7 @@ fn old_cluster_dissolved(site: &Site, copy: &Dataset, seen: &Observation) -> Ass
         }
     }
     if orders.is_empty()
-        && let Err(Pending(why)) = holders.all_respond(seen)
+        && let Err(PendingReason(why)) = holders.all_respond(seen)
         && let Some(waiting) = wait_up_to(LAST_SERVER_SECONDS, why, seen)
     {
         return Ok(waiting);

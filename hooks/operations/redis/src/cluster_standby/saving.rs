@@ -13,22 +13,22 @@ use crate::query::Observation;
 
 /// How many saves a server had begun when the step was planned.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub(super) struct Baseline {
+pub(super) struct SaveBaseline {
     run_id: String,
     saves: u64,
 }
 
 /// The baseline of each server, keyed by pod name.
-pub(super) type Baselines = BTreeMap<String, Baseline>;
+pub(super) type SaveBaselines = BTreeMap<String, SaveBaseline>;
 
-fn baseline(one: Member) -> Baseline {
-    Baseline {
+fn baseline(one: Member) -> SaveBaseline {
+    SaveBaseline {
         run_id: one.info.text("run_id").unwrap_or_default().to_owned(),
         saves: one.info.value("rdb_saves").unwrap_or(0),
     }
 }
 
-pub(super) fn baselines<'a>(members: impl IntoIterator<Item = Member<'a>>) -> Baselines {
+pub(super) fn baselines<'a>(members: impl IntoIterator<Item = Member<'a>>) -> SaveBaselines {
     let entry = |one: Member| (one.server.pod.clone(), baseline(one));
     members.into_iter().map(entry).collect()
 }
@@ -46,7 +46,7 @@ fn no_room(one: Member) -> Problem {
 /// Saves each server twice if `is_required`, because a save needs room beside the previous file. Otherwise it tries once.
 pub(super) fn data_saved(
     site: &Site,
-    before: &Baselines,
+    before: &SaveBaselines,
     is_required: bool,
     seen: &Observation,
 ) -> Verdict<SiteCommand> {

@@ -12,14 +12,14 @@ use midships_model::redis::replication::Role;
 use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
-use super::command::{Entries, SiteCommand};
+use super::command::{ConfigMapEntries, SiteCommand};
 use crate::desired::{Desired, Server, Shard};
 use crate::query::{Answer, Observation, Query};
-use crate::steps::condition::Pending;
+use crate::steps::condition::PendingReason;
 use crate::view::{View, ask_config_map};
 use crate::vocabulary::Command;
 
-pub(super) type Assessment = Result<Verdict<SiteCommand>, Pending>;
+pub(super) type Assessment = Result<Verdict<SiteCommand>, PendingReason>;
 
 const SINCE: &str = "since";
 /// The longest time by which the kubelet delays a restart. It counts the restarts of a role change like crashes.
@@ -225,7 +225,7 @@ impl Site {
     }
 
     /// Requires that every server has responded.
-    pub(super) fn all_respond(&self, seen: &Observation) -> Result<(), Pending> {
+    pub(super) fn all_respond(&self, seen: &Observation) -> Result<(), PendingReason> {
         let servers = self.shards.iter().flat_map(|shard| &shard.servers);
         let silent: Vec<_> = servers
             .map(|server| server.pod.as_str())
@@ -234,20 +234,23 @@ impl Site {
         if silent.is_empty() {
             Ok(())
         } else {
-            Err(Pending(format!("no response from {}", silent.join(", "))))
+            Err(PendingReason(format!(
+                "no response from {}",
+                silent.join(", ")
+            )))
         }
     }
 
     /// The stored state; `None` if its ConfigMap does not exist.
-    pub(super) fn stored(&self, seen: &Observation) -> Result<Option<Record>, Pending> {
+    pub(super) fn stored(&self, seen: &Observation) -> Result<Option<Record>, PendingReason> {
         Ok(View::new(seen)
             .config_map(&self.config_map(SUFFIX))?
             .map(|map| Record::read(&map.data)))
     }
 
-    pub(super) fn record(&self, seen: &Observation) -> Result<Record, Pending> {
+    pub(super) fn record(&self, seen: &Observation) -> Result<Record, PendingReason> {
         self.stored(seen)?.ok_or_else(|| {
-            Pending(format!(
+            PendingReason(format!(
                 "ConfigMap {} does not exist",
                 self.config_map(SUFFIX)
             ))
@@ -255,14 +258,22 @@ impl Site {
     }
 
     /// Whether the ConfigMap has these entries.
-    pub(super) fn has(&self, entries: &Entries, seen: &Observation) -> Result<bool, Pending> {
+    pub(super) fn has(
+        &self,
+        entries: &ConfigMapEntries,
+        seen: &Observation,
+    ) -> Result<bool, PendingReason> {
         let map = View::new(seen).config_map(&self.config_map(SUFFIX))?;
         Ok(entries
             .iter()
             .all(|(key, value)| map.and_then(|map| map.data.get(key)) == value.as_ref()))
     }
 
-    pub(super) fn write(&self, entries: Entries, why: impl Into<String>) -> Verdict<SiteCommand> {
+    pub(super) fn write(
+        &self,
+        entries: ConfigMapEntries,
+        why: impl Into<String>,
+    ) -> Verdict<SiteCommand> {
         act(
             [SiteCommand::Record {
                 cluster: self.cluster.clone(),
@@ -277,13 +288,13 @@ impl Site {
         &self,
         key: &str,
         seen: &'a Observation,
-    ) -> Result<Option<&'a str>, Pending> {
+    ) -> Result<Option<&'a str>, PendingReason> {
         let map = View::new(seen).config_map(&self.config_map("recorder"))?;
         Ok(map.and_then(|map| map.data.get(key)).map(String::as_str))
     }
 
     /// Whether the site has a recorder, also one that has not reported yet.
-    pub(super) fn has_recorder(&self, seen: &Observation) -> Result<bool, Pending> {
+    pub(super) fn has_recorder(&self, seen: &Observation) -> Result<bool, PendingReason> {
         Ok(View::new(seen)
             .config_map(&self.config_map("recorder"))?
             .is_some())

@@ -4,14 +4,14 @@ use midships_engine::step::{Direction, Limits, Step, Verdict};
 use midships_operations_workloads::verdict::{self, wait};
 use serde::{Deserialize, Serialize};
 
-use super::command::{Entries, SiteCommand};
-use super::saving::{self, Baselines};
+use super::command::{ConfigMapEntries, SiteCommand};
+use super::saving::{self, SaveBaselines};
 use super::site::{Assessment, BACK_OFF_SECONDS, Site};
 use super::{demotion, following, joining, promotion};
 use crate::query::{Answer, Observation, Query};
 use crate::shard_slots::ShardSlots;
 use crate::steps::RedisStep;
-use crate::steps::condition::Pending;
+use crate::steps::condition::PendingReason;
 
 /// How long writes may stay stopped while the recorder stores the last ones.
 const DRAIN_SECONDS: u64 = 30;
@@ -40,7 +40,7 @@ pub struct OwnStep {
 #[serde(tag = "condition", rename_all = "snake_case")]
 pub(super) enum Goal {
     DataSaved {
-        before: Baselines,
+        before: SaveBaselines,
         is_required: bool,
     },
     WritesStopped {
@@ -74,7 +74,7 @@ pub(super) enum Goal {
     },
     StandbyFollowing,
     StateRecorded {
-        entries: Entries,
+        entries: ConfigMapEntries,
         why: String,
     },
 }
@@ -207,7 +207,7 @@ impl Step for SiteStep {
             Self::Usual(step) => verdict::map(step.assess(direction, seen), SiteCommand::Usual),
             Self::Own(step) => step
                 .assess(direction, seen)
-                .unwrap_or_else(|Pending(why)| wait(why)),
+                .unwrap_or_else(|PendingReason(why)| wait(why)),
         }
     }
 

@@ -6,14 +6,14 @@ use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{Memory, Operation, Planning, Unanswered, Verdict};
 use midships_model::fields::{AccessMode, Storage, StorageMode};
 
-use super::platform::{Mode, Platform, Values};
+use super::platform::{Platform, Topology, Values};
 use crate::check_access::CHECK_ACCESS;
 use crate::check_data::CHECK_DATA;
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::condition::Condition;
 use crate::steps::dead_pods::Fleet;
-use crate::survey::Run;
+use crate::survey::Trigger;
 use crate::vocabulary::{Answer, Query};
 
 type Response = Result<Answer, Unanswered>;
@@ -34,7 +34,7 @@ fn observe(
 }
 
 fn refused_field(
-    mode: Mode,
+    mode: Topology,
     operation: &impl Operation<Step = RedisStep>,
     edit: impl Fn(&Query, &mut Response),
 ) -> Option<String> {
@@ -61,8 +61,8 @@ fn sets(response: &mut Response) -> &mut [StatefulSet] {
 
 #[test]
 fn a_new_master_name_is_refused() {
-    let operation = CHECK_ACCESS.bind(Values::of(Mode::Sentinel).desired(), Run::Before);
-    let field = refused_field(Mode::Sentinel, &operation, |_, response| {
+    let operation = CHECK_ACCESS.bind(Values::of(Topology::Sentinel).desired(), Trigger::Before);
+    let field = refused_field(Topology::Sentinel, &operation, |_, response| {
         for pod in pods(response) {
             pod.environment
                 .insert("MIDSHIPS_MASTER_NAME".to_owned(), "former".to_owned());
@@ -73,22 +73,28 @@ fn a_new_master_name_is_refused() {
 
 #[test]
 fn a_tls_change_that_cuts_off_the_running_servers_is_refused() {
-    let operation = CHECK_ACCESS.bind(Values::of(Mode::Cluster).desired(), Run::Before);
+    let operation = CHECK_ACCESS.bind(Values::of(Topology::Cluster).desired(), Trigger::Before);
     for (applied, expected) in [("certificates", Some("tls.secretName")), ("", None)] {
-        let field = refused_field(Mode::Cluster, &operation, |query, response| match query {
-            Query::Redis { address, .. } => {
-                *response = Err(Unanswered {
-                    object: address.clone(),
-                    why: "connection refused".to_owned(),
-                });
-            }
-            _ => {
-                if let Ok(Answer::Kubernetes(kubernetes::Answer::ConfigMap(Some(map)))) = response {
-                    let file = serde_json::json!({"values": {"tls": {"secretName": applied}}});
-                    map.data.insert("desired.json".to_owned(), file.to_string());
+        let field = refused_field(
+            Topology::Cluster,
+            &operation,
+            |query, response| match query {
+                Query::Redis { address, .. } => {
+                    *response = Err(Unanswered {
+                        object: address.clone(),
+                        why: "connection refused".to_owned(),
+                    });
                 }
-            }
-        });
+                _ => {
+                    if let Ok(Answer::Kubernetes(kubernetes::Answer::ConfigMap(Some(map)))) =
+                        response
+                    {
+                        let file = serde_json::json!({"values": {"tls": {"secretName": applied}}});
+                        map.data.insert("desired.json".to_owned(), file.to_string());
+                    }
+                }
+            },
+        );
         assert_eq!(field.as_deref(), expected);
     }
 }
@@ -96,12 +102,12 @@ fn a_tls_change_that_cuts_off_the_running_servers_is_refused() {
 #[test]
 fn tls_that_is_not_enforced_is_not_turned_off_in_a_rolling_restart() {
     for (mode, setting, expected) in [
-        (Mode::Cluster, "yes", Some("tls.secretName")),
-        (Mode::Sentinel, "yes", Some("tls.secretName")),
-        (Mode::Sentinel, "no", None),
-        (Mode::Standalone, "yes", None),
+        (Topology::Cluster, "yes", Some("tls.secretName")),
+        (Topology::Sentinel, "yes", Some("tls.secretName")),
+        (Topology::Sentinel, "no", None),
+        (Topology::Standalone, "yes", None),
     ] {
-        let operation = CHECK_ACCESS.bind(Values::of(mode).desired(), Run::Before);
+        let operation = CHECK_ACCESS.bind(Values::of(mode).desired(), Trigger::Before);
         let field = refused_field(mode, &operation, |_, response| {
             if let Ok(Answer::Redis(midships_client_redis::Answer::Configuration(settings))) =
                 response
@@ -115,13 +121,13 @@ fn tls_that_is_not_enforced_is_not_turned_off_in_a_rolling_restart() {
 
 #[test]
 fn a_server_that_does_not_report_its_tls_setting_is_no_proof_of_plaintext() {
-    let operation = CHECK_ACCESS.bind(Values::of(Mode::Cluster).desired(), Run::Before);
+    let operation = CHECK_ACCESS.bind(Values::of(Topology::Cluster).desired(), Trigger::Before);
     for (silent, applied, expected) in [
         ("-0.", "", Some("tls.secretName")),
         ("", "certificates", Some("tls.secretName")),
         ("", "", None),
     ] {
-        let field = refused_field(Mode::Cluster, &operation, |query, response| {
+        let field = refused_field(Topology::Cluster, &operation, |query, response| {
             match (query, &mut *response) {
                 (
                     Query::Redis { address, .. },
@@ -149,11 +155,11 @@ fn a_server_that_does_not_report_its_tls_setting_is_no_proof_of_plaintext() {
 #[test]
 fn the_only_copy_keeps_its_host_path() {
     for (path, expected) in [("/new", Some("persistence.storage")), ("/old", None)] {
-        let mut desired = Values::of(Mode::Standalone).desired();
+        let mut desired = Values::of(Topology::Standalone).desired();
         let storage = desired.requirements.storage.as_mut().unwrap();
         (storage.mode, storage.host_path) = (StorageMode::HostPath, path.to_owned());
-        let operation = CHECK_DATA.bind(desired, Run::Before);
-        let field = refused_field(Mode::Standalone, &operation, |_, response| {
+        let operation = CHECK_DATA.bind(desired, Trigger::Before);
+        let field = refused_field(Topology::Standalone, &operation, |_, response| {
             for set in sets(response) {
                 set.data = DataVolume::HostPath {
                     path: "/old".to_owned(),
@@ -168,19 +174,20 @@ fn the_only_copy_keeps_its_host_path() {
 fn a_change_of_a_pvc_template_is_refused_before_the_apply() {
     type Change = fn(&mut Storage);
     let changes: [(Option<&str>, Change); 3] = [
-        (Some("accessMode"), |it| {
-            it.access_mode = AccessMode::ReadWriteOncePod;
+        (Some("accessMode"), |storage| {
+            storage.access_mode = AccessMode::ReadWriteOncePod;
         }),
-        (Some("mode"), |it| it.mode = StorageMode::EmptyDir),
-        (None, |it| {
-            (it.access_mode, it.class_name) = (AccessMode::ReadWriteOncePod, "fast".to_owned());
+        (Some("mode"), |storage| storage.mode = StorageMode::EmptyDir),
+        (None, |storage| {
+            (storage.access_mode, storage.class_name) =
+                (AccessMode::ReadWriteOncePod, "fast".to_owned());
         }),
     ];
     for (mode, section) in [
-        (Mode::Standalone, "persistence"),
-        (Mode::Cluster, "persistence"),
-        (Mode::Sentinel, "persistence"),
-        (Mode::Sentinel, "sentinels"),
+        (Topology::Standalone, "persistence"),
+        (Topology::Cluster, "persistence"),
+        (Topology::Sentinel, "persistence"),
+        (Topology::Sentinel, "sentinels"),
     ] {
         for ((field, change), ready) in changes.into_iter().flat_map(|it| [(it, 0), (it, 1)]) {
             let mut desired = Values::of(mode).desired();
@@ -196,7 +203,7 @@ fn a_change_of_a_pvc_template_is_refused_before_the_apply() {
                 access_modes: vec!["ReadWriteOnce".to_owned()],
             };
             change(storage);
-            let operation = CHECK_DATA.bind(desired, Run::Before);
+            let operation = CHECK_DATA.bind(desired, Trigger::Before);
             let refused = refused_field(mode, &operation, |_, response| {
                 for set in sets(response) {
                     (set.ready_replicas, set.data) = (ready, data.clone());
@@ -212,7 +219,7 @@ fn a_change_of_a_pvc_template_is_refused_before_the_apply() {
 
 #[test]
 fn a_server_that_loads_from_an_empty_dir_is_not_evicted() {
-    let values = Values::of(Mode::Cluster);
+    let values = Values::of(Topology::Cluster);
     let fleet = Fleet::of(&values.desired(), false);
     for is_empty_dir in [false, true] {
         let edit = |query: &Query, response: &mut Response| {

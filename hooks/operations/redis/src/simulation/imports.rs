@@ -17,9 +17,9 @@ use crate::vocabulary::{Answer, Command, Query};
 
 /// A cluster in which a failed migration stays active until it is canceled.
 #[derive(Clone)]
-struct Importing(Cluster);
+struct ImportingCluster(Cluster);
 
-impl Importing {
+impl ImportingCluster {
     fn active(&mut self) -> impl Iterator<Item = &mut SlotMigration> {
         let all = self
             .0
@@ -40,7 +40,7 @@ impl Importing {
     }
 }
 
-impl Simulation for Importing {
+impl Simulation for ImportingCluster {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
@@ -122,7 +122,7 @@ impl Simulation for Importing {
 /// Scales from two shards to three.
 fn rebalance(prepare: impl Fn(Cluster) -> Cluster) -> (Outcome, Cluster) {
     let start = prepare(Cluster::standing(&desired(3, 0)).with_owners(&desired(2, 0)));
-    let ground = Arc::new(Mutex::new(Ground::new(Importing(start))));
+    let ground = Arc::new(Mutex::new(Ground::new(ImportingCluster(start))));
     let operation = PlaceSlots::new(desired(3, 0), Placing::RebalanceSlots, Phase::After);
     let outcome = runner::run(&mut SimulatedWorld::new(&ground, "job"), &operation, "job").unwrap();
     let mut end = locked(&ground).simulation.clone();

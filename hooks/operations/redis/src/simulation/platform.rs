@@ -21,7 +21,7 @@ const STARTING: Moment = 2 * SECOND;
 pub(super) const UNSCHEDULABLE: u32 = 100;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Mode {
+pub(super) enum Topology {
     Standalone,
     Sentinel,
     Cluster,
@@ -30,7 +30,7 @@ pub(super) enum Mode {
 /// The values of one Helm revision.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct Values {
-    pub(super) mode: Mode,
+    pub(super) mode: Topology,
     pub(super) shards: u32,
     pub(super) replicas: u32,
     pub(super) sentinels: usize,
@@ -47,7 +47,7 @@ pub(super) struct Values {
 }
 
 impl Values {
-    pub(super) fn of(mode: Mode) -> Self {
+    pub(super) fn of(mode: Topology) -> Self {
         Self {
             mode,
             shards: 2,
@@ -66,9 +66,9 @@ impl Values {
 
     pub(super) fn desired(&self) -> Desired {
         let mut wanted = match self.mode {
-            Mode::Standalone => single(),
-            Mode::Sentinel => watched(self.replicas),
-            Mode::Cluster => desired(self.shards, self.replicas),
+            Topology::Standalone => single(),
+            Topology::Sentinel => watched(self.replicas),
+            Topology::Cluster => desired(self.shards, self.replicas),
         };
         if let Kind::Watched(watch) = &mut wanted.kind {
             let pods = (0..self.sentinels).map(|number| format!("{}-{number}", watch.stateful_set));
@@ -264,7 +264,7 @@ impl Platform {
         cluster.change(pod, |one| {
             (one.up_from, one.template, one.pods) = (up_from, template, one.pods + 1);
             (one.linked_from, one.settings) = (up_from + SECOND + sync, settings.unwrap());
-            if self.applied.mode == Mode::Sentinel {
+            if self.applied.mode == Topology::Sentinel {
                 one.settings.insert(PRIORITY.to_owned(), "0".to_owned());
                 self.joining
                     .insert(pod.to_owned(), one.linked_from + SECOND + join);
@@ -429,8 +429,8 @@ impl Platform {
                 .find(|one| one.server.pod == pod.name)
             {
                 pod.ready &= one.linked_from <= self.cluster.now
-                    && (self.applied.mode != Mode::Sentinel || one.priority() > 0)
-                    && (self.applied.mode != Mode::Cluster || one.knows() > 0);
+                    && (self.applied.mode != Topology::Sentinel || one.priority() > 0)
+                    && (self.applied.mode != Topology::Cluster || one.knows() > 0);
             }
         }
         pods
@@ -663,7 +663,7 @@ impl Simulation for Platform {
         while self.cluster.now + SECOND <= to {
             self.cluster.now += SECOND - TICK;
             self.cluster.advance(self.cluster.now + TICK);
-            if self.applied.mode == Mode::Cluster {
+            if self.applied.mode == Topology::Cluster {
                 self.drop_stale_claims();
             } else {
                 self.elect();

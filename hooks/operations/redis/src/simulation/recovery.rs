@@ -10,12 +10,12 @@ use midships_engine::runner::{self, Surveys};
 use midships_engine::simulation::{Fault, Ground, Shared, SimulatedWorld, locked};
 use midships_engine::step::{Operation, Phase};
 
-use super::platform::{Mode, Platform, UNSCHEDULABLE, Values};
+use super::platform::{Platform, Topology, UNSCHEDULABLE, Values};
 use super::*;
 use crate::steps::RedisStep;
 use crate::{departure, release};
 
-const MODES: [Mode; 3] = [Mode::Standalone, Mode::Sentinel, Mode::Cluster];
+const MODES: [Topology; 3] = [Topology::Standalone, Topology::Sentinel, Topology::Cluster];
 /// The number of interactions after which Helm gives up on a Job that waits.
 const TIMEOUT: usize = 150;
 const PATIENT: usize = usize::MAX - 1;
@@ -191,13 +191,13 @@ fn masters_only(shards: u32) -> Values {
     Values {
         shards,
         replicas: 0,
-        ..Values::of(Mode::Cluster)
+        ..Values::of(Topology::Cluster)
     }
 }
 
 #[test]
 fn fewer_databases_than_are_in_use_are_refused() {
-    let good = Values::of(Mode::Standalone);
+    let good = Values::of(Topology::Standalone);
     let mut helm = Helm::running(good);
     helm.refuse(
         Values {
@@ -239,7 +239,7 @@ fn memory_below_the_data_is_refused() {
 
 #[test]
 fn turning_the_password_off_is_refused_where_servers_connect_to_each_other() {
-    for good in [Mode::Sentinel, Mode::Cluster].map(Values::of) {
+    for good in [Topology::Sentinel, Topology::Cluster].map(Values::of) {
         Helm::running(good).refuse(
             Values {
                 shown: Shown::Nothing,
@@ -264,7 +264,7 @@ fn a_password_that_the_apply_has_replaced_is_refused_with_the_way_back() {
 
 #[test]
 fn new_and_restarted_servers_get_users_and_new_shards_get_functions() {
-    for good in [Values::of(Mode::Sentinel), masters_only(2)] {
+    for good in [Values::of(Topology::Sentinel), masters_only(2)] {
         let mut helm = Helm::running(good);
         helm.recover(
             Values {
@@ -287,7 +287,7 @@ fn new_and_restarted_servers_get_users_and_new_shards_get_functions() {
                 .with_library
                 .iter()
                 .any(|address| address.contains("shard-2-0")),
-            good.mode == Mode::Cluster
+            good.mode == Topology::Cluster
         );
     }
 }
@@ -311,7 +311,7 @@ fn members_that_never_started_are_removed() {
     for (good, is_rollback) in [
         (masters_only(2), false),
         (masters_only(2), true),
-        (Values::of(Mode::Sentinel), true),
+        (Values::of(Topology::Sentinel), true),
     ] {
         let mut helm = Helm::running(good);
         helm.ground().simulation.is_out_of_storage = true;
@@ -329,9 +329,9 @@ fn members_that_never_started_are_removed() {
 fn an_install_succeeds_whatever_state_its_job_finds_the_pods_in() {
     let mut has_met_two_joining_replicas = false;
     for (mode, seeds) in [
-        (Mode::Standalone, 1),
-        (Mode::Sentinel, 6),
-        (Mode::Cluster, 1),
+        (Topology::Standalone, 1),
+        (Topology::Sentinel, 6),
+        (Topology::Cluster, 1),
     ] {
         for (seed, second) in (0..seeds).flat_map(|seed| (0..13).map(move |second| (seed, second)))
         {
@@ -424,7 +424,7 @@ fn a_drained_shard_that_helm_never_removed_gets_slots_again() {
 
 #[test]
 fn lost_volumes_rejoin_by_an_upgrade_or_on_the_schedule() {
-    let good = Values::of(Mode::Cluster);
+    let good = Values::of(Topology::Cluster);
     let mut helm = Helm::running(good);
     helm.lose("1-1");
     helm.recover(good, false);
@@ -475,9 +475,9 @@ fn a_volume_of_another_cluster_is_not_merged_in() {
 }
 
 /// Plays random events, then good values.
-fn play(mode: Mode, seed: u64) {
+fn play(mode: Topology, seed: u64) {
     let mut random = fastrand::Rng::with_seed(seed);
-    let least = u32::from(mode == Mode::Sentinel);
+    let least = u32::from(mode == Topology::Sentinel);
     let first = Values {
         shards: random.u32(2..4),
         replicas: least + random.u32(0..2),
@@ -553,7 +553,7 @@ fn play(mode: Mode, seed: u64) {
     helm.assert_healthy();
 }
 
-fn play_seeds(mode: Mode, count: u64) {
+fn play_seeds(mode: Topology, count: u64) {
     let count = std::env::var_os("MIDSHIPS_EVERY_CASE").map_or(count, |_| 150);
     let seeds = std::env::var("MIDSHIPS_SEEDS").map_or(0..count, |range| {
         let (first, end) = range.split_once("..").unwrap();
@@ -567,15 +567,15 @@ fn play_seeds(mode: Mode, count: u64) {
 
 #[test]
 fn a_standalone_server_recovers_from_random_mistakes() {
-    play_seeds(Mode::Standalone, 20);
+    play_seeds(Topology::Standalone, 20);
 }
 
 #[test]
 fn a_sentinel_set_recovers_from_random_mistakes() {
-    play_seeds(Mode::Sentinel, 20);
+    play_seeds(Topology::Sentinel, 20);
 }
 
 #[test]
 fn a_cluster_recovers_from_random_mistakes() {
-    play_seeds(Mode::Cluster, 16);
+    play_seeds(Topology::Cluster, 16);
 }

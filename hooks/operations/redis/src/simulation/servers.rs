@@ -9,8 +9,8 @@ use midships_client_redis::{
 use midships_engine::step::{Moment, Unanswered};
 
 use super::{
-    BYTES_OF_A_KEY, COPYING, Cluster, FORGETTING, HEARD, Known, MEETING, PORT, SETTLING,
-    SimulatedServer, Taken,
+    BYTES_OF_A_KEY, COPYING, Cluster, FORGETTING, HEARD, KnownNode, MEETING, PORT, PasswordState,
+    SETTLING, SimulatedServer,
 };
 use crate::desired::Shown;
 use crate::steps::addresses::{ADDRESS, NAME};
@@ -36,7 +36,7 @@ impl Cluster {
     pub(super) fn gossip(&mut self) {
         let now = self.now;
         // Each server's own state, its known nodes, and the nodes whose handshake completes now.
-        let told: BTreeMap<NodeId, (Known, BTreeSet<NodeId>, BTreeSet<NodeId>)> = self
+        let told: BTreeMap<NodeId, (KnownNode, BTreeSet<NodeId>, BTreeSet<NodeId>)> = self
             .servers
             .values()
             .filter(|one| one.up_from <= now)
@@ -91,7 +91,7 @@ impl Cluster {
 
     /// Applies a password request, and checks that all servers and Sentinels accept every password
     /// that one of them or HAProxy uses.
-    fn tell_passwords(&mut self, address: &str, request: &Request) {
+    fn apply_passwords(&mut self, address: &str, request: &Request) {
         let shown = self.desired.shown;
         let server = self.servers.get_mut(address).map(|one| &mut one.passwords);
         let sentinel = self.sentinels.get_mut(address);
@@ -107,7 +107,7 @@ impl Cluster {
         if self.desired.has_haproxy && self.now < self.read_from {
             showing.insert(false);
         }
-        let takes = |one: Taken, is_new| if is_new { one.takes } else { one.takes_before };
+        let takes = |one: PasswordState, is_new| if is_new { one.takes } else { one.takes_before };
         let is_taken = |is_new: &bool| self.passwords().all(|one| takes(one, *is_new));
         let is_shut_out = !showing.iter().all(is_taken);
         if is_shut_out {
@@ -122,7 +122,7 @@ impl Cluster {
             request,
             Request::TakePasswords { .. } | Request::ShowPassword(_)
         ) {
-            self.tell_passwords(address, request);
+            self.apply_passwords(address, request);
             return Ok(());
         }
         let ids: BTreeMap<String, NodeId> = self
@@ -152,7 +152,7 @@ impl Cluster {
             }
             Request::Meet { host, .. } => {
                 if let Some(id) = ids.get(host).filter(|id| **id != one.id) {
-                    let meeting = Known {
+                    let meeting = KnownNode {
                         place: (host.clone(), String::new()),
                         role: Role::Unknown,
                         slots: Slots::default(),
@@ -207,10 +207,10 @@ impl Cluster {
                 for (name, value) in settings {
                     one.configure(name, value)?;
                 }
-                self.look_at_announcements();
+                self.check_announcements();
             }
             Request::Open { .. } | Request::Recognize { .. } | Request::Settle(_) => {
-                return one.send_on(request);
+                return one.set_slot_state(request);
             }
             other => return Err(format!("ERR the simulation does not know {other:?}")),
         }
@@ -288,7 +288,7 @@ impl SimulatedServer {
     }
 
     /// Applies a request that changes the migration state of slots.
-    fn send_on(&mut self, request: &Request) -> Result<(), String> {
+    fn set_slot_state(&mut self, request: &Request) -> Result<(), String> {
         match request {
             Request::Open { slots, to } => {
                 if let Some(slot) = slots.without(&self.slots).iter().next() {
@@ -317,16 +317,16 @@ impl SimulatedServer {
     }
 
     /// The number of its open slots and running atomic migrations.
-    pub(super) fn on_their_way(&self) -> usize {
+    pub(super) fn migration_count(&self) -> usize {
         let given = self.given.iter().flatten();
         let given = given.filter(|(migration, _)| migration.stage == Stage::UnderWay);
         self.migrations.len() + given.count()
     }
 
-    pub(super) fn as_known(&self) -> Known {
+    pub(super) fn as_known(&self) -> KnownNode {
         let announced = |name: &str| self.settings.get(name).cloned();
         let address = announced(ADDRESS).unwrap_or_else(|| self.host.clone());
-        Known {
+        KnownNode {
             place: (address, announced(NAME).unwrap_or_default()),
             role: self.role.clone(),
             slots: self.slots.clone(),
@@ -352,7 +352,7 @@ impl SimulatedServer {
     }
 
     fn nodes(&self) -> Nodes {
-        let node = |id: &NodeId, known: &Known| Node {
+        let node = |id: &NodeId, known: &KnownNode| Node {
             id: id.clone(),
             host: known.place.0.clone(),
             port: PORT,

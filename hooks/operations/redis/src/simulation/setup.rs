@@ -6,7 +6,9 @@ use midships_client_redis::{Migration, NodeId, Request, Role, Slot, Slots};
 use midships_engine::simulation::BEGINNING;
 use midships_engine::step::Moment;
 
-use super::{Cluster, FILLED, KEYS, Keys, Known, READING, SimulatedServer, TICK, Taken};
+use super::{
+    Cluster, FILLED, KEYS, Keys, KnownNode, PasswordState, READING, SimulatedServer, TICK,
+};
 use crate::configure_servers::enforced_settings;
 use crate::desired::Desired;
 
@@ -81,7 +83,7 @@ impl Cluster {
             .flat_map(|one| &one.keys)
             .flat_map(|(slot, keys)| keys.iter().map(|(key, version)| ((*slot, *key), *version)))
             .collect();
-        let all: Vec<(NodeId, Known)> = cluster
+        let all: Vec<(NodeId, KnownNode)> = cluster
             .servers
             .values()
             .map(|one| (one.id.clone(), one.as_known()))
@@ -128,7 +130,7 @@ impl Cluster {
             one.epoch = owner.map_or(0, |owner| owner.epoch);
         }
         self.written = standing.written;
-        let known: BTreeMap<NodeId, Known> = self
+        let known: BTreeMap<NodeId, KnownNode> = self
             .servers
             .values()
             .map(|one| (one.id.clone(), one.as_known()))
@@ -201,10 +203,10 @@ impl Cluster {
     #[must_use]
     pub fn with_former_password(mut self) -> Self {
         for one in self.servers.values_mut() {
-            one.passwords = Taken::FORMER;
+            one.passwords = PasswordState::FORMER;
         }
         for one in self.sentinels.values_mut() {
-            one.passwords = Taken::FORMER;
+            one.passwords = PasswordState::FORMER;
         }
         self.read_from = BEGINNING + READING;
         self
@@ -224,7 +226,7 @@ impl Cluster {
     }
 
     /// The password state of each server and Sentinel.
-    pub(super) fn passwords(&self) -> impl Iterator<Item = Taken> {
+    pub(super) fn passwords(&self) -> impl Iterator<Item = PasswordState> {
         let servers = self.servers.values().map(|one| one.passwords);
         servers.chain(self.sentinels.values().map(|one| one.passwords))
     }

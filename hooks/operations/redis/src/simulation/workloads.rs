@@ -9,13 +9,13 @@ use midships_engine::simulation::BEGINNING;
 use midships_engine::step::Moment;
 
 use super::{
-    COPYING, Cluster, RESTARTING, SimulatedSentinel, SimulatedServer, Taken, USUAL_PRIORITY, host,
-    named,
+    COPYING, Cluster, PasswordState, RESTARTING, SimulatedSentinel, SimulatedServer,
+    USUAL_PRIORITY, host, named,
 };
 use crate::configure_servers::enforced_settings;
 use crate::desired::{Desired, SHARD_LABEL, Server, Shard};
 use crate::guard::Clearance;
-use crate::steps::addresses::{Announced, OF_NODE, OF_POD};
+use crate::steps::addresses::{AnnounceSettings, OF_NODE, OF_POD};
 use crate::steps::leaving::PRIORITY;
 
 impl Cluster {
@@ -28,7 +28,7 @@ impl Cluster {
             let sentinel = SimulatedSentinel {
                 server: server.clone(),
                 up_from: BEGINNING,
-                passwords: Taken::fresh(desired.shown),
+                passwords: PasswordState::fresh(desired.shown),
                 pods: 0,
                 template: 0,
             };
@@ -54,7 +54,7 @@ impl Cluster {
                     pods: 0,
                     template: 0,
                     settings,
-                    passwords: Taken::fresh(desired.shown),
+                    passwords: PasswordState::fresh(desired.shown),
                     role: Role::Master,
                     slots: Slots::default(),
                     epoch: 0,
@@ -68,7 +68,7 @@ impl Cluster {
                     covered_from: None,
                 });
         }
-        self.look_at_announcements();
+        self.check_announcements();
     }
 
     /// The settings that a server has after startup.
@@ -82,7 +82,7 @@ impl Cluster {
             let of_node = format!("/run/redis/on-192.0.2.{number}");
             settings.insert(OF_NODE.to_owned(), of_node);
             let announcement = self.desired.announcement(shard, place, server);
-            let announced = Announced::of(&settings).settings(&announcement);
+            let announced = AnnounceSettings::of(&settings).settings(&announcement);
             settings.extend(announced.unwrap_or_default());
         }
         settings
@@ -100,9 +100,9 @@ impl Cluster {
     }
 
     /// Checks that no server announces an address that Helm has removed or not yet created.
-    pub(super) fn look_at_announcements(&mut self) {
+    pub(super) fn check_announcements(&mut self) {
         let lost = self.servers.values().find(|one| {
-            let announced = Announced::of(&one.settings);
+            let announced = AnnounceSettings::of(&one.settings);
             let now = announced.announcement();
             let is_there = |(shard, place)| {
                 now == self.desired.announcement_at_pod(&one.server)

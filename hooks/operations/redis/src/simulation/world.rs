@@ -140,7 +140,7 @@ impl Simulation for Cluster {
             } else {
                 0
             };
-            let (known, open, template) = (one.knows(), one.on_their_way(), one.template);
+            let (known, open, template) = (one.knows(), one.migration_count(), one.template);
             let settings = hash(&format!("{:?} {:?}", one.settings, one.passwords));
             format!(
                 "{}: {role}, {keys} keys, {open} open, knows {known}, of template {template}, settings {settings}\n",
@@ -169,7 +169,7 @@ impl Simulation for Cluster {
         let servers = self.servers.values();
         let servers = servers.map(|one| {
             let (slots, keys) = (one.slots.len(), one.count());
-            let (known, open) = (one.knows(), one.on_their_way());
+            let (known, open) = (one.knows(), one.migration_count());
             let (is_master, template) = (one.role == Role::Master, one.template);
             format!("{is_master} {slots} {keys} {known} {open} {template}\n")
         });

@@ -7,7 +7,7 @@ use midships_operations_workloads::verdict::{act, wait, wait_with};
 use super::site::{Member, Site, fence, is_monitoring};
 use super::status::Status;
 use crate::fitting::{self, MEBIBYTE};
-use crate::formats::Line;
+use crate::formats::ReleaseLine;
 use crate::query::Observation;
 use crate::view::View;
 use crate::vocabulary::Command;
@@ -181,7 +181,7 @@ fn check_peer(site: &Site, peer: Status<'_>, members: &[Member<'_>]) -> Result<(
         ));
     }
     if let Some((own, theirs)) =
-        Line::wanted(site.version, &site.image_tag).zip(Line::running(peer.0))
+        ReleaseLine::wanted(site.version, &site.image_tag).zip(ReleaseLine::running(peer.0))
         && !own.reads(theirs)
     {
         let why = format!("{primary} runs {theirs}, whose data {own} cannot read");

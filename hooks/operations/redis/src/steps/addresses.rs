@@ -54,9 +54,9 @@ fn settings() -> Vec<String> {
 
 /// The announce settings that a server reported.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Announced<'a>(&'a BTreeMap<String, String>);
+pub(crate) struct AnnounceSettings<'a>(&'a BTreeMap<String, String>);
 
-impl<'a> Announced<'a> {
+impl<'a> AnnounceSettings<'a> {
     pub(crate) const fn of(settings: &'a BTreeMap<String, String>) -> Self {
         Self(settings)
     }
@@ -157,7 +157,7 @@ impl AddressAnnounced<'_> {
     fn announce(&self, wanted: &Announcement, seen: &Observation) -> Assessment {
         let (server, view) = (self.server, View::new(seen));
         let landscape = &view.landscape(self.shards)?;
-        let announced = Announced::by(server, view)?;
+        let announced = AnnounceSettings::by(server, view)?;
         let Some(settings) = announced.settings(wanted) else {
             return Ok(Verdict::Fail(Problem {
                 object: format!("pod {}", server.pod),

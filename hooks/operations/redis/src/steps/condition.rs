@@ -4,7 +4,7 @@ use midships_engine::step::{Limits, Unanswered, Verdict};
 
 use crate::desired::Shard;
 use crate::query::Observation;
-use crate::view::{View, told};
+use crate::view::{View, describe_failures};
 use crate::vocabulary::{Command, Query};
 
 /// The time limit for changes that depend on the kubelet, such as volume expansion.
@@ -17,21 +17,21 @@ const REPAIR_ATTEMPTS: u32 = 200;
 
 /// Why a step has to wait before it can be evaluated.
 #[derive(Debug)]
-pub(crate) struct Pending(pub String);
+pub(crate) struct PendingReason(pub String);
 
-impl From<Unanswered> for Pending {
+impl From<Unanswered> for PendingReason {
     fn from(silent: Unanswered) -> Self {
-        Self(told(&[silent]))
+        Self(describe_failures(&[silent]))
     }
 }
 
-impl From<Vec<Unanswered>> for Pending {
+impl From<Vec<Unanswered>> for PendingReason {
     fn from(silent: Vec<Unanswered>) -> Self {
-        Self(told(&silent))
+        Self(describe_failures(&silent))
     }
 }
 
-pub(crate) type Assessment = Result<Verdict<Command>, Pending>;
+pub(crate) type Assessment = Result<Verdict<Command>, PendingReason>;
 
 /// A condition that a step establishes. The engine's `Step` trait documents the contract.
 pub(crate) trait Condition {

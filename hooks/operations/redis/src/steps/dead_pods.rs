@@ -28,7 +28,7 @@ pub struct Fleet {
 }
 
 /// A pod on an outdated template.
-struct Outdated<'a> {
+struct OutdatedPod<'a> {
     server: &'a Server,
     pod: &'a Pod,
     set: &'a StatefulSet,
@@ -52,7 +52,7 @@ impl Fleet {
         &self,
         servers: &'a [Server],
         view: View<'a>,
-    ) -> Result<Vec<Outdated<'a>>, Unanswered> {
+    ) -> Result<Vec<OutdatedPod<'a>>, Unanswered> {
         let (sets, pods) = (
             view.stateful_sets(&self.cluster)?,
             view.pods(&self.cluster)?,
@@ -72,7 +72,7 @@ impl Fleet {
                 why: why.to_owned(),
             };
             if set.is_newer_than(pod).map_err(unknown)? {
-                outdated.push(Outdated { server, pod, set });
+                outdated.push(OutdatedPod { server, pod, set });
             }
         }
         Ok(outdated)
@@ -80,7 +80,7 @@ impl Fleet {
 
     /// Whether the server of an unready pod serves no clients. Otherwise it is left to the rolling
     /// restart.
-    fn is_dead(&self, &Outdated { server, pod, set }: &Outdated<'_>, view: View<'_>) -> bool {
+    fn is_dead(&self, &OutdatedPod { server, pod, set }: &OutdatedPod<'_>, view: View<'_>) -> bool {
         let loses_files = set.data == DataVolume::EmptyDir && pod.has_run;
         let is_failing = pod.phase != "Running" || pod.restarts > 0;
         let state = view.section(server, PERSISTENCE);
@@ -121,7 +121,9 @@ impl Condition for Fleet {
     fn queries(&self, seen: &Observation) -> Vec<Query> {
         let view = View::new(seen);
         let mut queries = vec![ask_stateful_sets(&self.cluster), ask_pods(&self.cluster)];
-        for Outdated { server, pod, .. } in self.outdated(&self.servers, view).unwrap_or_default() {
+        for OutdatedPod { server, pod, .. } in
+            self.outdated(&self.servers, view).unwrap_or_default()
+        {
             if pod.ready {
                 continue;
             }

@@ -13,7 +13,7 @@ use midships_operations_workloads::verdict::{act, wait};
 use super::condition::{Assessment, Condition};
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
-use crate::view::{Landscape, View, another, ask_nodes, ask_replication, told};
+use crate::view::{Landscape, View, another, ask_nodes, ask_replication, describe_failures};
 use crate::vocabulary::{Command, Query};
 
 /// Copies ACL users and functions to new servers.
@@ -211,5 +211,8 @@ fn libraries<'a>(
 
 fn verdict(commands: Result<Vec<Command>, Unanswered>) -> Verdict<Command> {
     let why = "copying ACL users and functions to servers that lack them";
-    commands.map_or_else(|silent| wait(told(&[silent])), |all| act(all, why))
+    commands.map_or_else(
+        |silent| wait(describe_failures(&[silent])),
+        |all| act(all, why),
+    )
 }

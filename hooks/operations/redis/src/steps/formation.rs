@@ -263,7 +263,7 @@ impl Condition for NodesForgotten<'_> {
             // A replica has no keys of its own, so removing it loses nothing.
             let is_master = one.myself().is_master();
             let keys = if is_master { view.keys(one.server)? } else { 0 };
-            if let Some(problem) = kept(one.server, &one.myself().slots, keys) {
+            if let Some(problem) = check_removable(one.server, &one.myself().slots, keys) {
                 return Ok(Verdict::Fail(problem));
             }
         }
@@ -294,7 +294,7 @@ impl Condition for NodesForgotten<'_> {
 }
 
 /// Refuses to remove a server that still has slots or keys, because they would be lost.
-fn kept(server: &Server, slots: &Slots, keys: u64) -> Option<Problem> {
+fn check_removable(server: &Server, slots: &Slots, keys: u64) -> Option<Problem> {
     let why = if !slots.is_empty() {
         format!("it cannot be removed, because it still owns slots {slots}")
     } else if keys > 0 {

@@ -3,7 +3,7 @@
 use midships_engine::step::{Limits, Verdict};
 use midships_operations_workloads::verdict::{act, remembering, wait};
 
-use super::condition::{Assessment, Condition, Pending, switchover_limits};
+use super::condition::{Assessment, Condition, PendingReason, switchover_limits};
 use crate::desired::Shard;
 use crate::guard;
 use crate::query::Observation;
@@ -14,12 +14,12 @@ use crate::vocabulary::{Command, Query};
 const LEAVES: &str = "leaves";
 
 /// Switches over from the masters that are being removed.
-pub(crate) struct MastersStay<'a> {
+pub(crate) struct MastersSwitchedOver<'a> {
     pub shards: &'a [Shard],
     pub staying: &'a [Shard],
 }
 
-impl Condition for MastersStay<'_> {
+impl Condition for MastersSwitchedOver<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }
@@ -48,7 +48,8 @@ impl Condition for MastersStay<'_> {
                 return Ok(Verdict::Fail(without_master(shard)));
             };
             if !stay.servers.contains(master.server) {
-                let heir = guard::heir(stay, master.server, landscape, view).map_err(Pending)?;
+                let heir =
+                    guard::heir(stay, master.server, landscape, view).map_err(PendingReason)?;
                 let (from, to) = (&master.server.pod, &heir.pod);
                 // Observe twice, because one observation may predate the last change. Switch one
                 // shard at a time, because all masters vote on each switchover.

@@ -17,7 +17,9 @@ use crate::departure;
 use crate::desired::{Server, Watch};
 use crate::guard::{self, Clearance};
 use crate::query::Observation;
-use crate::view::{View, ask_configuration, ask_pods, ask_replication, ask_sentinels, told};
+use crate::view::{
+    View, ask_configuration, ask_pods, ask_replication, ask_sentinels, describe_failures,
+};
 use crate::vocabulary::{Command, Query};
 
 /// The `replica-priority` of removed servers. Sentinels prefer lower numbers, and never promote a
@@ -87,7 +89,7 @@ impl Leaving {
 
     /// The commands that change a numeric setting. `wanted` maps the current value to the new one,
     /// if any. Removed servers that do not respond are skipped.
-    fn telling<'a>(
+    fn setting_commands<'a>(
         &self,
         servers: impl IntoIterator<Item = &'a Server>,
         name: &str,
@@ -114,16 +116,18 @@ impl Leaving {
 
     /// The new `min-replicas-to-write`, if the current one is too high. A master that must not
     /// accept writes yet keeps its value.
-    fn waits_for(&self, found: u32) -> Option<u32> {
+    fn lowered_min_replicas(&self, found: u32) -> Option<u32> {
         (found > self.least && found <= MOST_REPLICAS).then_some(self.least)
     }
 
     /// Allows the eviction of a removed master once the Sentinels would promote a remaining server.
     fn clear(&self, master: &Server, view: View<'_>) -> Result<Clearance, String> {
-        let pods = view.pods(&self.cluster).map_err(|one| told(&[one]))?;
+        let pods = view
+            .pods(&self.cluster)
+            .map_err(|one| describe_failures(&[one]))?;
         for sentinel in &self.watch.sentinels {
             let known = view.replicas(sentinel, &self.watch.master_name);
-            let known = known.map_err(|one| told(&[one]))?;
+            let known = known.map_err(|one| describe_failures(&[one]))?;
             let first = known.iter().filter(|one| is_first_choice(one)).count();
             if first > self.staying.len() {
                 return Err(format!(
@@ -154,7 +158,12 @@ impl Condition for Leaving {
 
     fn assess(&self, seen: &Observation) -> Assessment {
         let view = View::new(seen);
-        let commands = self.telling(&self.staying, LEAST, |found| self.waits_for(found), view)?;
+        let commands = self.setting_commands(
+            &self.staying,
+            LEAST,
+            |found| self.lowered_min_replicas(found),
+            view,
+        )?;
         if !commands.is_empty() {
             let why = "lowering min-replicas-to-write to servers.minReplicas";
             return Ok(act(commands, why));
@@ -168,7 +177,7 @@ impl Condition for Leaving {
             Ok(master) => master,
             Err(why) => return Ok(wait(why)),
         };
-        let commands = self.telling(&self.leaving, PRIORITY, as_last_choice, view)?;
+        let commands = self.setting_commands(&self.leaving, PRIORITY, as_last_choice, view)?;
         if !commands.is_empty() {
             let why = "setting replica-priority so that Sentinels prefer the remaining servers";
             return Ok(act(commands, why));

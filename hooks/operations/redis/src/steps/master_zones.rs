@@ -10,11 +10,11 @@ use super::condition::{Assessment, Condition, switchover_limits};
 use super::formation::serving;
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
-use crate::view::{View, ask_health, ask_nodes, told};
+use crate::view::{View, ask_health, ask_nodes, describe_failures};
 use crate::vocabulary::{Answer, Command, Query};
 
 /// A possible switchover: the zone of a master, and the zone of one of its replicas.
-type Switch<'a> = (&'a str, &'a str);
+type ZoneSwitchover<'a> = (&'a str, &'a str);
 
 /// Spreads the masters across zones.
 pub(crate) struct MastersSpread<'a> {
@@ -56,7 +56,9 @@ fn evaluate(
     seen: &Observation,
 ) -> Result<Verdict<Command>, String> {
     let view = View::new(seen);
-    let landscape = view.landscape(shards).map_err(|silent| told(&silent))?;
+    let landscape = view
+        .landscape(shards)
+        .map_err(|silent| describe_failures(&silent))?;
     if let Verdict::Wait { why, .. } = serving(&landscape, view) {
         return Err(why);
     }
@@ -101,7 +103,11 @@ fn evaluate(
 
 /// Finds the shortest chain of switchovers from the critical zone to one with room, and returns its last link. Starting there never
 /// overfills a zone, and makes room for the link before it.
-fn next_switch<'a>(critical: &'a str, masters: &[&str], switches: &[Switch<'a>]) -> Option<usize> {
+fn next_switch<'a>(
+    critical: &'a str,
+    masters: &[&str],
+    switches: &[ZoneSwitchover<'a>],
+) -> Option<usize> {
     let (mut queue, mut visited) = (VecDeque::from([critical]), BTreeSet::from([critical]));
     while let Some(zone) = queue.pop_front() {
         for (index, &(from, to)) in switches.iter().enumerate() {

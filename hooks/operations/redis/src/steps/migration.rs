@@ -9,7 +9,9 @@ use crate::flushing::{self, Flushing};
 use crate::imports::Imports;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
-use crate::view::{View, ask_cluster, ask_filled, ask_memory, ask_slot_migrations, members, told};
+use crate::view::{
+    View, ask_cluster, ask_filled, ask_memory, ask_slot_migrations, describe_failures, members,
+};
 use crate::vocabulary::{Command, Query};
 use crate::waits::patient;
 use crate::{atomic, moving};
@@ -23,7 +25,7 @@ const PAUSE: u64 = 100;
 
 /// Where slots should be. The fields are their owners before and after the step.
 #[derive(Clone, Copy)]
-pub(crate) enum Goal<'a> {
+pub(crate) enum SlotGoal<'a> {
     Placed(&'a [ShardSlots], &'a [ShardSlots]),
     Emptied(&'a [ShardSlots], &'a [ShardSlots]),
     Repaired,
@@ -33,7 +35,7 @@ pub(crate) enum Goal<'a> {
 pub(crate) struct Migration<'a> {
     pub shards: &'a [Shard],
     pub flushing: Option<Flushing>,
-    pub goal: Goal<'a>,
+    pub goal: SlotGoal<'a>,
 }
 
 impl Condition for Migration<'_> {
@@ -62,7 +64,7 @@ impl Condition for Migration<'_> {
         if self.flushing.is_some() {
             wanted.extend(flushing::ask(self.shards));
         }
-        if matches!(self.goal, Goal::Repaired) {
+        if matches!(self.goal, SlotGoal::Repaired) {
             wanted.extend(ask_filled(View::new(seen), self.shards));
         }
         wanted
@@ -76,12 +78,12 @@ impl Condition for Migration<'_> {
     /// replica.
     fn undoable(&self) -> bool {
         let has_slots = |of: &ShardSlots| !of.slots.is_empty();
-        matches!(self.goal, Goal::Placed(before, _) if before.iter().all(has_slots))
+        matches!(self.goal, SlotGoal::Placed(before, _) if before.iter().all(has_slots))
     }
 
     fn undo_queries(&self) -> Vec<Query> {
         match self.goal {
-            Goal::Placed(..) => members(self.shards).map(ask_memory).collect(),
+            SlotGoal::Placed(..) => members(self.shards).map(ask_memory).collect(),
             _ => Vec::new(),
         }
     }
@@ -111,14 +113,16 @@ impl Migration<'_> {
         }
         let landscape = match view.landscape(self.shards) {
             Ok(landscape) => landscape,
-            Err(silent) => return patient(told(&silent), seen),
+            Err(silent) => return patient(describe_failures(&silent), seen),
         };
         let verdict = match (self.goal, undoing) {
-            (Goal::Placed(from, to) | Goal::Emptied(from, to), false)
-            | (Goal::Placed(to, from), true) => moving::assess(&landscape, view, from, to, seen),
-            (Goal::Repaired, false) => match moving::repair(&landscape, view, seen) {
+            (SlotGoal::Placed(from, to) | SlotGoal::Emptied(from, to), false)
+            | (SlotGoal::Placed(to, from), true) => {
+                moving::assess(&landscape, view, from, to, seen)
+            }
+            (SlotGoal::Repaired, false) => match moving::repair(&landscape, view, seen) {
                 Ok(verdict) => verdict,
-                Err(unanswered) => return patient(told(&[unanswered]), seen),
+                Err(unanswered) => return patient(describe_failures(&[unanswered]), seen),
             },
             (_, true) => return Verdict::Done,
         };

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::condition::{Assessment, Condition, KUBELET_SECONDS, limits};
 use crate::desired::{Server, Shown, Watch};
 use crate::query::Observation;
-use crate::view::{View, ask_passwords, told};
+use crate::view::{View, ask_passwords, describe_failures};
 use crate::vocabulary::{Command, Query};
 
 /// How long HAProxy may take to read a changed Secret, in milliseconds. The kubelet updates the
@@ -86,13 +86,13 @@ impl Told {
         }
         // The following changes could lock out a server that lacks the new password.
         if !silent.is_empty() {
-            return wait(told(&silent));
+            return wait(describe_failures(&silent));
         }
         // Servers switch to the new password only after HAProxy has read it. Their switch is thus
         // the evidence that the previous password can be removed.
         let mut servers = found.iter().filter(|(_, one, _)| *one == Holder::Server);
         if servers.any(|(_, _, passwords)| shows_another(passwords))
-            && let Some(wait) = self.unread(seen)
+            && let Some(wait) = self.wait_for_haproxy(seen)
         {
             return wait;
         }
@@ -112,7 +112,7 @@ impl Told {
     }
 
     /// Waits while HAProxy may not have read the Secret yet.
-    fn unread(&self, seen: &Observation) -> Option<Verdict<Command>> {
+    fn wait_for_haproxy(&self, seen: &Observation) -> Option<Verdict<Command>> {
         let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
         let since = seen.memory.get(TAKEN).copied().unwrap_or(now);
         (self.has_haproxy && now - since < READ).then(|| {

@@ -8,7 +8,7 @@ use midships_operations_workloads::verdict::wait;
 
 use super::condition::{Assessment, Condition};
 use super::definitions;
-use super::restart::{Renewal, Stage, evicting, once_more, stage};
+use super::restart::{Renewal, RestartStage, evicting, stage, wait_for_confirmation};
 use crate::desired::{Server, Watch};
 use crate::guard::{self, Clearance};
 use crate::query::Observation;
@@ -37,8 +37,8 @@ impl Condition for ServerRestarted<'_> {
         let view = View::new(seen);
         let server = &self.renewal.server;
         Ok(match stage(self.renewal, seen)? {
-            Stage::Waiting(verdict) => verdict,
-            Stage::Outdated { pod, pods } => {
+            RestartStage::Waiting(verdict) => verdict,
+            RestartStage::Outdated { pod, pods } => {
                 let answers = view.replication(server).is_ok();
                 let clearance = guard::clear_silent(pod, answers).map_or_else(
                     || guard::clear_of_set(server, pod, pods, self.servers, self.watch, view),
@@ -46,7 +46,7 @@ impl Condition for ServerRestarted<'_> {
                 );
                 evicted(clearance, &server.pod)
             }
-            Stage::Newest => renewed(self.servers, server, view),
+            RestartStage::Newest => renewed(self.servers, server, view),
         })
     }
 }
@@ -71,8 +71,8 @@ impl Condition for SentinelRestarted<'_> {
         let (watch, view) = (self.watch, View::new(seen));
         let sentinel = &self.renewal.server;
         Ok(match stage(self.renewal, seen)? {
-            Stage::Waiting(verdict) => verdict,
-            Stage::Outdated { pod, pods } => {
+            RestartStage::Waiting(verdict) => verdict,
+            RestartStage::Outdated { pod, pods } => {
                 let answers = view.replicas(sentinel, &watch.master_name).is_ok();
                 let clearance = guard::clear_silent(pod, answers).map_or_else(
                     || guard::clear_sentinel(sentinel, pod, pods, watch, view),
@@ -80,7 +80,7 @@ impl Condition for SentinelRestarted<'_> {
                 );
                 evicted(clearance, &sentinel.pod)
             }
-            Stage::Newest => done(guard::may_replace(sentinel, watch, self.replicas, view)),
+            RestartStage::Newest => done(guard::may_replace(sentinel, watch, self.replicas, view)),
         })
     }
 }
@@ -88,7 +88,7 @@ impl Condition for SentinelRestarted<'_> {
 fn evicted(clearance: Result<Clearance, String>, pod: &str) -> Verdict<Command> {
     match clearance {
         Ok(clearance) => evicting(clearance, pod),
-        Err(why) => once_more(why),
+        Err(why) => wait_for_confirmation(why),
     }
 }
 

@@ -14,7 +14,7 @@ use crate::desired::{Server, Shard};
 use crate::guard::{self, Clearance};
 use crate::query::Observation;
 use crate::view::{
-    Landscape, Standing, View, ask_health, ask_pods, ask_stateful_sets, members, told,
+    Landscape, Standing, View, ask_health, ask_pods, ask_stateful_sets, describe_failures, members,
     without_master,
 };
 use crate::vocabulary::{Command, Query};
@@ -50,7 +50,7 @@ impl Renewal {
     }
 }
 /// The progress of a restart, according to Kubernetes.
-pub(crate) enum Stage<'a> {
+pub(crate) enum RestartStage<'a> {
     /// The pod is being replaced, or must be observed once more.
     Waiting(Verdict<Command>),
     /// The pod is on an outdated revision.
@@ -67,21 +67,24 @@ pub(crate) enum Stage<'a> {
 ///
 /// # Errors
 /// Fails if the Kubernetes API did not respond, or the StatefulSet's status is not current.
-pub(crate) fn stage<'a>(renewal: &Renewal, seen: &'a Observation) -> Result<Stage<'a>, Unanswered> {
+pub(crate) fn stage<'a>(
+    renewal: &Renewal,
+    seen: &'a Observation,
+) -> Result<RestartStage<'a>, Unanswered> {
     let view = View::new(seen);
     let name = &renewal.server.pod;
     let pods = view.pods(&renewal.cluster)?;
     let sets = view.stateful_sets(&renewal.cluster)?;
     Ok(
         match restart::stage(name, &renewal.stateful_set, pods, sets)? {
-            restart::Stage::Outdated(pod) if seen.memory.contains_key(OUTDATED) => {
-                Stage::Outdated { pod, pods }
+            restart::RestartStage::Outdated(pod) if seen.memory.contains_key(OUTDATED) => {
+                RestartStage::Outdated { pod, pods }
             }
-            restart::Stage::Outdated(_) => {
-                Stage::Waiting(once_more(format!("pod {name} is on an outdated revision")))
-            }
-            restart::Stage::Replacing(why) => Stage::Waiting(wait(why)),
-            restart::Stage::Ready => Stage::Newest,
+            restart::RestartStage::Outdated(_) => RestartStage::Waiting(wait_for_confirmation(
+                format!("pod {name} is on an outdated revision"),
+            )),
+            restart::RestartStage::Replacing(why) => RestartStage::Waiting(wait(why)),
+            restart::RestartStage::Ready => RestartStage::Newest,
         },
     )
 }
@@ -137,23 +140,23 @@ impl Condition for NodeRestarted<'_> {
         let (renewal, view) = (self.renewal, View::new(seen));
         let landscape = view.landscape(self.shards);
         Ok(match stage(renewal, seen)? {
-            Stage::Waiting(verdict) => verdict,
-            Stage::Outdated { pod, pods } => {
+            RestartStage::Waiting(verdict) => verdict,
+            RestartStage::Outdated { pod, pods } => {
                 let answers = view.nodes(&renewal.server).is_ok();
                 match (guard::clear_silent(pod, answers), landscape) {
                     (Some(clearance), _) => evicting(clearance, &pod.name),
                     (None, Ok(landscape)) => outdated(&landscape, renewal, pod, pods, view),
-                    (None, Err(silent)) => once_more(told(&silent)),
+                    (None, Err(silent)) => wait_for_confirmation(describe_failures(&silent)),
                 }
             }
-            Stage::Newest => renewed(&landscape?, renewal, view, seen),
+            RestartStage::Newest => renewed(&landscape?, renewal, view, seen),
         })
     }
 }
 
 /// Waits, and records that the pod was seen as outdated. Acting takes two observations, because one
 /// may predate the last change.
-pub(crate) fn once_more(why: String) -> Verdict<Command> {
+pub(crate) fn wait_for_confirmation(why: String) -> Verdict<Command> {
     remembering(why, OUTDATED, 1)
 }
 
@@ -185,7 +188,7 @@ fn outdated(
     // A switchover also requires that no other server is down.
     let clearance = match guard::clear(server, pod, pods, landscape, view) {
         Ok(clearance) => clearance,
-        Err(why) => return once_more(why),
+        Err(why) => return wait_for_confirmation(why),
     };
     if master.server != server || shard.servers.len() == 1 {
         return evicting(clearance, &pod.name);
@@ -195,7 +198,7 @@ fn outdated(
             commands: vec![Command::switchover(&heir.address)],
             why: format!("switching over to pod {} from pod {}", heir.pod, server.pod),
         },
-        Err(why) => once_more(why),
+        Err(why) => wait_for_confirmation(why),
     }
 }
 
@@ -212,7 +215,7 @@ fn renewed(
             return verdict;
         }
     }
-    let gone = gone(landscape);
+    let gone = forget_failed_nodes(landscape);
     if !gone.is_empty() {
         let why = "removing failed nodes that no longer exist (CLUSTER FORGET)";
         return act(gone, why);
@@ -220,7 +223,7 @@ fn renewed(
     let name = &renewal.server.pod;
     let state = match view.cluster(&renewal.server) {
         Ok(state) => state.text("cluster_state"),
-        Err(unanswered) => return wait(told(&[unanswered])),
+        Err(unanswered) => return wait(describe_failures(&[unanswered])),
     };
     if state != Some("ok") {
         return wait(format!("pod {name} reports cluster_state:fail"));
@@ -236,7 +239,7 @@ fn renewed(
 }
 
 /// The commands that forget failed nodes that match no server of the release.
-fn gone(landscape: &Landscape<'_>) -> Vec<Command> {
+fn forget_failed_nodes(landscape: &Landscape<'_>) -> Vec<Command> {
     let strangers = landscape.strangers();
     let failed = strangers.filter(|(_, node)| node.health == Health::Failed);
     failed

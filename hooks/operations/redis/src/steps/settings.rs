@@ -11,7 +11,7 @@ use super::condition::{Assessment, Condition};
 use crate::desired::Server;
 use crate::query::Observation;
 use crate::spelling;
-use crate::view::{View, ask_configuration, told};
+use crate::view::{View, ask_configuration, describe_failures};
 use crate::vocabulary::{Command, Query};
 
 /// The setting that bounds the memory for data.
@@ -125,7 +125,7 @@ impl Condition for ServersConfigured<'_> {
         } else if silent.is_empty() {
             Verdict::Done
         } else {
-            wait(told(&silent))
+            wait(describe_failures(&silent))
         })
     }
 }

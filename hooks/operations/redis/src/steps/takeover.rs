@@ -3,7 +3,7 @@
 use midships_engine::step::{Limits, Memory, Verdict};
 use midships_operations_workloads::verdict::{act, remembering, wait, wait_with};
 
-use super::condition::{Assessment, Condition, Pending, limits};
+use super::condition::{Assessment, Condition, PendingReason, limits};
 use crate::query::Observation;
 use crate::standby::{self, Takeover};
 use crate::vocabulary::{Command, Query};
@@ -16,7 +16,7 @@ const CHANGES: &str = "changes";
 const RECORDING: u64 = 7_000;
 
 /// Clients cannot write during these steps, so they poll often and give up early.
-fn urgent() -> Limits {
+fn urgent_limits() -> Limits {
     Limits {
         poll_milliseconds: 250,
         attempts: 100,
@@ -40,7 +40,7 @@ pub(crate) struct SourceFenced<'a>(pub &'a Takeover);
 
 impl Condition for SourceFenced<'_> {
     fn limits(&self) -> Limits {
-        urgent()
+        urgent_limits()
     }
 
     fn queries(&self, seen: &Observation) -> Vec<Query> {
@@ -50,7 +50,7 @@ impl Condition for SourceFenced<'_> {
     fn assess(&self, seen: &Observation) -> Assessment {
         let Takeover { master, fenced, .. } = self.0;
         match self.0.set_fence(true, seen) {
-            (_, Some(why)) => return Err(Pending(why)),
+            (_, Some(why)) => return Err(PendingReason(why)),
             (commands, _) if !commands.is_empty() => {
                 return Ok(act(
                     commands,
@@ -66,7 +66,7 @@ impl Condition for SourceFenced<'_> {
             let changes = self
                 .0
                 .changes(seen)
-                .ok_or_else(|| Pending(format!("{master} does not report its writes")))?;
+                .ok_or_else(|| PendingReason(format!("{master} does not report its writes")))?;
             let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
             let since = seen
                 .memory
@@ -116,7 +116,7 @@ pub(crate) struct StandbyPromoted<'a>(pub &'a Takeover);
 
 impl Condition for StandbyPromoted<'_> {
     fn limits(&self) -> Limits {
-        urgent()
+        urgent_limits()
     }
 
     fn queries(&self, seen: &Observation) -> Vec<Query> {
@@ -134,7 +134,7 @@ impl Condition for StandbyPromoted<'_> {
         {
             return Ok(act(commands, "stopping writes to the source again"));
         }
-        let keys = self.0.verify(seen).map_err(Pending)?;
+        let keys = self.0.verify(seen).map_err(PendingReason)?;
         // This verification replaces the one between two midships releases.
         let mut site = self.0.site.clone();
         site.replication.force_promotion = true;

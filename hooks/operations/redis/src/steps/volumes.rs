@@ -34,13 +34,13 @@ impl Condition for ClaimsGrown<'_> {
 }
 
 /// Deletes a StatefulSet with another volume size, orphaning its pods.
-pub(crate) struct RoomMade<'a> {
+pub(crate) struct PodsOrphaned<'a> {
     pub cluster: &'a str,
     pub stateful_set: &'a str,
     pub mebibytes: u64,
 }
 
-impl Condition for RoomMade<'_> {
+impl Condition for PodsOrphaned<'_> {
     fn queries(&self, _: &Observation) -> Vec<Query> {
         Vec::from([ask_pods, ask_claims, ask_stateful_sets].map(|ask| ask(self.cluster)))
     }

@@ -7,7 +7,7 @@ use midships_operations_workloads::{reset, verdict};
 use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition, repair_limits};
-use crate::departure::{self, Departure};
+use crate::departure::{self, ScaleInServers};
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
 use crate::view::View;
@@ -69,7 +69,7 @@ impl Adjustment {
                 leftovers,
             } => {
                 let leaves = |shard: &Shard, _: &Server| leftovers.contains(&shard.number);
-                let is_safe = Departure::of(cluster, standing, leaves, view)
+                let is_safe = ScaleInServers::of(cluster, standing, leaves, view)
                     .is_ok_and(|departure| departure.leaving.is_empty());
                 let shards = standing
                     .iter()

@@ -6,13 +6,13 @@ use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::verdict::{act, remembering};
 
-use super::vocabulary::{Assessment, Command, Facts, Gap, available};
+use super::vocabulary::{Assessment, Command, CopyView, MissingInput, available};
 use crate::desired::Broker;
 
 const CLOSED_SINCE: &str = "closedSince";
 
 /// Whether a broker of the group may have a fixed role. For one that does not respond, the controllers' record then decides.
-pub(super) fn is_due(group: &[&Broker], facts: Facts<'_>) -> Result<bool, Gap> {
+pub(super) fn is_due(group: &[&Broker], facts: CopyView<'_>) -> Result<bool, MissingInput> {
     for broker in group {
         if available(facts.volume(broker))?.is_none_or(|it| it.has_fixed_role) {
             return Ok(true);
@@ -22,7 +22,7 @@ pub(super) fn is_due(group: &[&Broker], facts: Facts<'_>) -> Result<bool, Gap> {
 }
 
 /// Whether a volume is converted. Its broker does not start without controllers, so nothing may keep them from being enabled again.
-pub(super) fn has_begun(group: &[&Broker], facts: Facts<'_>) -> Result<bool, Gap> {
+pub(super) fn has_begun(group: &[&Broker], facts: CopyView<'_>) -> Result<bool, MissingInput> {
     for broker in group {
         if available(facts.volume(broker))?.is_some_and(|it| !it.has_fixed_role) {
             return Ok(true);
@@ -36,8 +36,8 @@ pub(super) fn has_begun(group: &[&Broker], facts: Facts<'_>) -> Result<bool, Gap
 pub(super) fn other_version(
     group: &[&Broker],
     tag: &str,
-    facts: Facts<'_>,
-) -> Result<Option<Problem>, Gap> {
+    facts: CopyView<'_>,
+) -> Result<Option<Problem>, MissingInput> {
     for broker in group {
         let volume = facts.volume(broker)?;
         let series = |version: &str| {
@@ -64,7 +64,10 @@ pub(super) fn other_version(
 }
 
 /// The refusal to disable the controllers, unless the conversion has not touched this broker.
-pub(super) fn irreversible(broker: &Broker, facts: Facts<'_>) -> Result<Option<Problem>, Gap> {
+pub(super) fn irreversible(
+    broker: &Broker,
+    facts: CopyView<'_>,
+) -> Result<Option<Problem>, MissingInput> {
     let volume = facts.volume(broker)?;
     let state = if volume.has_fixed_role {
         "stopped to be converted"
@@ -84,8 +87,8 @@ pub(super) fn irreversible(broker: &Broker, facts: Facts<'_>) -> Result<Option<P
 /// The held replicas of an unconverted group whose master has lost its volume. Only they can restore it, with their fixed roles.
 pub(super) fn needed_for_restore<'a>(
     group: &[&'a Broker],
-    facts: Facts<'_>,
-) -> Result<Vec<&'a Broker>, Gap> {
+    facts: CopyView<'_>,
+) -> Result<Vec<&'a Broker>, MissingInput> {
     let mut held = Vec::new();
     for broker in group {
         let is_master = broker.fixed_id() == Some(0);
@@ -101,7 +104,7 @@ pub(super) fn needed_for_restore<'a>(
 }
 
 /// Lets a held broker start with its fixed role.
-pub(super) fn cancel_hold(broker: &Broker, facts: Facts<'_>) -> Assessment {
+pub(super) fn cancel_hold(broker: &Broker, facts: CopyView<'_>) -> Assessment {
     let volume = facts.volume(broker)?;
     if volume.held.is_none() || !volume.has_fixed_role {
         return Ok(Verdict::Done);
@@ -116,7 +119,7 @@ pub(super) fn cancel_hold(broker: &Broker, facts: Facts<'_>) -> Assessment {
 }
 
 /// Makes a master read-only, and gives producers `seconds` to move to other groups.
-pub(super) fn drain(master: &Broker, seconds: u64, facts: Facts<'_>) -> Assessment {
+pub(super) fn drain(master: &Broker, seconds: u64, facts: CopyView<'_>) -> Assessment {
     if facts.volume(master)?.held.is_some() {
         return Ok(Verdict::Done);
     }

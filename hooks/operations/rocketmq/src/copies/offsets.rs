@@ -4,10 +4,10 @@
 
 use midships_operations_workloads::verdict::act;
 
-use super::vocabulary::{Assessment, Command, Facts};
+use super::vocabulary::{Assessment, Command, CopyView};
 use crate::desired::Broker;
 
-pub(super) fn rewind(master: &Broker, facts: Facts<'_>) -> Assessment {
+pub(super) fn rewind(master: &Broker, facts: CopyView<'_>) -> Assessment {
     let beyond = facts
         .positions(master)?
         .iter()

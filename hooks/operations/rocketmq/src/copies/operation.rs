@@ -5,7 +5,7 @@ use midships_engine::step::{Limits, Operation, Planning, Problem, Verdict};
 use midships_model::rocketmq::DRAIN_MARGIN_SECONDS;
 
 use super::step::{CopyStep, Goal, ROUNDS};
-use super::vocabulary::{Facts, Gap, Observation, Query, available};
+use super::vocabulary::{CopyView, MissingInput, Observation, Query, available};
 use super::{conversion, registration, seed};
 use crate::desired::{Broker, Desired};
 use crate::restore_masters::restorable;
@@ -49,10 +49,10 @@ pub struct CopyOperation {
     desired: Desired,
 }
 
-type Planned = Result<Result<Vec<CopyStep>, Problem>, Gap>;
+type PlanResult = Result<Result<Vec<CopyStep>, Problem>, MissingInput>;
 
 /// Plans a seed, unless it would fail at once.
-fn seeding(replica: &Broker, donor: &Broker, log_end: u64, facts: Facts<'_>) -> Planned {
+fn seeding(replica: &Broker, donor: &Broker, log_end: u64, facts: CopyView<'_>) -> PlanResult {
     if let Some(Verdict::Fail(problem)) = available(seed::assess(replica, donor, 1, facts))? {
         return Ok(Err(problem));
     }
@@ -63,7 +63,7 @@ fn seeding(replica: &Broker, donor: &Broker, log_end: u64, facts: Facts<'_>) -> 
     )]))
 }
 
-fn rewinding(broker: &Broker, facts: Facts<'_>) -> Planned {
+fn rewinding(broker: &Broker, facts: CopyView<'_>) -> PlanResult {
     let step = CopyStep::new(broker, Goal::OffsetsRewound);
     let is_due = available(facts.is_master(broker))? == Some(true)
         && !matches!(step.evaluate(facts)?, Verdict::Done);
@@ -106,7 +106,7 @@ impl CopyOperation {
         Self { task, desired }
     }
 
-    fn each(&self, facts: Facts<'_>) -> Vec<Planned> {
+    fn each(&self, facts: CopyView<'_>) -> Vec<PlanResult> {
         let (desired, nothing) = (&self.desired, || Ok(Ok(Vec::new())));
         let seeds = |scope| {
             let plan = |replica| {
@@ -119,13 +119,13 @@ impl CopyOperation {
             desired.brokers.iter().map(plan).collect()
         };
         match self.task {
-            Task::SeedNewReplicas => seeds(seed::Scope::New),
-            Task::SeedReplicas => seeds(seed::Scope::Partial),
-            Task::RepairReplicas => seeds(seed::Scope::Inconsistent),
-            Task::AlignReplicas => seeds(seed::Scope::Successors),
+            Task::SeedNewReplicas => seeds(seed::SeedScope::New),
+            Task::SeedReplicas => seeds(seed::SeedScope::Partial),
+            Task::RepairReplicas => seeds(seed::SeedScope::Inconsistent),
+            Task::AlignReplicas => seeds(seed::SeedScope::Successors),
             Task::MergeReplicas => restorable(desired)
                 .map(|master| {
-                    seed::halves(master, desired, facts)?
+                    seed::mergeable_replicas(master, desired, facts)?
                         .map_or_else(nothing, |[newer, older]| seeding(newer, older, 0, facts))
                 })
                 .collect(),
@@ -165,7 +165,7 @@ impl CopyOperation {
         }
     }
 
-    fn each_group(&self, plan: impl Fn(&[&Broker]) -> Planned) -> Vec<Planned> {
+    fn each_group(&self, plan: impl Fn(&[&Broker]) -> PlanResult) -> Vec<PlanResult> {
         let brokers = Vec::from_iter(&self.desired.brokers);
         brokers
             .chunk_by(|one, other| one.name == other.name)
@@ -173,7 +173,7 @@ impl CopyOperation {
             .collect()
     }
 
-    fn register(&self, group: &[&Broker], accepts_loss: bool, facts: Facts<'_>) -> Planned {
+    fn register(&self, group: &[&Broker], accepts_loss: bool, facts: CopyView<'_>) -> PlanResult {
         let desired = &self.desired;
         let recovery = match registration::plan(group, accepts_loss, facts)? {
             Ok(Some(recovery)) => recovery,
@@ -236,7 +236,7 @@ impl Operation for CopyOperation {
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         seen.unasked(
-            self.each(Facts(seen))
+            self.each(CopyView(seen))
                 .into_iter()
                 .filter_map(|planned| planned.err()?.query()),
         )
@@ -244,7 +244,7 @@ impl Operation for CopyOperation {
 
     fn plan(&self, seen: &Observation) -> Planning<CopyStep> {
         let (mut steps, mut refusal, mut pending) = (Vec::new(), None, None);
-        for planned in self.each(Facts(seen)) {
+        for planned in self.each(CopyView(seen)) {
             match planned {
                 Ok(Ok(own)) => steps.extend(own),
                 Ok(Err(problem)) => refusal = refusal.or(Some(problem)),

@@ -8,7 +8,7 @@ use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::discard::{self, Risk};
 use midships_operations_workloads::verdict::act;
 
-use super::vocabulary::{Assessment, Command, Facts, Gap, Log, Volume};
+use super::vocabulary::{Assessment, Command, CopyView, Log, MissingInput, Volume};
 use crate::desired::Broker;
 
 /// A broker that is running or held.
@@ -22,7 +22,7 @@ struct Member<'a> {
 }
 
 impl<'a> Member<'a> {
-    fn read(broker: &'a Broker, facts: Facts<'a>) -> Result<Self, Gap> {
+    fn read(broker: &'a Broker, facts: CopyView<'a>) -> Result<Self, MissingInput> {
         let volume = facts.volume(broker)?;
         Ok(Self {
             broker,
@@ -49,7 +49,7 @@ impl<'a> Member<'a> {
     }
 
     /// The risk of data loss if this copy becomes a replica of `holder`.
-    fn risk(&self, holder: &Self, facts: Facts<'_>) -> Result<Option<Risk>, Gap> {
+    fn risk(&self, holder: &Self, facts: CopyView<'_>) -> Result<Option<Risk>, MissingInput> {
         if self.broker == holder.broker || self.log.end == 0 {
             return Ok(None);
         }
@@ -66,7 +66,7 @@ impl<'a> Member<'a> {
     }
 }
 
-fn is_master(broker: &Broker, facts: Facts<'_>) -> Result<bool, Gap> {
+fn is_master(broker: &Broker, facts: CopyView<'_>) -> Result<bool, MissingInput> {
     Ok(facts.volume(broker)?.held.is_none() && facts.is_master(broker)?)
 }
 
@@ -91,7 +91,10 @@ pub(super) struct Recovery<'a> {
     pub replicas: Vec<(&'a Broker, bool)>,
 }
 
-fn members<'a>(brokers: &[&'a Broker], facts: Facts<'a>) -> Result<Vec<Member<'a>>, Gap> {
+fn members<'a>(
+    brokers: &[&'a Broker],
+    facts: CopyView<'a>,
+) -> Result<Vec<Member<'a>>, MissingInput> {
     let mut ordered = Vec::new();
     for broker in brokers {
         ordered.push((is_master(broker, facts)?, *broker));
@@ -112,7 +115,10 @@ fn members<'a>(brokers: &[&'a Broker], facts: Facts<'a>) -> Result<Vec<Member<'a
 }
 
 /// The refusal of a conversion if a replica has messages that its fixed master lacks. It needs no controller.
-pub(super) fn sole_copy(brokers: &[&Broker], facts: Facts<'_>) -> Result<Option<Problem>, Gap> {
+pub(super) fn sole_copy(
+    brokers: &[&Broker],
+    facts: CopyView<'_>,
+) -> Result<Option<Problem>, MissingInput> {
     let members = members(brokers, facts)?;
     for master in members.iter().filter(|it| it.is_fixed_master) {
         for copy in &members {
@@ -137,14 +143,14 @@ fn is_complete(record: &Election, brokers: &[&Broker]) -> bool {
 pub(super) fn plan<'a>(
     brokers: &[&'a Broker],
     accepts_loss: bool,
-    facts: Facts<'a>,
-) -> Result<Result<Option<Recovery<'a>>, Problem>, Gap> {
+    facts: CopyView<'a>,
+) -> Result<Result<Option<Recovery<'a>>, Problem>, MissingInput> {
     let Some(first) = brokers.first() else {
         return Ok(Ok(None));
     };
     let record = facts.record(first)?;
     let members = match members(brokers, facts) {
-        Err(Gap::Pending(_)) if record.is_some_and(|it| is_complete(it, brokers)) => {
+        Err(MissingInput::Pending(_)) if record.is_some_and(|it| is_complete(it, brokers)) => {
             return Ok(Ok(None));
         }
         members => members?,
@@ -203,7 +209,7 @@ pub(super) fn plan<'a>(
     })))
 }
 
-pub(super) fn hold(broker: &Broker, facts: Facts<'_>) -> Assessment {
+pub(super) fn hold(broker: &Broker, facts: CopyView<'_>) -> Assessment {
     if facts.volume(broker)?.held.is_some() {
         return Ok(Verdict::Done);
     }
@@ -214,20 +220,20 @@ pub(super) fn hold(broker: &Broker, facts: Facts<'_>) -> Assessment {
 }
 
 /// Waits until a broker that is no longer held is ready and in sync.
-fn await_sync(member: &Member<'_>, facts: Facts<'_>) -> Assessment {
+fn await_sync(member: &Member<'_>, facts: CopyView<'_>) -> Assessment {
     let is_in_sync = facts
         .record(member.broker)?
         .is_some_and(|it| member.is_among(&it.in_sync));
     if is_in_sync && facts.pod(member.broker)?.is_ready {
         return Ok(Verdict::Done);
     }
-    Err(Gap::pending(
+    Err(MissingInput::pending(
         member.broker,
         "it is not ready and in sync yet",
     ))
 }
 
-pub(super) fn register_master(master: &Broker, facts: Facts<'_>) -> Assessment {
+pub(super) fn register_master(master: &Broker, facts: CopyView<'_>) -> Assessment {
     let member = Member::read(master, facts)?;
     if !member.is_held() {
         return await_sync(&member, facts);
@@ -237,7 +243,7 @@ pub(super) fn register_master(master: &Broker, facts: Facts<'_>) -> Assessment {
             [Command::Register(master.clone())],
             format!("registering {} as the master", master.pod),
         )),
-        Some(record) if record.brokers().any(|it| it.alive) => Err(Gap::pending(
+        Some(record) if record.brokers().any(|it| it.alive) => Err(MissingInput::pending(
             master,
             "the controllers still consider a broker of its group alive",
         )),
@@ -255,7 +261,7 @@ pub(super) fn register_replica(
     replica: &Broker,
     master: &Broker,
     is_given_up: bool,
-    facts: Facts<'_>,
+    facts: CopyView<'_>,
 ) -> Assessment {
     let copy = Member::read(replica, facts)?;
     if !copy.is_held() {

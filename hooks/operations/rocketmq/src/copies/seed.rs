@@ -10,7 +10,9 @@ use midships_operations_workloads::discard::{self, Extent};
 use midships_operations_workloads::verdict::act;
 
 use super::comparison::{Comparison, Mismatch};
-use super::vocabulary::{Assessment, Command, Facts, Gap, Log, Query, Seed, Volume, available};
+use super::vocabulary::{
+    Assessment, Command, CopyView, Log, MissingInput, Query, Seed, Volume, available,
+};
 use crate::desired::{Broker, Desired};
 use crate::restore_masters::replicas;
 use crate::restore_masters::steps::next_parts;
@@ -20,7 +22,7 @@ pub const CHECKPOINT: &str = "checkpoint";
 
 /// Which replicas are seeded. Each scope includes the ones before it.
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
-pub(super) enum Scope {
+pub(super) enum SeedScope {
     /// New replicas that joined a group which already had messages.
     New,
     /// Replicas that lack older messages.
@@ -36,19 +38,22 @@ fn file_offset(part: &str) -> Option<u64> {
 }
 
 /// The comparison with the master, if that is the donor and the replica's scripts can act on the result.
-fn comparison<'a>(seed: &Seed, facts: Facts<'a>) -> Result<Option<&'a Comparison>, Gap> {
+fn comparison<'a>(
+    seed: &Seed,
+    facts: CopyView<'a>,
+) -> Result<Option<&'a Comparison>, MissingInput> {
     if !seed.is_from_master() || !facts.volume(&seed.replica)?.can_align {
         return Ok(None);
     }
     let found = facts.comparison(&seed.replica, &seed.donor)?;
     match &found.unlisted {
-        Some(why) => Err(Gap::pending(&seed.replica, why)),
+        Some(why) => Err(MissingInput::pending(&seed.replica, why)),
         None => Ok(Some(found)),
     }
 }
 
 /// Whether a replica needs the donor's files.
-fn needs_copy(seed: &Seed, facts: Facts<'_>) -> Result<bool, Gap> {
+fn needs_copy(seed: &Seed, facts: CopyView<'_>) -> Result<bool, MissingInput> {
     let Seed { replica, donor, .. } = seed;
     let (log, volume) = (facts.log(replica)?, facts.volume(replica)?);
     if log.retained_start > facts.log(donor)?.start || volume.has_stale_queues {
@@ -76,7 +81,7 @@ fn needs_copy(seed: &Seed, facts: Facts<'_>) -> Result<bool, Gap> {
 
 /// Checks that the seed would lose nothing: the donor's queues must describe the replica's
 /// messages. A donor that is itself a replica may end earlier, because its log no longer grows.
-fn conflict(seed: &Seed, facts: Facts<'_>) -> Result<Option<Problem>, Gap> {
+fn conflict(seed: &Seed, facts: CopyView<'_>) -> Result<Option<Problem>, MissingInput> {
     let Seed { replica, donor, .. } = seed;
     let (log, source) = (facts.log(replica)?, facts.log(donor)?);
     let held = Extent::new(
@@ -104,7 +109,7 @@ fn conflict(seed: &Seed, facts: Facts<'_>) -> Result<Option<Problem>, Gap> {
     }))
 }
 
-fn copy(seed: Box<Seed>, facts: Facts<'_>) -> Assessment {
+fn copy(seed: Box<Seed>, facts: CopyView<'_>) -> Assessment {
     let (replica, donor) = (&seed.replica, &seed.donor);
     let parts = facts.paths(Query::Parts(donor.clone()))?;
     let staged = facts.paths(Query::Staged(seed.clone()))?;
@@ -160,7 +165,7 @@ pub(super) fn assess(
     replica: &Broker,
     donor: &Broker,
     log_end: u64,
-    facts: Facts<'_>,
+    facts: CopyView<'_>,
 ) -> Assessment {
     // A broker that responds after its seed has gone has merged it.
     let (volume, log) = (facts.volume(replica)?, facts.log(replica)?);
@@ -174,7 +179,7 @@ pub(super) fn assess(
     }
     if log.end < log_end {
         let why = format!("it has not replicated the last {} bytes", log_end - log.end);
-        return Err(Gap::pending(replica, why));
+        return Err(MissingInput::pending(replica, why));
     }
     let seed = Box::new(Seed {
         replica: replica.clone(),
@@ -201,7 +206,7 @@ pub(super) fn assess(
             ));
         }
         if found.is_fetching {
-            return Err(Gap::pending(
+            return Err(MissingInput::pending(
                 replica,
                 "it has not fetched its master's metadata yet",
             ));
@@ -212,14 +217,14 @@ pub(super) fn assess(
         return Ok(act([Command::Settle(replica.clone())], why));
     }
     if !facts.pod(replica)?.is_ready {
-        return Err(Gap::pending(replica, "it is not ready yet"));
+        return Err(MissingInput::pending(replica, "it is not ready yet"));
     }
     if donor.id.is_none()
         && !facts
             .record(replica)?
             .is_some_and(|record| replica.is_in_sync(record))
     {
-        return Err(Gap::pending(replica, "it is not in sync yet"));
+        return Err(MissingInput::pending(replica, "it is not in sync yet"));
     }
     Ok(Verdict::Done)
 }
@@ -235,8 +240,8 @@ fn is_unsettled(volume: &Volume, log: Log) -> bool {
 pub(super) fn master_of<'a>(
     broker: &Broker,
     desired: &'a Desired,
-    facts: Facts<'_>,
-) -> Result<Option<&'a Broker>, Gap> {
+    facts: CopyView<'_>,
+) -> Result<Option<&'a Broker>, MissingInput> {
     let mut masters = Vec::new();
     for other in desired
         .brokers
@@ -260,9 +265,9 @@ pub(super) fn master_of<'a>(
 pub(super) fn due(
     replica: &Broker,
     master: &Broker,
-    scope: Scope,
-    facts: Facts<'_>,
-) -> Result<Option<u64>, Gap> {
+    scope: SeedScope,
+    facts: CopyView<'_>,
+) -> Result<Option<u64>, MissingInput> {
     let (Some(log), Some(source)) = (
         available(facts.log(replica))?,
         available(facts.log(master))?,
@@ -273,10 +278,10 @@ pub(super) fn due(
     if (1..source.start).contains(&log.end) {
         return Ok(None);
     }
-    if scope >= Scope::Inconsistent {
+    if scope >= SeedScope::Inconsistent {
         let found = facts.comparison(replica, master)?;
         // Only an operator can choose between two copies that both lack something. Until then, `doctor` reports them.
-        let is_successor = scope == Scope::Successors;
+        let is_successor = scope == SeedScope::Successors;
         if let Some(text) = found
             .repairable(is_successor)
             .filter(|_| is_successor || found.describe(Mismatch::Surplus).is_none())
@@ -285,7 +290,7 @@ pub(super) fn due(
                 let why = format!(
                     "it {text}. The repair needs the start scripts of chart 0.6.0, so upgrade to that with unchanged values first"
                 );
-                return Err(Gap::pending(replica, why));
+                return Err(MissingInput::pending(replica, why));
             }
             return Ok(Some(source.end));
         }
@@ -293,10 +298,10 @@ pub(super) fn due(
     if source.end == 0 {
         return Ok(None);
     }
-    let is_only_new = scope == Scope::New;
+    let is_only_new = scope == SeedScope::New;
     let lacks_messages = log.end == 0 || log.retained_start > source.start;
     let volume = match facts.volume(replica) {
-        Err(Gap::Pending(_)) if is_only_new || !lacks_messages => return Ok(None),
+        Err(MissingInput::Pending(_)) if is_only_new || !lacks_messages => return Ok(None),
         volume => volume?,
     };
     let is_due = if lacks_messages {
@@ -311,8 +316,8 @@ pub(super) fn due(
 pub(super) fn halves<'a>(
     master: &'a Broker,
     desired: &'a Desired,
-    facts: Facts<'_>,
-) -> Result<Option<[&'a Broker; 2]>, Gap> {
+    facts: CopyView<'_>,
+) -> Result<Option<[&'a Broker; 2]>, MissingInput> {
     if replicas(master, desired).count() < 2 || available(facts.log(master))?.is_some() {
         return Ok(None);
     }

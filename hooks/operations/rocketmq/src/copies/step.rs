@@ -3,7 +3,7 @@
 use midships_engine::step::{Direction, Limits, Step, Verdict};
 use serde::{Deserialize, Serialize};
 
-use super::vocabulary::{Answer, Assessment, Command, Facts, Gap, Observation, Query};
+use super::vocabulary::{Answer, Assessment, Command, CopyView, MissingInput, Observation, Query};
 use super::{conversion, offsets, registration, seed};
 use crate::desired::Broker;
 use crate::restore_masters::steps::{COPY_SECONDS, await_pod};
@@ -39,7 +39,7 @@ impl CopyStep {
         }
     }
 
-    pub(super) fn evaluate(&self, facts: Facts<'_>) -> Assessment {
+    pub(super) fn evaluate(&self, facts: CopyView<'_>) -> Assessment {
         let broker = &self.broker;
         match &self.goal {
             Goal::ReplicaSeeded { donor, log_end } => seed::assess(broker, donor, *log_end, facts),
@@ -89,7 +89,11 @@ impl Step for CopyStep {
     }
 
     fn observe(&self, _: Direction, seen: &Observation) -> Vec<Query> {
-        Vec::from_iter(self.evaluate(Facts(seen)).err().and_then(Gap::query))
+        Vec::from_iter(
+            self.evaluate(CopyView(seen))
+                .err()
+                .and_then(MissingInput::query),
+        )
     }
 
     fn assess(&self, _: Direction, seen: &Observation) -> Verdict<Command> {
@@ -99,7 +103,7 @@ impl Step for CopyStep {
             }
             _ => "get the pod running, then run `recover-controllers` again",
         };
-        self.evaluate(Facts(seen))
+        self.evaluate(CopyView(seen))
             .unwrap_or_else(|gap| await_pod(seen, gap.reason(), Some(remedy)))
     }
 

@@ -192,14 +192,14 @@ pub enum Command {
 pub(super) type Observation = Seen<Query, Answer>;
 
 /// Why an evaluation cannot continue.
-pub(super) enum Gap {
+pub(super) enum MissingInput {
     /// It needs this query next. Queries are therefore sent in the order in which an evaluation reads them.
     Unasked(Box<Query>),
     /// A server does not respond, or has not reached the required state.
     Pending(Unanswered),
 }
 
-impl Gap {
+impl MissingInput {
     pub fn pending(broker: &Broker, why: impl Into<String>) -> Self {
         Self::Pending(Unanswered {
             object: format!("pod {}", broker.pod),
@@ -225,58 +225,58 @@ impl Gap {
     }
 }
 
-pub(super) type Assessment = Result<Verdict<Command>, Gap>;
+pub(super) type Assessment = Result<Verdict<Command>, MissingInput>;
 
-/// Converts [`Gap::Pending`] into `None`.
-pub(super) fn available<T>(read: Result<T, Gap>) -> Result<Option<T>, Gap> {
+/// Converts [`MissingInput::Pending`] into `None`.
+pub(super) fn available<T>(read: Result<T, MissingInput>) -> Result<Option<T>, MissingInput> {
     match read {
-        Err(Gap::Pending(_)) => Ok(None),
+        Err(MissingInput::Pending(_)) => Ok(None),
         read => read.map(Some),
     }
 }
 
 /// Typed access to an observation.
 #[derive(Clone, Copy)]
-pub(super) struct Facts<'a>(pub &'a Observation);
+pub(super) struct CopyView<'a>(pub &'a Observation);
 
 macro_rules! read {
     ($facts:expr, $query:expr, $variant:ident) => {{
         let query = $query;
         match $facts.0.answer(&query) {
             Some(Ok(Answer::$variant(payload))) => Ok(payload),
-            Some(Err(unanswered)) => Err(Gap::Pending(unanswered.clone())),
-            _ => Err(Gap::Unasked(Box::new(query))),
+            Some(Err(unanswered)) => Err(MissingInput::Pending(unanswered.clone())),
+            _ => Err(MissingInput::Unasked(Box::new(query))),
         }
     }};
 }
 
-impl<'a> Facts<'a> {
-    pub fn log(self, broker: &Broker) -> Result<Log, Gap> {
+impl<'a> CopyView<'a> {
+    pub fn log(self, broker: &Broker) -> Result<Log, MissingInput> {
         read!(self, Query::Log(broker.clone()), Log).copied()
     }
 
-    pub fn is_master(self, broker: &Broker) -> Result<bool, Gap> {
+    pub fn is_master(self, broker: &Broker) -> Result<bool, MissingInput> {
         read!(self, Query::IsMaster(broker.clone()), IsMaster).copied()
     }
 
-    pub fn volume(self, broker: &Broker) -> Result<&'a Volume, Gap> {
+    pub fn volume(self, broker: &Broker) -> Result<&'a Volume, MissingInput> {
         read!(self, Query::Volume(broker.clone()), Volume)
     }
 
     /// Waits until a restart of the broker would run the scripts of this version.
-    pub fn require_scripts(self, broker: &Broker) -> Result<(), Gap> {
+    pub fn require_scripts(self, broker: &Broker) -> Result<(), MissingInput> {
         let why = "it does not have the start scripts of chart 0.5.0 yet";
         let has_scripts = self.volume(broker)?.has_scripts;
         has_scripts
             .then_some(())
-            .ok_or_else(|| Gap::pending(broker, why))
+            .ok_or_else(|| MissingInput::pending(broker, why))
     }
 
     /// Waits until a broker with a fixed role could restart with controllers.
-    pub fn require_conversion_scripts(self, broker: &Broker) -> Result<(), Gap> {
+    pub fn require_conversion_scripts(self, broker: &Broker) -> Result<(), MissingInput> {
         let volume = self.volume(broker)?;
         if volume.has_fixed_role && !volume.can_convert {
-            return Err(Gap::pending(
+            return Err(MissingInput::pending(
                 broker,
                 "the kubelet has not updated its scripts and settings yet",
             ));
@@ -284,28 +284,32 @@ impl<'a> Facts<'a> {
         Ok(())
     }
 
-    pub fn is_open(self, broker: &Broker) -> Result<bool, Gap> {
+    pub fn is_open(self, broker: &Broker) -> Result<bool, MissingInput> {
         read!(self, Query::IsOpen(broker.clone()), IsOpen).copied()
     }
 
-    pub fn pod(self, broker: &Broker) -> Result<Pod, Gap> {
+    pub fn pod(self, broker: &Broker) -> Result<Pod, MissingInput> {
         read!(self, Query::Pod(broker.clone()), Pod).copied()
     }
 
-    pub fn lineage(self, logs: [(&Broker, Log); 2]) -> Result<Lineage, Gap> {
+    pub fn lineage(self, logs: [(&Broker, Log); 2]) -> Result<Lineage, MissingInput> {
         let logs = logs.map(|(broker, log)| (broker.clone(), log));
         read!(self, Query::Lineage(Box::new(logs)), Lineage).copied()
     }
 
-    pub fn paths(self, query: Query) -> Result<&'a BTreeSet<String>, Gap> {
+    pub fn paths(self, query: Query) -> Result<&'a BTreeSet<String>, MissingInput> {
         read!(self, query, Paths)
     }
 
-    pub fn record(self, broker: &Broker) -> Result<Option<&'a Election>, Gap> {
+    pub fn record(self, broker: &Broker) -> Result<Option<&'a Election>, MissingInput> {
         read!(self, Query::Record(broker.name.clone()), Record).map(Option::as_ref)
     }
 
-    pub fn comparison(self, replica: &Broker, master: &Broker) -> Result<&'a Comparison, Gap> {
+    pub fn comparison(
+        self,
+        replica: &Broker,
+        master: &Broker,
+    ) -> Result<&'a Comparison, MissingInput> {
         let pair = [
             (replica.clone(), self.log(replica)?.boot),
             (master.clone(), self.log(master)?.boot),
@@ -313,16 +317,16 @@ impl<'a> Facts<'a> {
         read!(self, Query::Comparison(Box::new(pair)), Comparison)?
             .as_ref()
             .ok_or_else(|| {
-                Gap::pending(
+                MissingInput::pending(
                     replica,
                     "comparing its queues and metadata with its master's",
                 )
             })
     }
 
-    pub fn positions(self, broker: &Broker) -> Result<&'a [Position], Gap> {
+    pub fn positions(self, broker: &Broker) -> Result<&'a [Position], MissingInput> {
         read!(self, Query::Positions(broker.clone()), Positions)?
             .as_deref()
-            .ok_or_else(|| Gap::pending(broker, "reading its consumer offsets"))
+            .ok_or_else(|| MissingInput::pending(broker, "reading its consumer offsets"))
     }
 }

@@ -5,7 +5,7 @@ use midships_client_rocketmq::{ClusterInfo, Request};
 use midships_engine::step::{Planning, Problem};
 
 use crate::desired::{Broker, Desired};
-use crate::survey::{self, Planned, steps_or};
+use crate::survey::{self, PlanningResult, steps_or};
 use crate::view::{View, ask_pods, ask_stateful_sets, list_of, settings_query};
 use crate::vocabulary::Query;
 
@@ -32,7 +32,7 @@ pub(super) fn queries(desired: &Desired) -> Vec<Query> {
 }
 
 /// Checks only registrations that the upgrade would add, so that an existing conflict never blocks a repair.
-pub(super) fn plan(desired: &Desired, view: View<'_>) -> Planned {
+pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningResult {
     let (sets, pods) = view.sets_and_pods(&desired.full_name)?;
     let exists = |broker: &Broker| {
         // With another `brokers.naming`, the group's StatefulSets have other names. A later check explains that refusal.
@@ -82,7 +82,7 @@ pub(super) fn plan(desired: &Desired, view: View<'_>) -> Planned {
         }
     }
     if sets.is_empty() {
-        return Ok(survey::nothing_stands());
+        return Ok(survey::release_absent());
     }
     Ok(steps_or(None, "no other release uses these broker names"))
 }

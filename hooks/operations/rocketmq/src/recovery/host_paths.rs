@@ -5,13 +5,13 @@ use midships_engine::step::{Unanswered, Verdict};
 
 use crate::desired::{Desired, Phase};
 use crate::steps::RocketmqStep;
-use crate::survey::{self, Planned, steps_or};
+use crate::survey::{self, PlanningResult, steps_or};
 use crate::view::View;
 
-pub(super) fn plan(desired: &Desired, phase: Phase, view: View<'_>) -> Planned {
+pub(super) fn plan(desired: &Desired, phase: Phase, view: View<'_>) -> PlanningResult {
     let inventory = view.inventory(&desired.full_name)?;
     if inventory.workloads.is_empty() && phase == Phase::Before {
-        return Ok(survey::nothing_stands());
+        return Ok(survey::release_absent());
     }
     let steps = desired.host_paths.iter().cloned().filter_map(|mut policy| {
         if phase == Phase::Before {
@@ -29,7 +29,7 @@ pub(super) fn plan(desired: &Desired, phase: Phase, view: View<'_>) -> Planned {
     ))
 }
 
-pub(super) fn plan_all(desired: &Desired, view: View<'_>) -> Planned {
+pub(super) fn plan_all(desired: &Desired, view: View<'_>) -> PlanningResult {
     let inventory = view.inventory(&desired.full_name)?;
     let mut pods = desired.host_paths.iter().flat_map(pinning::Policy::pods);
     let is_starting = |pod: &String| {

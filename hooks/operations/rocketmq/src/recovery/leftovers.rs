@@ -9,7 +9,7 @@ use crate::desired::{Broker, Desired};
 use crate::losses::{replica_ahead, replica_queries};
 use crate::metadata::DRAINED_MARK;
 use crate::steps::{Cleanup, RocketmqStep};
-use crate::survey::{Planned, steps_or};
+use crate::survey::{PlanningResult, steps_or};
 use crate::view::{View, ask_log_end, ask_stateful_sets};
 use crate::vocabulary::Query;
 
@@ -45,7 +45,7 @@ pub(super) fn queries(desired: &Desired, view: View<'_>) -> Vec<Query> {
     wanted
 }
 
-pub(super) fn plan(desired: &Desired, view: View<'_>) -> Planned {
+pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningResult {
     let found = leftovers(desired, view.stateful_sets(&desired.full_name)?);
     let is_master = |broker: &Broker| {
         view.settings(&broker.address)

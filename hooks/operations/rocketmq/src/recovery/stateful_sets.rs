@@ -10,7 +10,7 @@ use crate::creation::DataPlace;
 use crate::desired::Desired;
 use crate::fixed;
 use crate::steps::{Cleanup, RocketmqStep};
-use crate::survey::{Planned, steps_or};
+use crate::survey::{PlanningResult, steps_or};
 use crate::view::{View, ask_config_map, ask_inventory};
 use crate::vocabulary::Query;
 
@@ -45,7 +45,7 @@ pub(crate) fn is_recreated(desired: &Desired, inventory: &Inventory, set: &State
         .pods()
         .all(|pod| inventory.volume(&pod).is_none_or(|volume| volume.is_blank));
     inventory.never_served(&set.name)
-        && (fixed::moved(set, place, "").is_some() || is_resized(set, place))
+        && (fixed::changed_storage(set, place, "").is_some() || is_resized(set, place))
         && (is_unbound || place.mode != StorageMode::StorageClass)
 }
 
@@ -56,8 +56,8 @@ pub(crate) fn binding(desired: &Desired, sets: &[StatefulSet], view: View<'_>) -
         return sets;
     };
     sets.retain(|set| {
-        let is_moved =
-            place(desired, &set.name).is_some_and(|place| fixed::moved(set, place, "").is_some());
+        let is_moved = place(desired, &set.name)
+            .is_some_and(|place| fixed::changed_storage(set, place, "").is_some());
         !inventory.never_served(&set.name) || (is_moved && !is_recreated(desired, inventory, set))
     });
     if let Some(set) = sets
@@ -105,7 +105,7 @@ pub(super) fn queries(desired: &Desired) -> Vec<Query> {
     ]
 }
 
-pub(super) fn plan(desired: &Desired, now: Moment, view: View<'_>) -> Planned {
+pub(super) fn plan(desired: &Desired, now: Moment, view: View<'_>) -> PlanningResult {
     let inventory = view.inventory(&desired.full_name)?;
     let applied = view.config_map(&desired.after_config_map())?;
     let applied = applied.and_then(|map| map.data.get("revision")?.parse::<u64>().ok());

@@ -16,7 +16,7 @@ use midships_engine::step::{Limits, Operation, Planning, Problem, Unanswered};
 use midships_operations_workloads::discard::{self, Extent, Lineage};
 
 use self::steps::RestoreStep;
-use self::vocabulary::{Facts, Observation, Query, Source, Unready};
+use self::vocabulary::{Observation, Query, RestoreView, Source, Unready};
 use crate::desired::{Broker, Desired, Phase};
 use crate::health::Health;
 use crate::survey;
@@ -124,7 +124,7 @@ impl RestoreMasters {
 
     /// Whether the user may have set `brokers.discardUnreadMessages` because of this group: a
     /// replica was down too, or the group cannot be restored now.
-    fn may_be_meant(&self, master: &Broker, facts: Facts<'_>) -> bool {
+    fn may_be_consent_target(&self, master: &Broker, facts: RestoreView<'_>) -> bool {
         let had_no_replica = self.covered.is_some()
             && replicas(master, &self.desired).any(|replica| self.is_covered(replica));
         self.is_covered(master)
@@ -135,10 +135,10 @@ impl RestoreMasters {
     /// Whether the user's consent covers the loss of this group's unrestorable messages.
     ///
     /// It must identify the group unambiguously: by number, or as the only possible candidate.
-    fn may_give_up(&self, master: &Broker, facts: Facts<'_>) -> bool {
+    fn is_loss_accepted(&self, master: &Broker, facts: RestoreView<'_>) -> bool {
         let is_meant = if self.named.is_empty() {
             let mut others = self.desired.masters().filter(|other| *other != master);
-            !others.any(|other| self.may_be_meant(other, facts))
+            !others.any(|other| self.may_be_consent_target(other, facts))
         } else {
             self.number(master)
                 .is_some_and(|number| self.named.contains(&number))
@@ -156,7 +156,7 @@ impl RestoreMasters {
     fn suspects<'a>(
         &'a self,
         unready: &'a [Unready],
-        facts: Facts<'a>,
+        facts: RestoreView<'a>,
     ) -> impl Iterator<Item = (&'a Broker, bool)> {
         unready.iter().filter_map(move |unready| {
             let master = self
@@ -175,7 +175,7 @@ impl RestoreMasters {
         &self,
         master: &Broker,
         has_new_volume: bool,
-        facts: Facts<'_>,
+        facts: RestoreView<'_>,
     ) -> Result<Vec<RestoreStep>, Problem> {
         match facts.is_empty(master) {
             Ok(true) => {}
@@ -197,7 +197,7 @@ impl RestoreMasters {
         let (source, cleared) = match self.source(master, facts) {
             Ok(None) => return Ok(Vec::new()),
             Ok(source) => (source, Vec::new()),
-            Err(_) if self.may_give_up(master, facts) => self.salvage(master, facts),
+            Err(_) if self.is_loss_accepted(master, facts) => self.salvage(master, facts),
             Err(problem) => return Err(problem),
         };
         let (master, log_end) = (master.clone(), source.as_ref().map_or(0, |it| it.log_end));
@@ -225,7 +225,7 @@ impl RestoreMasters {
     }
 
     /// The most advanced replica that responds and can read its whole log. A replica that joined later lacks the older files.
-    fn best(&self, master: &Broker, facts: Facts<'_>) -> Option<Source> {
+    fn best(&self, master: &Broker, facts: RestoreView<'_>) -> Option<Source> {
         let rank = |replica| {
             Some((
                 facts.log_end(replica).ok()?,
@@ -248,7 +248,7 @@ impl RestoreMasters {
 
     /// For a group whose loss the user has accepted: the best remaining source, and the replicas
     /// that must be cleared because they could never replicate from it.
-    fn salvage(&self, master: &Broker, facts: Facts<'_>) -> (Option<Source>, Vec<Broker>) {
+    fn salvage(&self, master: &Broker, facts: RestoreView<'_>) -> (Option<Source>, Vec<Broker>) {
         let source = self.best(master, facts).filter(|it| it.log_end > 0);
         let held = source.as_ref().map_or(0, |it| it.log_end);
         let conflicts = |replica: &&Broker| {
@@ -265,7 +265,7 @@ impl RestoreMasters {
     }
 
     /// The replica that holds everything that any replica can serve.
-    fn source(&self, master: &Broker, facts: Facts<'_>) -> Result<Option<Source>, Problem> {
+    fn source(&self, master: &Broker, facts: RestoreView<'_>) -> Result<Option<Source>, Problem> {
         let refusal = |why: String, remedy: String| {
             Problem::new(
                 format!("broker {}", master.pod),
@@ -361,7 +361,7 @@ impl Operation for RestoreMasters {
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
-        let facts = Facts(seen);
+        let facts = RestoreView(seen);
         let Ok(unready) = facts.unready() else {
             return seen.unasked([Query::UnreadyMasters]);
         };
@@ -389,7 +389,7 @@ impl Operation for RestoreMasters {
     }
 
     fn plan(&self, seen: &Observation) -> Planning<RestoreStep> {
-        let facts = Facts(seen);
+        let facts = RestoreView(seen);
         let wait = |problem: Problem| Planning::Wait {
             why: format!("{}: {}", problem.object, problem.why),
             otherwise: problem,

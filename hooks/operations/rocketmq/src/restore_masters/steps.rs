@@ -5,7 +5,7 @@ use midships_engine::step::{Direction, Limits, Problem, Seen, Step, Unanswered, 
 use midships_operations_workloads::verdict::{act, remembering};
 use serde::{Deserialize, Serialize};
 
-use super::vocabulary::{Answer, Command, Facts, Observation, Query, Source};
+use super::vocabulary::{Answer, Command, Observation, Query, RestoreView, Source};
 use crate::desired::Broker;
 
 /// How many topics share one copy. Commit log and index files are large, and are copied one at a time.
@@ -81,7 +81,7 @@ pub(crate) fn await_pod<Q: Ord, A, C>(
     }
 }
 
-fn copy(master: &Broker, source: &Source, facts: Facts<'_>) -> Assessment {
+fn copy(master: &Broker, source: &Source, facts: RestoreView<'_>) -> Assessment {
     let replica = &source.replica;
     if facts.log_end(replica)? != source.log_end {
         return Ok(Verdict::Fail(Problem::new(
@@ -129,7 +129,7 @@ fn copy(master: &Broker, source: &Source, facts: Facts<'_>) -> Assessment {
 }
 
 impl RestoreStep {
-    fn judge(&self, facts: Facts<'_>) -> Assessment {
+    fn judge(&self, facts: RestoreView<'_>) -> Assessment {
         Ok(match self {
             Self::MasterStarted {
                 master, log_end, ..
@@ -201,7 +201,7 @@ impl Step for RestoreStep {
     }
 
     fn observe(&self, direction: Direction, seen: &Observation) -> Vec<Query> {
-        let facts = Facts(seen);
+        let facts = RestoreView(seen);
         seen.unasked(match self.clone() {
             _ if direction == Direction::Undoing => Vec::new(),
             Self::StoreCopied { master, source } => {
@@ -220,7 +220,7 @@ impl Step for RestoreStep {
         if direction == Direction::Undoing {
             return Verdict::Done;
         }
-        self.judge(Facts(seen)).unwrap_or_else(|reason| {
+        self.judge(RestoreView(seen)).unwrap_or_else(|reason| {
             let remedy = format!("get the pod running, then {Reapply} to resume the copy");
             await_pod(
                 seen,

@@ -110,9 +110,9 @@ pub(super) type Observation = Seen<Query, Answer>;
 
 /// Typed access to an observation.
 #[derive(Clone, Copy)]
-pub(super) struct Facts<'a>(pub &'a Observation);
+pub(super) struct RestoreView<'a>(pub &'a Observation);
 
-impl<'a> Facts<'a> {
+impl<'a> RestoreView<'a> {
     fn read<T>(
         self,
         query: &Query,

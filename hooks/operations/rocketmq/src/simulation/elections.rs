@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use midships_client_rocketmq::{ElectedBroker, Election, Elections, Reply, Request};
 
-use super::{Cluster, FETCHED, SECOND, SimulatedBroker, State};
+use super::{BrokerState, Cluster, FETCHED, SECOND, SimulatedBroker};
 use crate::desired::Broker;
 use crate::view::READ_ONLY;
 
@@ -23,7 +23,7 @@ impl SimulatedBroker {
     }
 
     fn is_up_in(&self, group: &str) -> bool {
-        self.identity.name == group && self.state == State::Up
+        self.identity.name == group && self.state == BrokerState::Up
     }
 }
 
@@ -92,7 +92,7 @@ impl Cluster {
             .find(|broker| broker.identity.name == group && broker.identity.is_master());
         let inherited = old.map(|old| {
             old.identity.id = Some(old.granted());
-            if old.state == State::Up {
+            if old.state == BrokerState::Up {
                 old.unaware_until = now + NEWS;
             }
             (
@@ -140,7 +140,7 @@ impl Cluster {
                     // Electing the current master changes nothing and notifies no broker.
                     return None;
                 }
-                self.breach = self.breach.take().or(self.haste(group));
+                self.breach = self.breach.take().or(self.switchover_violation(group));
                 let in_sync = elections.get(group)?.in_sync.iter();
                 let address = in_sync
                     .filter(|elected| elected.id == *id)
@@ -165,13 +165,13 @@ impl Cluster {
     }
 
     /// The invariant that a switchover of this group would violate now, if any.
-    fn haste(&self, group: &str) -> Option<String> {
+    fn switchover_violation(&self, group: &str) -> Option<String> {
         let refresh = self.desired.route_refresh_seconds * SECOND;
         let master = self
             .brokers
             .iter()
             .find(|broker| broker.identity.name == group && broker.identity.is_master())?;
-        if master.state == State::Up && self.now >= master.refuses_until {
+        if master.state == BrokerState::Up && self.now >= master.refuses_until {
             return Some(format!(
                 "master {} was replaced while it took messages",
                 master.identity.pod
@@ -209,10 +209,10 @@ impl Cluster {
                 let elected = ElectedBroker {
                     id: member.granted(),
                     address: member.identity.address.clone(),
-                    alive: member.state == State::Up,
+                    alive: member.state == BrokerState::Up,
                     ..ElectedBroker::default()
                 };
-                if member.state == State::Up && member.stored + FETCHED >= end {
+                if member.state == BrokerState::Up && member.stored + FETCHED >= end {
                     election.in_sync.push(elected);
                 } else {
                     election.not_in_sync.push(elected);

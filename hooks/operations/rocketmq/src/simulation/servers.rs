@@ -7,7 +7,7 @@ use midships_engine::step::{Moment, Unanswered};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 
 use super::{
-    Cluster, EXPIRY, NameServer, Registration, SECOND, SimulatedBroker, State, over_the_wire,
+    BrokerState, Cluster, EXPIRY, NameServer, Registration, SECOND, SimulatedBroker, over_the_wire,
 };
 use crate::creation::{CLUSTER_VARIABLE, HOST_VARIABLE};
 use crate::view::{
@@ -28,45 +28,44 @@ impl Cluster {
             why: why.to_owned(),
         };
         let mut version = self.version;
-        let reply = if let Some(server) = self.name_servers.get_mut(address) {
-            if server.serves_from > self.now {
+        let reply =
+            if let Some(server) = self.name_servers.get_mut(address) {
+                if server.serves_from > self.now {
+                    return Err(silent("connection refused"));
+                }
+                server.serve(request)
+            } else if let Some(broker) = self.brokers.iter_mut().find(|broker| {
+                broker.identity.address == address && broker.state == BrokerState::Up
+            }) {
+                let now = self.now;
+                version = broker.version;
+                let mut reply = broker.serve(request, now, self.look_period);
+                if let Some(Reply::Runtime(table)) = &mut reply {
+                    let description = self
+                        .description
+                        .clone()
+                        .unwrap_or_else(|| format!("V{}", version.to_string().replace('.', "_")));
+                    table.insert("brokerVersionDesc".to_owned(), description);
+                }
+                // A change of the permission is reported to the name servers at once.
+                if request.changes() {
+                    broker.report(now, &mut self.name_servers);
+                }
+                let is_first = broker.added && matches!(request, Request::PutConsumerOffset { .. });
+                if is_first {
+                    self.come_late();
+                }
+                reply
+            } else if self
+                .desired
+                .controllers
+                .iter()
+                .any(|other| other == address)
+            {
+                self.serve_elections(address, request)
+            } else {
                 return Err(silent("connection refused"));
-            }
-            server.serve(request)
-        } else if let Some(broker) = self
-            .brokers
-            .iter_mut()
-            .find(|broker| broker.identity.address == address && broker.state == State::Up)
-        {
-            let now = self.now;
-            version = broker.version;
-            let mut reply = broker.serve(request, now, self.look_period);
-            if let Some(Reply::Runtime(table)) = &mut reply {
-                let description = self
-                    .description
-                    .clone()
-                    .unwrap_or_else(|| format!("V{}", version.to_string().replace('.', "_")));
-                table.insert("brokerVersionDesc".to_owned(), description);
-            }
-            // A change of the permission is reported to the name servers at once.
-            if request.changes() {
-                broker.report(now, &mut self.name_servers);
-            }
-            let is_first = broker.added && matches!(request, Request::PutConsumerOffset { .. });
-            if is_first {
-                self.come_late();
-            }
-            reply
-        } else if self
-            .desired
-            .controllers
-            .iter()
-            .any(|other| other == address)
-        {
-            self.serve_elections(address, request)
-        } else {
-            return Err(silent("connection refused"));
-        };
+            };
         over_the_wire(address, request, version, reply)
     }
 }

@@ -9,7 +9,8 @@ use midships_engine::step::Moment;
 use super::metadata::Metadata;
 use super::queues::Queues;
 use super::{
-    Cluster, NameServer, Registration, SECOND, STARTING, SimulatedBroker, State, TICK, list_of,
+    BrokerState, Cluster, NameServer, Registration, SECOND, STARTING, SimulatedBroker, TICK,
+    list_of,
 };
 use crate::desired::{Broker, Desired};
 use crate::view::{OPEN, READ_ONLY};
@@ -42,7 +43,7 @@ impl Cluster {
         cluster.add_name_servers(desired, now);
         for identity in &desired.brokers {
             let mut broker = cluster.made(identity, desired, version);
-            broker.state = State::Up;
+            broker.state = BrokerState::Up;
             broker.added = false;
             for topic in ["orders", "payments"] {
                 let topic = TopicConfiguration::plain(topic, 8);
@@ -68,7 +69,7 @@ impl Cluster {
         let now = self.now;
         SimulatedBroker {
             identity: identity.clone(),
-            state: State::Coming {
+            state: BrokerState::Coming {
                 until: now + STARTING,
             },
             generation: 1,
@@ -166,7 +167,7 @@ impl Cluster {
         self.stop(pod, Moment::MAX);
         for broker in &mut self.brokers {
             if broker.identity.pod == pod {
-                broker.state = State::Broken;
+                broker.state = BrokerState::Broken;
                 broker.template = Some(template.to_owned());
             }
         }

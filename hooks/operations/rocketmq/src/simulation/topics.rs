@@ -110,7 +110,7 @@ struct Master {
 
 /// A client's cached routes.
 #[derive(Clone, Debug, Default)]
-struct Known {
+struct CachedRoutes {
     routes: BTreeMap<String, BTreeMap<String, QueueRange>>,
 }
 
@@ -120,7 +120,7 @@ struct Consumer {
     topics: Vec<String>,
     comes: Moment,
     broadcasts: bool,
-    known: Known,
+    known: CachedRoutes,
 }
 
 /// The simulated brokers, name servers and clients of a topic transfer.
@@ -130,7 +130,7 @@ pub struct Topics {
     version: ProductVersion,
     servers: BTreeMap<String, Server>,
     masters: Vec<Master>,
-    producer: Known,
+    producer: CachedRoutes,
     sent: usize,
     /// Whether the producer is sending.
     sends: bool,
@@ -178,7 +178,7 @@ impl Topics {
             version,
             servers: [server("n0"), server("n1")].into(),
             masters: masters.iter().map(master).collect(),
-            producer: Known::default(),
+            producer: CachedRoutes::default(),
             sent: 0,
             sends: false,
             consumers: Vec::new(),
@@ -246,7 +246,7 @@ impl Topics {
             topics: topics.iter().map(|topic| (*topic).to_owned()).collect(),
             comes: BEGINNING + seconds * SECOND,
             broadcasts: false,
-            known: Known::default(),
+            known: CachedRoutes::default(),
         });
         self
     }
@@ -366,7 +366,7 @@ impl Topics {
         let Some(server) = self.servers.values().next() else {
             return;
         };
-        let look = |known: &mut Known, topic: &str| {
+        let look = |known: &mut CachedRoutes, topic: &str| {
             if let Some(route) = server.routes.get(topic) {
                 known.routes.insert(topic.to_owned(), route.clone());
             }

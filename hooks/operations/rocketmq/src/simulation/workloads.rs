@@ -7,7 +7,7 @@ use midships_client_kubernetes::growth::Room;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 
-use super::{Cluster, NAME_SERVER_RENEWAL, SECOND, STOPPING, SimulatedBroker, State};
+use super::{BrokerState, Cluster, NAME_SERVER_RENEWAL, SECOND, STOPPING, SimulatedBroker};
 use crate::creation::ENCRYPTION_VARIABLE;
 use crate::view::READ_ONLY;
 
@@ -18,7 +18,7 @@ impl Cluster {
             .iter_mut()
             .find(|broker| broker.identity.pod == pod)
         {
-            broker.state = State::Stopping { until };
+            broker.state = BrokerState::Stopping { until };
             let key = broker.key();
             for server in self.name_servers.values_mut() {
                 server.live.remove(&key);
@@ -52,7 +52,7 @@ impl Cluster {
         if self
             .brokers
             .iter()
-            .any(|broker| broker.identity.stateful_set() == name && broker.state != State::Up)
+            .any(|broker| broker.identity.stateful_set() == name && broker.state != BrokerState::Up)
         {
             self.breach = Some(format!(
                 "StatefulSet {name} was deleted while its pod was away"
@@ -91,10 +91,10 @@ impl Cluster {
         else {
             return declined("does not exist");
         };
-        if broker.uid() != uid || !matches!(broker.state, State::Up | State::Broken) {
+        if broker.uid() != uid || !matches!(broker.state, BrokerState::Up | BrokerState::Broken) {
             return declined("is another pod by now");
         }
-        if broker.state == State::Up {
+        if broker.state == BrokerState::Up {
             self.breach = self.breach.take().or(self.rashness(broker));
         }
         self.stop(pod, now + STOPPING);
@@ -122,7 +122,10 @@ impl Cluster {
             others.any(|other| master.metadata.is_within(&master.identity, &other.metadata));
         if self.desired.is_elected() {
             let others = self.brokers.iter().filter(group);
-            let could = others.filter(|other| other.state == State::Up).count() > 1;
+            let could = others
+                .filter(|other| other.state == BrokerState::Up)
+                .count()
+                > 1;
             return (identity.is_master() && could).then(|| {
                 format!(
                     "master {} was restarted while others could take over",
@@ -208,11 +211,11 @@ impl Cluster {
                     name: broker.identity.pod.clone(),
                     uid: broker.uid(),
                     labels: labels("broker"),
-                    ready: broker.state == State::Up,
-                    terminating: matches!(broker.state, State::Stopping { .. }),
+                    ready: broker.state == BrokerState::Up,
+                    terminating: matches!(broker.state, BrokerState::Stopping { .. }),
                     phase: "Running".to_owned(),
                     revision: broker.template.clone(),
-                    has_run: broker.state != State::Broken,
+                    has_run: broker.state != BrokerState::Broken,
                     environment: encryption(broker.encrypted),
                     ..kubernetes::Pod::default()
                 });

@@ -7,7 +7,7 @@ use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 
 use super::{
-    Cluster, FETCHED, GROWTH, REPORT_PERIOD, REST, SECOND, STARTING, State, TICK, list_of,
+    BrokerState, Cluster, FETCHED, GROWTH, REPORT_PERIOD, REST, SECOND, STARTING, TICK, list_of,
 };
 use crate::view::OPEN;
 use crate::vocabulary::{Answer, Command, Query};
@@ -26,21 +26,21 @@ impl Cluster {
         let masters: BTreeMap<String, i64> = self
             .brokers
             .iter()
-            .filter(|broker| broker.identity.is_master() && broker.state == State::Up)
+            .filter(|broker| broker.identity.is_master() && broker.state == BrokerState::Up)
             .map(|broker| (broker.identity.name.clone(), broker.stored))
             .collect();
         for broker in &mut self.brokers {
             match broker.state {
-                State::Stopping { until } if now >= until => {
-                    broker.state = State::Starting {
+                BrokerState::Stopping { until } if now >= until => {
+                    broker.state = BrokerState::Starting {
                         until: now + STARTING,
                     };
                     broker.generation += 1;
                     broker.template.clone_from(&self.desired.broker_template);
                     broker.encrypted = self.desired.encrypted;
                 }
-                State::Starting { until } | State::Coming { until } if now >= until => {
-                    broker.state = State::Up;
+                BrokerState::Starting { until } | BrokerState::Coming { until } if now >= until => {
+                    broker.state = BrokerState::Up;
                     if is_elected {
                         broker.identity.id = Some(broker.granted());
                     }
@@ -57,7 +57,7 @@ impl Cluster {
                 }
                 _ => {}
             }
-            if broker.state != State::Up {
+            if broker.state != BrokerState::Up {
                 continue;
             }
             if broker.version.reloads_name_servers() == Some(true) && now >= broker.next_look {

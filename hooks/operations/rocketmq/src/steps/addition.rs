@@ -71,12 +71,17 @@ impl AdditionPart {
     }
 
     /// The stages of the copy that this part covers.
-    fn stages(&self) -> &'static [Stage] {
+    fn stages(&self) -> &'static [CopyStage] {
         match self {
-            Self::SubscriptionGroupsCopied(_) => &[Stage::Groups],
-            Self::TopicsCopied(_) => &[Stage::Topics],
-            Self::OffsetsBegun(_) => &[Stage::Offsets],
-            Self::TopicsEqual => &[Stage::Groups, Stage::Topics, Stage::Offsets, Stage::Opening],
+            Self::SubscriptionGroupsCopied(_) => &[CopyStage::Groups],
+            Self::TopicsCopied(_) => &[CopyStage::Topics],
+            Self::OffsetsBegun(_) => &[CopyStage::Offsets],
+            Self::TopicsEqual => &[
+                CopyStage::Groups,
+                CopyStage::Topics,
+                CopyStage::Offsets,
+                CopyStage::Opening,
+            ],
             Self::GroupsMarked(_) | Self::OrderConfigurationExtended | Self::MarksRemoved => &[],
         }
     }
@@ -100,14 +105,14 @@ impl AdditionPart {
 /// The stages of the copy, in order. A topic becomes writable only after its consumers have
 /// offsets.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum Stage {
+enum CopyStage {
     Groups,
     Topics,
     Offsets,
     Opening,
 }
 
-impl Stage {
+impl CopyStage {
     fn unit(self) -> &'static str {
         match self {
             Self::Groups => "subscription groups",
@@ -153,17 +158,17 @@ impl Condition for GroupsAdded<'_> {
         let mut wanted = Vec::new();
         for broker in targets.into_iter().chain([&addition.source]) {
             wanted.push(settings_query(broker));
-            if stages != [Stage::Groups] {
+            if stages != [CopyStage::Groups] {
                 wanted.push(ask(broker, Request::TopicConfigurations));
             }
-            if stages.contains(&Stage::Groups) || stages.contains(&Stage::Offsets) {
+            if stages.contains(&CopyStage::Groups) || stages.contains(&CopyStage::Offsets) {
                 wanted.push(ask(broker, Request::SubscriptionGroups));
             }
-            if stages.contains(&Stage::Offsets) {
+            if stages.contains(&CopyStage::Offsets) {
                 wanted.push(ask(broker, Request::ConsumerOffsets));
             }
         }
-        if stages != [Stage::Groups] {
+        if stages != [CopyStage::Groups] {
             wanted.extend(order_queries(&addition.name_servers));
         }
         wanted
@@ -213,9 +218,14 @@ fn objects(command: &Command) -> usize {
     }
 }
 
-type Judged = Result<(Vec<Command>, &'static str), Unanswered>;
+type PendingCommands = Result<(Vec<Command>, &'static str), Unanswered>;
 
-fn marks(addition: &Addition, part: &AdditionPart, wanted: bool, view: View<'_>) -> Judged {
+fn marks(
+    addition: &Addition,
+    part: &AdditionPart,
+    wanted: bool,
+    view: View<'_>,
+) -> PendingCommands {
     let mut commands = Vec::new();
     for target in part.targets(addition) {
         let groups = view.subscription_groups(&target.address)?;
@@ -230,7 +240,7 @@ fn marks(addition: &Addition, part: &AdditionPart, wanted: bool, view: View<'_>)
 }
 
 /// The commands of each new master's first unfinished stage.
-fn copied(addition: &Addition, part: &AdditionPart, view: View<'_>) -> Judged {
+fn copied(addition: &Addition, part: &AdditionPart, view: View<'_>) -> PendingCommands {
     let mut commands = Vec::new();
     let mut unit = "";
     for target in part.targets(addition) {
@@ -249,26 +259,26 @@ fn copied(addition: &Addition, part: &AdditionPart, view: View<'_>) -> Judged {
 fn missing(
     addition: &Addition,
     target: &Broker,
-    stage: Stage,
+    stage: CopyStage,
     view: View<'_>,
 ) -> Result<Vec<Command>, Unanswered> {
     let source = &addition.source;
     let (from, to) = (version(source, view)?, version(target, view)?);
     let requests: Vec<Request> = match stage {
-        Stage::Groups => {
+        CopyStage::Groups => {
             let found = view.subscription_groups(&target.address)?;
             user_groups(source, view)?
                 .values()
                 .filter_map(|group| metadata::group_like(group, found.get(&group.name), to < from))
                 .collect()
         }
-        Stage::Topics | Stage::Opening => {
+        CopyStage::Topics | CopyStage::Opening => {
             let found = view.topic_configurations(&target.address)?;
             let topics = copied_topics(addition, view)?;
             let likened = topics.into_iter().filter_map(|topic| {
                 let there = found.get(&topic.name);
                 let permission = match stage {
-                    Stage::Topics
+                    CopyStage::Topics
                         if there.is_none_or(|there| there.permission != topic.permission) =>
                     {
                         topic.permission & !TopicConfiguration::WRITE
@@ -279,7 +289,7 @@ fn missing(
             });
             topic_list::gathered(likened.collect(), to)
         }
-        Stage::Offsets => offsets_to_begin(addition, target, view)?,
+        CopyStage::Offsets => offsets_to_begin(addition, target, view)?,
     };
     Ok(requests
         .into_iter()
@@ -394,7 +404,7 @@ fn extended_order(
         for server in &addition.name_servers {
             let held = view.key_values(server, ORDER_CONFIGURATION)?;
             if held.get(topic) != Some(&wanted) {
-                commands.push(key_values::putting(
+                commands.push(key_values::put_command(
                     server,
                     ORDER_CONFIGURATION,
                     topic,

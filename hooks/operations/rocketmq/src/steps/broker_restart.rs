@@ -11,8 +11,8 @@ use midships_operations_workloads::verdict::{act, wait, wait_with};
 use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition};
-use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, turning};
-use super::verdicts::{OUTDATED, countdown, evicting, is_believed, since, wait_again};
+use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, producer_switch_progress};
+use super::verdicts::{OUTDATED, countdown, evicting, since, wait_again, was_seen_outdated};
 use crate::desired::{Broker, without_one_master};
 use crate::guard;
 use crate::query::Observation;
@@ -79,7 +79,7 @@ impl Condition for BrokerRestarted<'_> {
                 "this is a midships bug; report it and attach the journal",
             )));
         };
-        let look = Look {
+        let look = BrokerObservation {
             scene,
             broker,
             reason: self.reason,
@@ -118,7 +118,7 @@ impl Condition for BrokerRestarted<'_> {
 }
 
 /// One observation of the broker being restarted.
-struct Look<'a> {
+struct BrokerObservation<'a> {
     scene: &'a Scene,
     broker: &'a Broker,
     reason: Reason,
@@ -212,7 +212,7 @@ fn is_awaited(scene: &Scene, broker: &Broker, reason: Reason, view: View<'_>) ->
     pod.terminating || (!pod.ready && !goes)
 }
 
-impl Look<'_> {
+impl BrokerObservation<'_> {
     fn renewed(&self) -> Assessment {
         let (scene, broker, view) = (self.scene, self.broker, self.view);
         let pods = view.pods(&scene.cluster)?;
@@ -224,13 +224,13 @@ impl Look<'_> {
         }
         let by_template = self.reason == Reason::Template && scene.is_outdated(broker, view)?;
         if self.reason == Reason::Leaves && !broker.is_master() {
-            return self.handed_over();
+            return self.finish_switchover();
         }
         if !pod.ready && !by_template {
             return Ok(wait(view.describe_pod(&scene.cluster, &broker.pod)));
         }
         if !pod.ready {
-            if !is_believed(self.seen) {
+            if !was_seen_outdated(self.seen) {
                 return Ok(wait_again(view.describe_pod(&scene.cluster, &broker.pod)));
             }
             let why = format!(
@@ -281,7 +281,7 @@ impl Look<'_> {
     /// Drains and stops the broker. Producers are moved away only while no other broker is down or
     /// read-only, so that waiting for another broker never leaves this master read-only.
     fn leaving(&self, pod: &Pod, settings: BrokerSettings<'_>, why: &str) -> Assessment {
-        if !is_believed(self.seen) {
+        if !was_seen_outdated(self.seen) {
             return Ok(wait_again(why.to_owned()));
         }
         let (scene, broker, view) = (self.scene, self.broker, self.view);
@@ -339,7 +339,7 @@ impl Look<'_> {
             return Ok(verdict);
         }
         if broker.is_master() && scene.is_elected() {
-            return self.handing_over();
+            return self.switch_over();
         }
         Ok(act([Command::Restart(clearance)], why))
     }
@@ -408,7 +408,7 @@ impl Look<'_> {
     ///
     /// A message stored while the master becomes a replica would be acknowledged and then truncated
     /// from its log.
-    fn handing_over(&self) -> Assessment {
+    fn switch_over(&self) -> Assessment {
         let (broker, view, now) = (self.broker, self.view, self.seen.now);
         let Some((leader, successor, id)) = self.successor()? else {
             return Ok(wait_again(format!(
@@ -458,7 +458,7 @@ impl Look<'_> {
 
     /// Finishes the step for a broker being removed: another broker must be master, and clients
     /// must have found it.
-    fn handed_over(&self) -> Assessment {
+    fn finish_switchover(&self) -> Assessment {
         let (scene, broker) = (self.scene, self.broker);
         if scene.master_of(broker).is_none() {
             return Ok(wait(format!("group {} is electing a master", broker.name)));
@@ -467,7 +467,7 @@ impl Look<'_> {
         if is_lowered(scene, self.view.settings(&broker.address)?) {
             return Ok(opening(scene, broker));
         }
-        Ok(self.clients_learning().unwrap_or(Verdict::Done))
+        Ok(self.wait_for_route_refresh().unwrap_or(Verdict::Done))
     }
 
     /// The topics that are writable only on this master. A read-only master has already passed this
@@ -508,7 +508,7 @@ impl Look<'_> {
             return Ok(Some(act([close(self.scene, master)], why)));
         }
         let stored = self.view.log_end(&master.address)?;
-        let turning = turning(self.seen, self.scene.route_refresh_seconds, stored);
+        let turning = producer_switch_progress(self.seen, self.scene.route_refresh_seconds, stored);
         Ok(turning.map(|(progress, mut memory)| {
             memory.insert(OUTDATED.to_owned(), 1);
             Verdict::Wait {
@@ -587,7 +587,7 @@ impl Look<'_> {
             }
         }
         if scene.is_elected() {
-            return self.returned_to_others();
+            return self.wait_for_group_sync();
         }
         if !broker.is_master() {
             if let Some(master) = scene.master_of(broker)
@@ -606,7 +606,7 @@ impl Look<'_> {
                 _ => Ok(Verdict::Done),
             };
         }
-        if let Some(wait) = self.clients_learning() {
+        if let Some(wait) = self.wait_for_route_refresh() {
             return Ok(wait);
         }
         Ok(self.replicas_behind()?.unwrap_or(Verdict::Done))
@@ -614,7 +614,7 @@ impl Look<'_> {
 
     /// With controllers, waits until the whole group is in sync and clients know the current
     /// master.
-    fn returned_to_others(&self) -> Assessment {
+    fn wait_for_group_sync(&self) -> Assessment {
         let (scene, broker, view) = (self.scene, self.broker, self.view);
         let Some(master) = scene.master_of(broker) else {
             return Ok(wait(format!("group {} is electing a master", broker.name)));
@@ -630,12 +630,12 @@ impl Look<'_> {
                 other.pod, master.pod
             )));
         }
-        Ok(self.clients_learning().unwrap_or(Verdict::Done))
+        Ok(self.wait_for_route_refresh().unwrap_or(Verdict::Done))
     }
 
     /// Waits for one route refresh. The next master may be drained only after producers use this
     /// group again.
-    fn clients_learning(&self) -> Option<Verdict<Command>> {
+    fn wait_for_route_refresh(&self) -> Option<Verdict<Command>> {
         let (scene, broker) = (self.scene, self.broker);
         let (passed, started) = since(&self.seen.memory, "serving", self.seen.now);
         (passed < scene.route_refresh_seconds).then(|| {

@@ -199,7 +199,7 @@ impl Declaration {
                 .key_values(server, ORDER_CONFIGURATION)?
                 .get(&topic.name);
             if held.is_none_or(|held| OrderEntry::parse(held) != *layout) {
-                commands.push(key_values::putting(
+                commands.push(key_values::put_command(
                     server,
                     ORDER_CONFIGURATION,
                     &topic.name,

@@ -150,16 +150,16 @@ impl KeyValuesCopied<'_> {
                     }
                     _ => {}
                 }
-                commands.push(putting(target, namespace, key, value));
+                commands.push(put_command(target, namespace, key, value));
             }
             let surplus = held.keys().filter(|key| own && !agreed.contains_key(*key));
-            commands.extend(surplus.map(|key| deleting(target, namespace, key)));
+            commands.extend(surplus.map(|key| delete_command(target, namespace, key)));
         }
         Ok(commands)
     }
 }
 /// The command that sets a key of a namespace at a name server.
-pub(super) fn putting(server: &str, namespace: &str, key: &str, value: &str) -> Command {
+pub(super) fn put_command(server: &str, namespace: &str, key: &str, value: &str) -> Command {
     let request = Request::PutKeyValue {
         namespace: namespace.to_owned(),
         key: key.to_owned(),
@@ -178,7 +178,7 @@ pub(crate) fn order_queries(name_servers: &[String]) -> Vec<Query> {
 }
 
 /// The command that deletes a key of a namespace at a name server.
-pub(super) fn deleting(server: &str, namespace: &str, key: &str) -> Command {
+pub(super) fn delete_command(server: &str, namespace: &str, key: &str) -> Command {
     let (namespace, key) = (namespace.to_owned(), key.to_owned());
     Command::rocketmq(server, Request::DeleteKeyValue { namespace, key })
 }

@@ -23,12 +23,12 @@ pub struct ToldBroker {
 }
 
 /// Sets the name server list of running brokers.
-pub(crate) struct BrokersTold<'a> {
+pub(crate) struct NameServerListSet<'a> {
     pub list: &'a str,
     pub brokers: &'a [ToldBroker],
 }
 
-impl Condition for BrokersTold<'_> {
+impl Condition for NameServerListSet<'_> {
     fn queries(&self, undoing: bool, _: View<'_>) -> Vec<Query> {
         let brokers = self.brokers.iter().map(|told| &told.broker);
         let pods = pods_for_undo(undoing, brokers.clone().next());
@@ -48,7 +48,7 @@ impl Condition for BrokersTold<'_> {
     }
 }
 
-impl BrokersTold<'_> {
+impl NameServerListSet<'_> {
     fn evaluate(&self, undoing: bool, view: View<'_>) -> Verdict<Command> {
         let mut commands = Vec::new();
         let mut silent = Vec::new();
@@ -73,13 +73,13 @@ impl BrokersTold<'_> {
 }
 
 /// Waits until every broker has had time to reload its list.
-pub(crate) struct BrokersReleased<'a> {
+pub(crate) struct NameServerListReloaded<'a> {
     pub list: &'a str,
     pub brokers: &'a [Broker],
     pub seconds: u64,
 }
 
-impl Condition for BrokersReleased<'_> {
+impl Condition for NameServerListReloaded<'_> {
     fn seconds(&self) -> u64 {
         self.seconds + 120
     }

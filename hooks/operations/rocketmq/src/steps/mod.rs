@@ -70,7 +70,7 @@ steps! {
             list: String,
             /// The brokers, each with its previous list.
             brokers: Vec<ToldBroker>,
-        } as "brokers_told" => &lists::BrokersTold { list, brokers },
+        } as "brokers_told" => &lists::NameServerListSet { list, brokers },
         /// Every name server lists every broker under its address, and every topic of every master.
         BrokersRegistered {
             /// The context that the plan's steps share.
@@ -85,7 +85,7 @@ steps! {
             brokers: Vec<Broker>,
             /// The longest interval between reloads, plus a margin, in seconds.
             seconds: u64,
-        } as "brokers_released" => &lists::BrokersReleased { list, brokers, seconds: *seconds },
+        } as "brokers_released" => &lists::NameServerListReloaded { list, brokers, seconds: *seconds },
         /// A broker has restarted and is up to date. It has caught up, accepts messages, and is in
         /// the clients' routes.
         BrokerRestarted {
@@ -171,7 +171,7 @@ steps! {
             /// The size that its PVCs must have reached, in mebibytes.
             mebibytes: u64,
         } as format!("room_made/{stateful_set}")
-            => &volumes::RoomMade { cluster, stateful_set, mebibytes: *mebibytes },
+            => &volumes::PodsOrphaned { cluster, stateful_set, mebibytes: *mebibytes },
         /// The pods of a StatefulSet are pinned to the nodes that hold their HostPath data.
         PodsPinned {
             /// The release's full name.
@@ -185,7 +185,7 @@ steps! {
             cluster: String,
             /// The deletions and annotations to apply.
             cleanups: Vec<Cleanup>,
-        } as "cleaned_up" => &cleanup::CleanedUp { cluster, cleanups },
+        } as "cleaned_up" => &cleanup::CleanupsApplied { cluster, cleanups },
         /// A master that was left read-only accepts writes.
         BrokerReopened {
             /// The read-only master.
@@ -200,7 +200,7 @@ steps! {
         OrderServed {
             /// Their addresses.
             name_servers: Vec<String>,
-        } as "order_served" => &order_serving::OrderServed(name_servers),
+        } as "order_served" => &order_serving::OrderConfigurationEnabled(name_servers),
     }
 }
 

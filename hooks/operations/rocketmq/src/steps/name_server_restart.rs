@@ -9,7 +9,7 @@ use midships_operations_workloads::verdict::{remembering, wait};
 use super::condition::{Assessment, Condition};
 use super::key_values::{self, KeyValuesCopied};
 use super::placement::PodsPinned;
-use super::verdicts::{evicting, is_believed, since, wait_again};
+use super::verdicts::{evicting, since, wait_again, was_seen_outdated};
 use crate::guard;
 use crate::query::Observation;
 use crate::restart_targets::NameServerRenewal;
@@ -78,7 +78,7 @@ impl Condition for NameServerRestarted<'_> {
                     unfinished => return Ok(unfinished),
                 }
             }
-            if !is_believed(seen) {
+            if !was_seen_outdated(seen) {
                 return Ok(wait_again(why));
             }
             return Ok(evicting(guard::clear_name_server(renewal, pod, seen), why));

@@ -12,9 +12,9 @@ use crate::view::View;
 use crate::vocabulary::{Command, Query};
 
 /// Enables the setting on the name servers at these addresses.
-pub(crate) struct OrderServed<'a>(pub &'a [String]);
+pub(crate) struct OrderConfigurationEnabled<'a>(pub &'a [String]);
 
-impl Condition for OrderServed<'_> {
+impl Condition for OrderConfigurationEnabled<'_> {
     fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
         queries(self.0)
     }

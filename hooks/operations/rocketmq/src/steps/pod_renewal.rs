@@ -5,7 +5,7 @@ use midships_operations_workloads::restart::is_outdated as set_is_newer;
 use midships_operations_workloads::verdict::act;
 
 use super::condition::{Assessment, Condition};
-use super::verdicts::{is_believed, wait_again};
+use super::verdicts::{wait_again, was_seen_outdated};
 use crate::guard;
 use crate::query::Observation;
 use crate::restart_targets::Silent;
@@ -42,7 +42,7 @@ impl Condition for PodRenewed<'_> {
             return Ok(Verdict::Done);
         };
         let why = format!("pod {} is unhealthy and on an outdated revision", pod.name);
-        if !is_believed(seen) {
+        if !was_seen_outdated(seen) {
             return Ok(wait_again(why));
         }
         Ok(act([Command::Restart(clearance)], why))

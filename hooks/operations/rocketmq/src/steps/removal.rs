@@ -10,8 +10,8 @@ use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition, limits};
-use super::key_values::{order_queries, putting};
-use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, turning};
+use super::key_values::{order_queries, put_command};
+use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, producer_switch_progress};
 use super::verdicts::{acting, since};
 use crate::desired::Broker;
 use crate::lag::{self, Lag, Remainder};
@@ -153,7 +153,7 @@ impl Condition for GroupsRemoved<'_> {
         match self.part {
             RemovalPart::OrderConfigurationShortened => shortened(self.removal, false, view),
             RemovalPart::MastersClosed => Ok(with_heirs(self.removal, true, view)),
-            RemovalPart::ClientsTurned => turned(self.removal, seen),
+            RemovalPart::ClientsTurned => wait_for_producers(self.removal, seen),
             RemovalPart::GroupsDrained => drained(self.removal, seen),
         }
     }
@@ -202,7 +202,7 @@ fn shortened(removal: &Removal, undoing: bool, view: View<'_>) -> Assessment {
                 &entry.wanted
             };
             if held.get(topic) != Some(value) {
-                commands.push(putting(server, ORDER_CONFIGURATION, topic, value));
+                commands.push(put_command(server, ORDER_CONFIGURATION, topic, value));
             }
         }
     }
@@ -323,7 +323,7 @@ fn obstacle(removal: &Removal, view: View<'_>) -> Result<Option<Problem>, Unansw
 }
 
 /// Waits until producers have switched to the remaining groups.
-fn turned(removal: &Removal, seen: &Observation) -> Assessment {
+fn wait_for_producers(removal: &Removal, seen: &Observation) -> Assessment {
     let view = View::new(seen);
     if let Some(problem) = obstacle(removal, view)? {
         return Ok(Verdict::Fail(problem));
@@ -332,7 +332,7 @@ fn turned(removal: &Removal, seen: &Observation) -> Assessment {
     for master in &removal.masters {
         stored += view.log_end(&master.address)?;
     }
-    let turning = turning(seen, removal.route_refresh_seconds, stored);
+    let turning = producer_switch_progress(seen, removal.route_refresh_seconds, stored);
     Ok(
         turning.map_or(Verdict::Done, |(progress, memory)| Verdict::Wait {
             why: "producers are switching to the remaining groups".to_owned(),
@@ -396,7 +396,7 @@ fn drained(removal: &Removal, seen: &Observation) -> Assessment {
              count as acknowledgements"
         )
     } else {
-        told_of(&[left, noted].concat(), first, total, passed, &found)
+        describe_backlog(&[left, noted].concat(), first, total, passed, &found)
     };
     let number = |count: i64| u64::try_from(count).unwrap_or_default();
     let mut remembered = Memory::from([
@@ -421,7 +421,13 @@ fn drained(removal: &Removal, seen: &Observation) -> Assessment {
 
 /// Describes the backlog: the totals by recipient, the rate since the first poll, and the largest
 /// queues.
-fn told_of(left: &[&Remainder], first: i64, total: i64, seconds: u64, found: &[Lag]) -> String {
+fn describe_backlog(
+    left: &[&Remainder],
+    first: i64,
+    total: i64,
+    seconds: u64,
+    found: &[Lag],
+) -> String {
     let mut groups: BTreeMap<&str, i64> = BTreeMap::new();
     for remainder in left {
         *groups.entry(&remainder.who).or_default() += remainder.count;

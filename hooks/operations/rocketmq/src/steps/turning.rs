@@ -23,7 +23,7 @@ pub(super) const STILL_PATIENCE_SECONDS: u64 = 60;
 ///
 /// They have switched when they have had time to refresh their routes and no more messages arrive.
 /// `stored` is the sum of the masters' commit log ends.
-pub(super) fn turning(
+pub(super) fn producer_switch_progress(
     seen: &Observation,
     route_refresh_seconds: u64,
     stored: i64,

@@ -30,7 +30,7 @@ pub(super) fn wait_again(why: String) -> Verdict<Command> {
 }
 
 /// Whether the previous observation also found the server outdated.
-pub(super) fn is_believed(seen: &Observation) -> bool {
+pub(super) fn was_seen_outdated(seen: &Observation) -> bool {
     seen.memory.contains_key(OUTDATED)
 }
 

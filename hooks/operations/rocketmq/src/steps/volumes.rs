@@ -38,13 +38,13 @@ impl Condition for ClaimsGrown<'_> {
 }
 
 /// Deletes a StatefulSet with another volume size, orphaning its pods.
-pub(crate) struct RoomMade<'a> {
+pub(crate) struct PodsOrphaned<'a> {
     pub cluster: &'a str,
     pub stateful_set: &'a str,
     pub mebibytes: u64,
 }
 
-impl Condition for RoomMade<'_> {
+impl Condition for PodsOrphaned<'_> {
     fn queries(&self, _: bool, view: View<'_>) -> Vec<Query> {
         let mut wanted = health::queries(self.cluster, view);
         wanted.push(ask_claims(self.cluster));
@@ -52,12 +52,17 @@ impl Condition for RoomMade<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        made_room(self.cluster, self.stateful_set, self.mebibytes, seen)
+        assess_orphaning(self.cluster, self.stateful_set, self.mebibytes, seen)
             .or_else(|unanswered| Ok(wait(unanswered.why)))
     }
 }
 
-fn made_room(cluster: &str, stateful_set: &str, mebibytes: u64, seen: &Observation) -> Assessment {
+fn assess_orphaning(
+    cluster: &str,
+    stateful_set: &str,
+    mebibytes: u64,
+    seen: &Observation,
+) -> Assessment {
     let view = View::new(seen);
     let sets = view.stateful_sets(cluster)?;
     let Some(set) = sets.iter().find(|set| set.name == stateful_set) else {

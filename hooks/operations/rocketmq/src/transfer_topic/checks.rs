@@ -12,8 +12,8 @@ use midships_model::rocketmq_topic_transfer::{
 };
 
 use super::TransferTopic;
-use super::discovery::Found;
-use super::refusal::{NoTransfer, Verdict, refused, some_of};
+use super::discovery::DiscoveredServers;
+use super::refusal::{CheckResult, NoTransfer, abbreviated_list, refused};
 use crate::desired::Broker;
 use crate::lag::{self, BROADCASTING, Lag};
 use crate::metadata::{self, dead_letter_topic, retry_topic};
@@ -23,14 +23,17 @@ use crate::survey::{nothing, waiting};
 use crate::view::View;
 
 /// The topic at the source.
-pub(super) struct Source<'a, 'b> {
+pub(super) struct SourceTopic<'a, 'b> {
     pub(super) masters: Vec<&'b Broker>,
     pub(super) configuration: &'a TopicConfiguration,
     pub(super) version: ProductVersion,
 }
 
 impl TransferTopic {
-    pub(super) fn check_source<'a, 'b>(&self, found: &'b Found<'a>) -> Verdict<Source<'a, 'b>> {
+    pub(super) fn check_source<'a, 'b>(
+        &self,
+        found: &'b DiscoveredServers<'a>,
+    ) -> CheckResult<SourceTopic<'a, 'b>> {
         let view = found.view;
         let name = self.wish.topic.as_str();
         for master in found.source.iter().chain(&found.target) {
@@ -43,12 +46,12 @@ impl TransferTopic {
             }
             view.topic_configurations(&master.address)?;
         }
-        let there = self.having(&found.source, view);
+        let there = self.masters_with_topic(&found.source, view);
         let Some(configuration) = there
             .first()
             .and_then(|master| view.topic_configurations(&master.address).ok()?.get(name))
         else {
-            return Err(self.nowhere(found));
+            return Err(self.missing_on_source(found));
         };
         let mut version = ProductVersion(i32::MAX);
         for master in &there {
@@ -72,7 +75,7 @@ impl TransferTopic {
             }
         }
         if configuration.permission & TopicConfiguration::WRITE == 0 {
-            return Err(self.closed(found, configuration));
+            return Err(self.read_only_on_source(found, configuration));
         }
         if metadata::is_compacted(configuration) && !self.wish.keeps_source {
             return Err(self.refused(
@@ -93,7 +96,7 @@ impl TransferTopic {
                  updateTopic)",
             ));
         }
-        Ok(Source {
+        Ok(SourceTopic {
             masters: there,
             configuration,
             version,
@@ -102,8 +105,8 @@ impl TransferTopic {
 
     /// The result when the source lacks the topic: nothing to do if the target has it, else a
     /// refusal.
-    fn nowhere(&self, found: &Found<'_>) -> NoTransfer {
-        let there = self.having(&found.target, found.view);
+    fn missing_on_source(&self, found: &DiscoveredServers<'_>) -> NoTransfer {
+        let there = self.masters_with_topic(&found.target, found.view);
         if there.len() == found.target.len() {
             return NoTransfer::from(nothing(format!(
                 "topic {} is already on the target and no longer on the source",
@@ -121,7 +124,11 @@ impl TransferTopic {
 
     /// The result when the topic is read-only on the source: nothing to do if it was already
     /// transferred, else a refusal.
-    fn closed(&self, found: &Found<'_>, configuration: &TopicConfiguration) -> NoTransfer {
+    fn read_only_on_source(
+        &self,
+        found: &DiscoveredServers<'_>,
+        configuration: &TopicConfiguration,
+    ) -> NoTransfer {
         let is_moved = |master: &Broker| {
             let topics = found.view.topic_configurations(&master.address);
             let there = topics.ok().and_then(|topics| topics.get(&self.wish.topic));
@@ -149,9 +156,9 @@ impl TransferTopic {
     /// Validates the target, and returns the names of its masters that lack the topic.
     pub(super) fn check_target(
         &self,
-        found: &Found<'_>,
+        found: &DiscoveredServers<'_>,
         configuration: &TopicConfiguration,
-    ) -> Verdict<BTreeSet<String>> {
+    ) -> CheckResult<BTreeSet<String>> {
         let mut new_at = BTreeSet::new();
         for master in &found.target {
             let version = found.view.settings(&master.address)?.version;
@@ -162,8 +169,8 @@ impl TransferTopic {
                         format!(
                             "it exists on target broker {} with different settings: {}; on the source: {}",
                             master.name,
-                            told(there),
-                            told(configuration)
+                            describe_topic(there),
+                            describe_topic(configuration)
                         ),
                         "apply the source's settings on the target (mqadmin updateTopic), or delete it there if its \
                          messages are not needed",
@@ -192,9 +199,9 @@ impl TransferTopic {
     /// brokers.
     pub(super) fn groups(
         &self,
-        found: &Found<'_>,
-        source: &Source<'_, '_>,
-    ) -> Verdict<Vec<MovedGroup>> {
+        found: &DiscoveredServers<'_>,
+        source: &SourceTopic<'_, '_>,
+    ) -> CheckResult<Vec<MovedGroup>> {
         let view = found.view;
         let mut known: BTreeMap<&str, (&SubscriptionGroup, Option<&TopicConfiguration>)> =
             BTreeMap::new();
@@ -258,7 +265,11 @@ impl TransferTopic {
     }
 
     /// Refuses a topic that has messages but no consumer group: no drain would ever deliver them.
-    pub(super) fn check_unread(&self, source: &Source<'_, '_>, view: View<'_>) -> Verdict<()> {
+    pub(super) fn check_unread(
+        &self,
+        source: &SourceTopic<'_, '_>,
+        view: View<'_>,
+    ) -> CheckResult<()> {
         if self.unread() != Unread::Block {
             return Ok(());
         }
@@ -272,13 +283,17 @@ impl TransferTopic {
         if total == 0 {
             return Ok(());
         }
-        Err(self.refused(format!("the transfer would delete {total} unread messages that no consumer group has read ({})", some_of(&counts)),
+        Err(self.refused(format!("the transfer would delete {total} unread messages that no consumer group has read ({})", abbreviated_list(&counts)),
 "start the consumers first, set `afterwards: KeepReadOnly` to keep the messages on the source, or set \
              `discardUnreadMessages: true` to delete them"))
     }
 
     /// Refuses consumer groups whose consumption mode the `consumers` policies do not allow.
-    pub(super) fn check_consumers(&self, source: &Source<'_, '_>, view: View<'_>) -> Verdict<()> {
+    pub(super) fn check_consumers(
+        &self,
+        source: &SourceTopic<'_, '_>,
+        view: View<'_>,
+    ) -> CheckResult<()> {
         for master in &source.masters {
             for group in consuming(&self.wish.topic, master, view)? {
                 let members = view.consumer_connections(&master.address, group)?;
@@ -294,7 +309,7 @@ impl TransferTopic {
 
     /// Waits for the consumers of a group that has unread messages. Without them the source would
     /// never drain, and a rollback could not drain the target either.
-    fn check_absent(&self, group: &str, master: &Broker, view: View<'_>) -> Verdict<()> {
+    fn check_absent(&self, group: &str, master: &Broker, view: View<'_>) -> CheckResult<()> {
         let topics = view.topic_configurations(&master.address)?;
         let Some(topic) = topics.get(&self.wish.topic) else {
             return Ok(());
@@ -318,7 +333,7 @@ impl TransferTopic {
             })))
     }
 
-    fn check_members(&self, group: &str, members: &ConsumerConnections) -> Verdict<()> {
+    fn check_members(&self, group: &str, members: &ConsumerConnections) -> CheckResult<()> {
         let policy = &self.wish.consumers;
         let broadcasting = members.message_model.as_deref() == Some(BROADCASTING);
         let (why, remedy) = if broadcasting && policy.broadcasting == Broadcasting::Refuse {
@@ -346,10 +361,10 @@ impl TransferTopic {
     /// Refuses pending messages that the `messages` policies do not allow.
     pub(super) fn check_messages(
         &self,
-        source: &Source<'_, '_>,
+        source: &SourceTopic<'_, '_>,
         groups: &[MovedGroup],
         view: View<'_>,
-    ) -> Verdict<()> {
+    ) -> CheckResult<()> {
         let policy = &self.wish.messages;
         for master in &source.masters {
             let topics = view.topic_configurations(&master.address)?;
@@ -412,9 +427,9 @@ impl TransferTopic {
     /// values allow moving it.
     pub(super) fn entry(
         &self,
-        found: &Found<'_>,
+        found: &DiscoveredServers<'_>,
         configuration: &TopicConfiguration,
-    ) -> Verdict<Option<MovedEntry>> {
+    ) -> CheckResult<Option<MovedEntry>> {
         let agreed = key_values::agreed(&found.name_servers, ORDER_CONFIGURATION, found.view)?;
         let agreed = agreed.map_err(|problem| NoTransfer::from(Planning::Refused(problem)))?;
         let entry = agreed.get(&self.wish.topic);
@@ -427,10 +442,14 @@ impl TransferTopic {
                 "set `orderedTopics: Move`; to preserve the order, first stop its producers until all messages are consumed",
             ));
         }
-        Ok(entry.map(|previous| Self::moved(previous, found, configuration)))
+        Ok(entry.map(|previous| Self::moved_entry(previous, found, configuration)))
     }
 
-    fn moved(previous: &str, found: &Found<'_>, configuration: &TopicConfiguration) -> MovedEntry {
+    fn moved_entry(
+        previous: &str,
+        found: &DiscoveredServers<'_>,
+        configuration: &TopicConfiguration,
+    ) -> MovedEntry {
         let places: Vec<String> = previous.split(';').map(str::to_owned).collect();
         let group_of = |place: &str| place.split(':').next().unwrap_or(place).to_owned();
         let named: BTreeSet<String> = places.iter().map(|place| group_of(place)).collect();
@@ -471,7 +490,7 @@ fn is_alike(one: &TopicConfiguration, other: &TopicConfiguration) -> bool {
         && attributes(one) == attributes(other)
 }
 
-fn told(topic: &TopicConfiguration) -> String {
+fn describe_topic(topic: &TopicConfiguration) -> String {
     let attributes: Vec<String> = topic
         .attributes()
         .unwrap_or_default()

@@ -2,7 +2,7 @@
 
 use midships_engine::step::{Planning, Problem};
 
-use super::refusal::{NoTransfer, Verdict, refused, some_of};
+use super::refusal::{CheckResult, NoTransfer, abbreviated_list, refused};
 use super::{TransferTopic, wish};
 use crate::desired::Broker;
 use crate::steps::Transfer;
@@ -10,7 +10,7 @@ use crate::steps::transfer::{Claim, held_claim};
 use crate::view::View;
 
 /// The masters and name servers found in one observation.
-pub(super) struct Found<'a> {
+pub(super) struct DiscoveredServers<'a> {
     pub(super) source: Vec<Broker>,
     pub(super) target: Vec<Broker>,
     pub(super) name_servers: Vec<String>,
@@ -19,7 +19,7 @@ pub(super) struct Found<'a> {
 
 impl TransferTopic {
     /// Finds both sides and all name servers, and checks that the sides are disjoint and writable.
-    pub(super) fn found<'a>(&self, view: View<'a>) -> Verdict<Found<'a>> {
+    pub(super) fn discover<'a>(&self, view: View<'a>) -> CheckResult<DiscoveredServers<'a>> {
         for server in &self.wish.name_servers {
             view.cluster_info(server)?;
         }
@@ -44,7 +44,7 @@ impl TransferTopic {
                         why: format!(
                             "the name servers {} list no matching master ({what}); they list {}",
                             self.wish.name_servers.join(", "),
-                            some_of(&all)
+                            abbreviated_list(&all)
                         ),
                         remedy: format!(
                             "set `{}` to a release, cluster or groups registered there, or correct \
@@ -97,7 +97,7 @@ impl TransferTopic {
         };
         let mut name_servers = self.name_servers(&both, view);
         name_servers.retain(|server| of_source.contains(server) || knows_source(server));
-        Ok(Found {
+        Ok(DiscoveredServers {
             source,
             target,
             name_servers,
@@ -107,7 +107,10 @@ impl TransferTopic {
 
     /// Recovers a transfer from this release's lock after the journal was lost. Refuses if another
     /// release holds the lock.
-    pub(super) fn claimed(&self, found: &Found<'_>) -> Verdict<Option<Transfer>> {
+    pub(super) fn transfer_from_lock(
+        &self,
+        found: &DiscoveredServers<'_>,
+    ) -> CheckResult<Option<Transfer>> {
         let mut own = None;
         for server in &found.name_servers {
             let claim = held_claim(server, &self.wish.topic, found.view)?;
@@ -136,7 +139,7 @@ impl TransferTopic {
 
     /// Checks that every name server lists both sides, because clients use a single name server
     /// list.
-    pub(super) fn check_servers(found: &Found<'_>) -> Verdict<()> {
+    pub(super) fn check_servers(found: &DiscoveredServers<'_>) -> CheckResult<()> {
         for server in &found.name_servers {
             let info = found.view.cluster_info(server)?;
             let both = found.source.iter().chain(&found.target);
@@ -150,7 +153,7 @@ impl TransferTopic {
                     format!(
                         "source and target have different name servers: {server} does not list {}, and clients that use it \
                          could not follow the topic",
-                        some_of(&missing)
+                        abbreviated_list(&missing)
                     ),
                     "use the same name servers for both clusters; in the rocketmq chart, set `nameServers.source: \
                      Release` to share those of another release",

@@ -6,8 +6,8 @@ use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
 use midships_model::rocketmq_topic_transfer::Action;
 
-use super::checks::Source;
-use super::refusal::{NoTransfer, Verdict, refused, some_of};
+use super::checks::SourceTopic;
+use super::refusal::{CheckResult, NoTransfer, abbreviated_list, refused};
 use super::wish::masters;
 use super::{TransferTopic, stale_queues};
 use crate::desired::{Broker, Phase};
@@ -17,9 +17,9 @@ use crate::view::View;
 use crate::vocabulary::{Answer, Query};
 
 impl TransferTopic {
-    fn survey(&self, view: View<'_>) -> Verdict<Vec<RocketmqStep>> {
-        let found = self.found(view)?;
-        if let Some(transfer) = self.claimed(&found)? {
+    fn survey(&self, view: View<'_>) -> CheckResult<Vec<RocketmqStep>> {
+        let found = self.discover(view)?;
+        if let Some(transfer) = self.transfer_from_lock(&found)? {
             return Ok(self.steps(&transfer));
         }
         Self::check_servers(&found)?;
@@ -35,11 +35,11 @@ impl TransferTopic {
         if !stale.is_empty() {
             let why = format!(
                 "its brokers still have the queues of an earlier topic, and would serve the deleted messages: {}",
-                some_of(&stale)
+                abbreviated_list(&stale)
             );
             return Err(refused("target".to_owned(), why, stale_queues::REMEDY));
         }
-        let Source {
+        let SourceTopic {
             masters: having,
             configuration,
             version,
@@ -86,7 +86,7 @@ impl TransferTopic {
     }
 
     /// Plans a requested rollback when no plan is open.
-    fn taken_back(&self, view: View<'_>) -> Planning<RocketmqStep> {
+    fn plan_rollback(&self, view: View<'_>) -> Planning<RocketmqStep> {
         for server in &self.wish.name_servers {
             // A name server that is gone holds no lock to roll back.
             let Ok(Some(claim)) = held_claim(server, &self.wish.topic, view) else {
@@ -142,7 +142,7 @@ impl Operation for TransferTopic {
     fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
         let view = View::new(seen);
         if self.wish.action == Action::TakeBack {
-            return self.taken_back(view);
+            return self.plan_rollback(view);
         }
         match self.survey(view) {
             Ok(steps) => Planning::Steps(steps),

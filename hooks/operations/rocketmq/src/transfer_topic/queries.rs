@@ -42,7 +42,7 @@ impl TransferTopic {
         wanted.extend(lists(&servers));
         wanted.extend(servers.iter().map(|server| claim_query(server)));
         wanted.extend(order_queries(&servers));
-        let source = self.having(&source, view);
+        let source = self.masters_with_topic(&source, view);
         for master in &source {
             wanted.extend(self.source_queries(master, view));
         }

@@ -3,7 +3,7 @@
 use midships_engine::step::{Planning, Problem, Unanswered};
 
 use crate::steps::RocketmqStep;
-use crate::survey::unanswering;
+use crate::survey::wait_for_unresponsive;
 
 /// The maximum number of items that a refusal lists.
 const NAMED: usize = 8;
@@ -11,11 +11,14 @@ const NAMED: usize = 8;
 /// Why there is no transfer: a refusal, a wait, or nothing to do.
 pub(super) struct NoTransfer(pub(super) Box<Planning<RocketmqStep>>);
 
-pub(super) type Verdict<T> = Result<T, NoTransfer>;
+pub(super) type CheckResult<T> = Result<T, NoTransfer>;
 
 impl From<Unanswered> for NoTransfer {
     fn from(unanswered: Unanswered) -> Self {
-        Self(Box::new(unanswering(&unanswered.object, &unanswered.why)))
+        Self(Box::new(wait_for_unresponsive(
+            &unanswered.object,
+            &unanswered.why,
+        )))
     }
 }
 
@@ -25,7 +28,7 @@ impl From<Planning<RocketmqStep>> for NoTransfer {
     }
 }
 
-pub(super) fn some_of(names: &[String]) -> String {
+pub(super) fn abbreviated_list(names: &[String]) -> String {
     let first: Vec<&str> = names.iter().take(NAMED).map(String::as_str).collect();
     match names.len().saturating_sub(NAMED) {
         0 if first.is_empty() => "none".to_owned(),

@@ -130,7 +130,7 @@ pub fn masters(lists: &[&ClusterInfo]) -> Vec<Broker> {
 
 /// The values that go into a transfer's digest.
 #[derive(Serialize)]
-struct Essence<'a> {
+struct DigestInput<'a> {
     release: &'a str,
     namespace: &'a str,
     action: Action,
@@ -169,7 +169,7 @@ impl Wish {
         } else {
             values.action
         };
-        let essence = Essence {
+        let essence = DigestInput {
             release: &file.release,
             namespace: &file.namespace,
             action,

@@ -10,7 +10,7 @@ use midships_engine::step::Operation;
 use sha2::{Digest, Sha256};
 
 use super::platform::{Platform, Shortage};
-use crate::simulation::{State, scenario};
+use crate::simulation::{BrokerState, scenario};
 use crate::steps::RocketmqStep;
 use crate::view::OPEN;
 use crate::{Desired, Phase, release};
@@ -159,8 +159,9 @@ impl Helm {
             cluster.state()
         );
         for broker in &cluster.brokers {
-            let is_serving =
-                broker.state == State::Up && broker.permission == OPEN && cluster.is_listed(broker);
+            let is_serving = broker.state == BrokerState::Up
+                && broker.permission == OPEN
+                && cluster.is_listed(broker);
             assert!(
                 is_serving && broker.template == desired.broker_template,
                 "{}",

@@ -9,7 +9,7 @@ use midships_engine::simulation::Simulation;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 
-use crate::simulation::{Cluster, Metadata, Queues, SimulatedBroker, State, TICK, scenario};
+use crate::simulation::{BrokerState, Cluster, Metadata, Queues, SimulatedBroker, TICK, scenario};
 use crate::{Answer, Command, Desired, Query};
 
 /// Why the third group, second replica and third name server never start.
@@ -119,7 +119,7 @@ impl Platform {
         }
         let mut delays = self.delays.iter().map(|delay| now + delay);
         for (broker, until) in self.cluster.brokers.iter_mut().zip(&mut delays) {
-            broker.state = State::Coming { until };
+            broker.state = BrokerState::Coming { until };
         }
         for (server, start) in self.cluster.name_servers.values_mut().zip(delays) {
             server.serves_from = start;
@@ -203,21 +203,23 @@ impl Platform {
                 || is_broken(broker.template.as_deref(), pod)
                 || self.volumes[pod].is_blank;
             broker.state = match broker.state {
-                State::Stopping { .. } if is_unreachable => State::Stopping {
+                BrokerState::Stopping { .. } if is_unreachable => BrokerState::Stopping {
                     until: now + 2 * TICK,
                 },
-                state @ State::Stopping { .. } => state,
-                _ if is_stuck => State::Broken,
-                State::Broken => State::Starting { until: now + TICK },
-                state @ State::Coming { .. } if !self.delays.is_empty() => state,
+                state @ BrokerState::Stopping { .. } => state,
+                _ if is_stuck => BrokerState::Broken,
+                BrokerState::Broken => BrokerState::Starting { until: now + TICK },
+                state @ BrokerState::Coming { .. } if !self.delays.is_empty() => state,
                 // Quick starts keep the test short.
-                State::Starting { until } | State::Coming { until } => State::Starting {
-                    until: until.min(now + 4 * TICK),
-                },
-                State::Up => State::Up,
+                BrokerState::Starting { until } | BrokerState::Coming { until } => {
+                    BrokerState::Starting {
+                        until: until.min(now + 4 * TICK),
+                    }
+                }
+                BrokerState::Up => BrokerState::Up,
             };
             let life = self.lives.entry(broker.uid()).or_insert((now, false));
-            if broker.state == State::Up && !life.1 {
+            if broker.state == BrokerState::Up && !life.1 {
                 life.1 = true;
                 self.served.insert(pod.clone());
             }

@@ -8,15 +8,15 @@ use sha2::{Digest, Sha256};
 use super::helm::{Helm, master, values};
 use super::platform::Shortage;
 use crate::Desired;
-use crate::simulation::State;
+use crate::simulation::BrokerState;
 use crate::simulation::scenario::{with_name_server_template, with_setting, with_template};
 
-struct Dice {
+struct SeededRandom {
     seed: u64,
     throws: u64,
 }
 
-impl Dice {
+impl SeededRandom {
     fn pick<T: Clone>(&mut self, choices: &[T]) -> T {
         self.throws += 1;
         let byte = Sha256::digest(format!("{} {}", self.seed, self.throws))[0];
@@ -48,10 +48,10 @@ impl Dice {
     }
 }
 
-fn make_mistake(helm: &mut Helm, dice: &mut Dice) {
+fn make_mistake(helm: &mut Helm, dice: &mut SeededRandom) {
     let brokers = helm.platform().cluster.brokers.into_iter();
     let running: Vec<_> = brokers
-        .filter(|broker| broker.state == State::Up)
+        .filter(|broker| broker.state == BrokerState::Up)
         .map(|broker| broker.identity.pod)
         .collect();
     let fault = dice.pick(&[
@@ -94,7 +94,7 @@ fn good_values(helm: &Helm, name_servers: u32) -> Desired {
 }
 
 fn play(seed: u64) {
-    let mut dice = Dice { seed, throws: 0 };
+    let mut dice = SeededRandom { seed, throws: 0 };
     let shortage = dice.pick(&[Shortage::Quota, Shortage::Nodes, Shortage::Storage]);
     let first = values(2, dice.pick(&[1, 2]), dice.pick(&[0, 1]));
     let is_installed = dice.pick(&[true, true, true, false]);
@@ -126,7 +126,8 @@ fn play(seed: u64) {
             .filter(|broker| good.brokers.contains(&broker.identity))
         {
             assert!(
-                broker.state == State::Up || platform.unreachable.contains(&broker.identity.pod),
+                broker.state == BrokerState::Up
+                    || platform.unreachable.contains(&broker.identity.pod),
                 "{:?}",
                 broker.identity
             );

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::plan::Transfer;
 use crate::steps::condition::Assessment;
-use crate::steps::key_values::{deleting, putting};
+use crate::steps::key_values::{delete_command, put_command};
 use crate::steps::verdicts::acting;
 use crate::view::View;
 use crate::vocabulary::{Command, Query};
@@ -106,7 +106,7 @@ pub(super) fn made(transfer: &Transfer, view: View<'_>) -> Assessment {
             // Serialization cannot fail for data that came from JSON. The owner alone would still
             // be a valid lock.
             let value = serde_json::to_string(transfer).unwrap_or_else(|_| transfer.owner.clone());
-            commands.push(putting(server, CLAIMS, &transfer.topic, &value));
+            commands.push(put_command(server, CLAIMS, &transfer.topic, &value));
         }
     }
     Ok(acting(
@@ -128,8 +128,8 @@ pub(super) fn mark_reopened(
             wanted,
             view.key_values(server, CLAIMS)?.get(&key) == Some(&transfer.owner),
         ) {
-            (true, false) => commands.push(putting(server, CLAIMS, &key, &transfer.owner)),
-            (false, true) => commands.push(deleting(server, CLAIMS, &key)),
+            (true, false) => commands.push(put_command(server, CLAIMS, &key, &transfer.owner)),
+            (false, true) => commands.push(delete_command(server, CLAIMS, &key)),
             _ => {}
         }
     }
@@ -141,7 +141,7 @@ pub(super) fn released(transfer: &Transfer, view: View<'_>) -> Assessment {
     for server in &transfer.name_servers {
         let claim = held(server, &transfer.topic, view)?;
         if claim.is_some_and(|claim| claim.owner() == transfer.owner) {
-            commands.push(deleting(server, CLAIMS, &transfer.topic));
+            commands.push(delete_command(server, CLAIMS, &transfer.topic));
         }
     }
     Ok(acting(

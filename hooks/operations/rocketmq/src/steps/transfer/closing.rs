@@ -5,7 +5,7 @@ use midships_engine::step::{Memory, Progress, Unanswered, Verdict};
 
 use super::plan::Transfer;
 use super::routes;
-use super::topics::{entry_commands, having};
+use super::topics::{entry_commands, masters_with_topic};
 use crate::desired::Broker;
 use crate::metadata;
 use crate::query::Observation;
@@ -16,7 +16,7 @@ use crate::vocabulary::{Command, tell};
 
 pub(super) fn source_closed(transfer: &Transfer, seen: &Observation) -> Assessment {
     let view = View::new(seen);
-    let there = having(&transfer.topic, &transfer.source, view)?;
+    let there = masters_with_topic(&transfer.topic, &transfer.source, view)?;
     let mut commands = entry_commands(transfer, |entry| &entry.wanted, view)?;
     commands.extend(read_only_commands(&there));
     if !commands.is_empty() {
@@ -26,12 +26,12 @@ pub(super) fn source_closed(transfer: &Transfer, seen: &Observation) -> Assessme
         return Ok(waiting);
     }
     let masters: Vec<&Broker> = there.into_iter().map(|(master, _)| master).collect();
-    Ok(still(transfer, &masters, seen)?.unwrap_or(Verdict::Done))
+    Ok(wait_until_quiet(transfer, &masters, seen)?.unwrap_or(Verdict::Done))
 }
 
 /// Waits until the topic's queues have not grown for long enough that no producer can still be
 /// using them.
-pub(super) fn still(
+pub(super) fn wait_until_quiet(
     transfer: &Transfer,
     masters: &[&Broker],
     seen: &Observation,
@@ -68,8 +68,8 @@ pub(super) fn still(
     }))
 }
 
-/// The memory entries with which `still` tracks how long the queues have not grown.
-pub(super) fn known_stillness(memory: &Memory) -> impl Iterator<Item = (String, i64)> {
+/// The memory entries with which `wait_until_quiet` tracks how long the queues have not grown.
+pub(super) fn quiet_period_memory(memory: &Memory) -> impl Iterator<Item = (String, i64)> {
     ["still", "stored"]
         .into_iter()
         .filter_map(|key| Some((key.to_owned(), *memory.get(key)?)))

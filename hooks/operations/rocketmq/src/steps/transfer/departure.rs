@@ -36,7 +36,7 @@ pub(crate) const MAKES_GROUPS_SETTING: &str = "autoCreateSubscriptionGroup";
 
 /// A subscription group to delete from some masters.
 #[derive(Debug)]
-pub(super) struct Departure<'a> {
+pub(super) struct GroupDeletion<'a> {
     /// The subscription group's name.
     pub(super) group: &'a str,
     /// The affected masters, all on the same side of the transfer.
@@ -50,7 +50,7 @@ pub(super) struct Departure<'a> {
     pub(super) dead_letters_leave: bool,
 }
 
-impl Departure<'_> {
+impl GroupDeletion<'_> {
     /// The topics to delete with the group.
     fn topics(&self, transfer: &Transfer) -> Vec<String> {
         let [old, new] = retried_by_pop(self.group, &transfer.topic);
@@ -65,7 +65,7 @@ impl Departure<'_> {
 /// The queries that `departed` needs.
 pub(super) fn queries(
     transfer: &Transfer,
-    departures: &[Departure<'_>],
+    departures: &[GroupDeletion<'_>],
     view: View<'_>,
 ) -> Vec<Query> {
     let mut wanted = Vec::new();
@@ -130,7 +130,7 @@ pub(super) fn is_used_elsewhere(
 /// Deletes the groups that no other topic uses, once their retry messages are consumed.
 pub(super) fn departed(
     transfer: &Transfer,
-    departures: &[Departure<'_>],
+    departures: &[GroupDeletion<'_>],
     seen: &Observation,
 ) -> Assessment {
     let view = View::new(seen);
@@ -236,7 +236,7 @@ pub(crate) fn makes_groups(settings: &BrokerSettings<'_>) -> bool {
 /// has chosen to discard do not block it.
 fn undelivered(
     transfer: &Transfer,
-    departure: &Departure<'_>,
+    departure: &GroupDeletion<'_>,
     topic: &str,
     masters: &[&Broker],
     view: View<'_>,
@@ -268,10 +268,10 @@ fn undelivered(
     Ok(None)
 }
 
-pub(super) fn departures_from_source(transfer: &Transfer) -> Vec<Departure<'_>> {
+pub(super) fn departures_from_source(transfer: &Transfer) -> Vec<GroupDeletion<'_>> {
     let groups = transfer.groups.iter();
     groups
-        .map(|group| Departure {
+        .map(|group| GroupDeletion {
             group: group.name(),
             masters: transfer.source.iter().collect(),
             group_leaves: transfer
@@ -289,10 +289,10 @@ pub(super) fn departures_from_source(transfer: &Transfer) -> Vec<Departure<'_>> 
         .collect()
 }
 
-pub(super) fn departures_from_target(transfer: &Transfer) -> Vec<Departure<'_>> {
+pub(super) fn departures_from_target(transfer: &Transfer) -> Vec<GroupDeletion<'_>> {
     let groups = transfer.groups.iter();
     groups
-        .map(|group| Departure {
+        .map(|group| GroupDeletion {
             group: group.name(),
             masters: transfer
                 .target

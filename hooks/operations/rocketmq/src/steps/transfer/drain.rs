@@ -44,11 +44,11 @@ const AWAITED: &str = "awaited/";
 
 /// A topic's backlog on a set of masters.
 #[derive(Debug, Default)]
-pub(super) struct Left {
+pub(super) struct Backlog {
     /// The counts of undelivered messages.
     pub(super) remainders: Vec<Remainder>,
     /// The progress of each delay level, whose messages may belong to any topic.
-    stages: Vec<Stage>,
+    stages: Vec<DelayLevelProgress>,
     /// The POP revive log entries that the brokers have not processed.
     handed_out: Vec<Remainder>,
     /// The sum of the revive logs' end offsets and consumed offsets, to detect a change in any of
@@ -60,7 +60,7 @@ pub(super) struct Left {
 
 /// The delivery progress of one delay level on one broker.
 #[derive(Debug)]
-struct Stage {
+struct DelayLevelProgress {
     key: String,
     done: i64,
     end: i64,
@@ -152,12 +152,12 @@ fn is_broadcasting(connections: Option<&ConsumerConnections>) -> bool {
 }
 
 /// Counts the backlog on those of the masters that have the topic.
-pub(super) fn left(
+pub(super) fn count_backlog(
     transfer: &Transfer,
     masters: &[&Broker],
     view: View<'_>,
-) -> Result<Left, Unanswered> {
-    let mut left = Left::default();
+) -> Result<Backlog, Unanswered> {
+    let mut left = Backlog::default();
     for master in masters {
         let topics = view.topic_configurations(&master.address)?;
         let Some(topic) = topics.get(&transfer.topic) else {
@@ -231,7 +231,7 @@ fn kept_by_the_broker(
     master: &Broker,
     pops_any: bool,
     view: View<'_>,
-    left: &mut Left,
+    left: &mut Backlog,
 ) -> Result<(), Unanswered> {
     let [_, revived] = lag::internal_groups(master);
     let mut own = Lag::default();
@@ -251,7 +251,7 @@ fn kept_by_the_broker(
         return Ok(());
     }
     for (level, done, remainder) in lag::delayed(master, view)? {
-        left.stages.push(Stage {
+        left.stages.push(DelayLevelProgress {
             key: format!("{AWAITED}{}/{level}", master.name),
             done,
             end: done + remainder.count,
@@ -271,7 +271,7 @@ fn kept_by_the_broker(
     Ok(())
 }
 
-impl Left {
+impl Backlog {
     /// How many messages are left.
     fn count(&self) -> i64 {
         self.remainders
@@ -306,7 +306,7 @@ impl Left {
 /// Waits until the masters are drained. Reports the backlog, the consumption rate and the estimated
 /// time left.
 pub(super) fn drained(transfer: &Transfer, masters: &[&Broker], seen: &Observation) -> Assessment {
-    let left = left(transfer, masters, View::new(seen))?;
+    let left = count_backlog(transfer, masters, View::new(seen))?;
     if !left.remainders.is_empty() {
         return Ok(consuming_goes_on(&left, &seen.memory, seen.now));
     }
@@ -357,7 +357,7 @@ pub(super) fn drained(transfer: &Transfer, masters: &[&Broker], seen: &Observati
     Ok(wait_with(why, memory))
 }
 
-fn consuming_goes_on(left: &Left, memory: &Memory, now: Moment) -> Verdict<Command> {
+fn consuming_goes_on(left: &Backlog, memory: &Memory, now: Moment) -> Verdict<Command> {
     let count = left.count();
     let first = memory.get("first").copied().unwrap_or(count).max(count);
     let (seconds, begun) = since(memory, "begun", now);

@@ -6,7 +6,7 @@ use midships_operations_workloads::verdict::{remembering, wait};
 
 use super::closing::source_closed;
 use super::plan::{MovedGroup, Transfer, TransferPart};
-use super::topics::{ask_each, entry_commands, entry_queries, having};
+use super::topics::{ask_each, entry_commands, entry_queries, masters_with_topic};
 use super::{claim, routes};
 use crate::desired::Broker;
 use crate::query::Observation;
@@ -91,7 +91,7 @@ pub(super) fn missing_group(
 pub(super) fn reopening(transfer: &Transfer, masters: &[Broker], view: View<'_>) -> Vec<Command> {
     let present = masters
         .iter()
-        .flat_map(|master| having(&transfer.topic, [master], view).unwrap_or_default());
+        .flat_map(|master| masters_with_topic(&transfer.topic, [master], view).unwrap_or_default());
     let mut commands: Vec<Command> = present
         .filter(|(_, topic)| !topic.is_written())
         .map(|(master, topic)| {
@@ -128,7 +128,9 @@ pub(super) fn target_outage(
 ) -> Option<Verdict<Command>> {
     let view = View::new(seen);
     let why = format!("target {}", unwritable(transfer, &transfer.target, view)?);
-    if having(&transfer.topic, &transfer.source, view).is_ok_and(|there| there.is_empty()) {
+    if masters_with_topic(&transfer.topic, &transfer.source, view)
+        .is_ok_and(|there| there.is_empty())
+    {
         return None;
     }
     Some(after_outage(why, seen, |why| {
@@ -158,7 +160,7 @@ pub(super) fn reclosing(
     seen: &Observation,
 ) -> Result<Option<Verdict<Command>>, Unanswered> {
     let view = View::new(seen);
-    let is_open = having(&transfer.topic, &transfer.source, view)?
+    let is_open = masters_with_topic(&transfer.topic, &transfer.source, view)?
         .iter()
         .any(|(_, topic)| topic.is_written());
     let marks = claim::mark_reopened(transfer, is_open, view)?;

@@ -25,10 +25,13 @@ use midships_client_rocketmq::Request;
 use midships_engine::step::{Limits, Unanswered, Verdict};
 use midships_operations_workloads::verdict::wait;
 
-use self::closing::{known_stillness, read_only_commands, source_closed, source_opened, still};
+use self::closing::{
+    quiet_period_memory, read_only_commands, source_closed, source_opened, wait_until_quiet,
+};
 use self::departure::{departures_from_source, departures_from_target};
 use self::topics::{
-    ask_each, confirmed, deletions, entry_commands, entry_queries, having, replica_queries,
+    ask_each, confirmed, deletions, entry_commands, entry_queries, masters_with_topic,
+    replica_queries,
 };
 use super::condition::{Assessment, Condition};
 use super::verdicts::acting;
@@ -100,7 +103,7 @@ impl Condition for TopicTransferred<'_> {
             }
             (TransferPart::SourceClosed, false) => {
                 wanted.extend(ask_each(source.iter().chain(target), &topics));
-                let there = having(&transfer.topic, source, view).unwrap_or_default();
+                let there = masters_with_topic(&transfer.topic, source, view).unwrap_or_default();
                 let there = there.into_iter().map(|(master, _)| master);
                 wanted.extend(ask_each(there, &statistics));
                 wanted.extend(routes::route_queries(transfer, &transfer.topic));
@@ -329,7 +332,7 @@ fn offsets_to_begin(
 fn topic_out_of_target(transfer: &Transfer, seen: &Observation) -> Assessment {
     let view = View::new(seen);
     let masters = transfer.new_masters();
-    let there = having(&transfer.topic, masters.iter().copied(), view)?;
+    let there = masters_with_topic(&transfer.topic, masters.iter().copied(), view)?;
     if !there.is_empty()
         && let Some(why) = fallback::unwritable(transfer, &transfer.source, view)
     {
@@ -358,7 +361,7 @@ fn topic_out_of_target(transfer: &Transfer, seen: &Observation) -> Assessment {
         ));
     }
     let there: Vec<&Broker> = there.into_iter().map(|(master, _)| master).collect();
-    if let Some(waiting) = still(transfer, &there, seen)? {
+    if let Some(waiting) = wait_until_quiet(transfer, &there, seen)? {
         return Ok(waiting);
     }
     for master in there.iter().filter(|_| transfer.unread != Unread::Discard) {
@@ -368,9 +371,11 @@ fn topic_out_of_target(transfer: &Transfer, seen: &Observation) -> Assessment {
         }
     }
     let mut verdict = drain::drained(transfer, &there, seen)?;
-    // Keep the timers of `still` alongside the drain's own memory.
+    // Keep the timers of `wait_until_quiet` alongside the drain's own memory.
     if let Verdict::Wait { memory, .. } = &mut verdict {
-        *memory = known_stillness(&seen.memory).chain(take(memory)).collect();
+        *memory = quiet_period_memory(&seen.memory)
+            .chain(take(memory))
+            .collect();
     }
     if !matches!(verdict, Verdict::Done) {
         return Ok(verdict);
@@ -387,7 +392,7 @@ fn topic_out_of_target(transfer: &Transfer, seen: &Observation) -> Assessment {
 
 fn topic_deleted(transfer: &Transfer, seen: &Observation) -> Assessment {
     let view = View::new(seen);
-    let there = having(&transfer.topic, &transfer.source, view)?;
+    let there = masters_with_topic(&transfer.topic, &transfer.source, view)?;
     let there: Vec<&Broker> = there.into_iter().map(|(master, _)| master).collect();
     if there.is_empty() {
         let source: Vec<&Broker> = transfer.source.iter().collect();
@@ -401,7 +406,7 @@ fn topic_deleted(transfer: &Transfer, seen: &Observation) -> Assessment {
         return Ok(waiting);
     }
     // A producer with stale routes may have sent messages since the last step.
-    let left = drain::left(transfer, &there, view)?;
+    let left = drain::count_backlog(transfer, &there, view)?;
     if !left.remainders.is_empty() {
         return Ok(wait(format!(
             "new messages arrived after the source was drained: {}",

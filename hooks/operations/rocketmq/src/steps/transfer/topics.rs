@@ -11,7 +11,7 @@ use super::plan::{MovedEntry, Transfer};
 use crate::desired::Broker;
 use crate::metadata::retry_topic;
 use crate::query::Observation;
-use crate::steps::key_values::{order_queries, putting};
+use crate::steps::key_values::{order_queries, put_command};
 use crate::steps::verdicts::acting;
 use crate::view::View;
 use crate::vocabulary::{Command, Query};
@@ -99,10 +99,10 @@ pub(super) fn deletions(
     view: View<'_>,
 ) -> Vec<Command> {
     let accepts = |address: &&String| {
-        view.settings(address).is_ok_and(|it| {
-            it.version >= REPLICAS_DELETE
-                && it.id() != Some(0)
-                && it.properties.get("brokerName") == Some(&master.name)
+        view.settings(address).is_ok_and(|settings| {
+            settings.version >= REPLICAS_DELETE
+                && settings.id() != Some(0)
+                && settings.properties.get("brokerName") == Some(&master.name)
         })
     };
     let replicas = replicas(&transfer.name_servers, master, view)
@@ -137,7 +137,7 @@ pub(super) fn entry_commands(
     for server in &transfer.name_servers {
         let held = view.key_values(server, ORDER_CONFIGURATION)?;
         if held.get(&transfer.topic) != Some(wanted) {
-            commands.push(putting(
+            commands.push(put_command(
                 server,
                 ORDER_CONFIGURATION,
                 &transfer.topic,
