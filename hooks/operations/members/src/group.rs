@@ -18,9 +18,9 @@ pub enum Kind {
     Elected,
     /// A master with replicas whose roles do not change.
     Fixed,
-    /// Members of which a majority must run.
+    /// A quorum group, which works only while a majority of its members run.
     Voters,
-    /// Members of which one must run.
+    /// A group that works as long as any one of its members runs.
     Peers,
 }
 
@@ -38,7 +38,7 @@ pub enum Role {
     Unknown,
     /// It accepts the group's writes.
     Master,
-    /// It replicates, or tries to.
+    /// The member is configured as a replica, whether or not it is connected.
     Replica {
         /// Whether it has finished its initial copy and follows the master.
         is_in_sync: bool,
@@ -165,7 +165,7 @@ impl Group {
     pub fn is_in_sync(&self) -> bool {
         let master = self.master().ok();
         self.members.iter().all(|member| {
-            // Nothing resets a replica with a fixed role that is ahead.
+            // With fixed roles, a replica that is ahead of its master is never reset to the master's log.
             let is_ahead =
                 self.kind == Kind::Fixed && member.offset > master.and_then(|it| it.offset);
             (member.is_ready && master == Some(member))
@@ -173,7 +173,7 @@ impl Group {
         })
     }
 
-    /// The members besides this one.
+    /// The group's members other than the given one.
     pub(crate) fn others<'a>(
         &'a self,
         member: &'a Member,
@@ -181,7 +181,7 @@ impl Group {
         self.members.iter().filter(|other| other.pod != member.pod)
     }
 
-    /// The only master.
+    /// The group's master, if exactly one member reports that role.
     pub(crate) fn master(&self) -> Result<&Member, String> {
         let mut masters = self
             .members
@@ -214,14 +214,14 @@ impl Member {
         self.is_durable() && self.role == Role::Replica { is_in_sync: true }
     }
 
-    /// Why clients would notice if it became the master.
+    /// Describes the differences from the master that clients would notice if this replica were promoted.
     pub(crate) fn unfit(&self) -> Option<String> {
         self.mismatch
             .as_ref()
             .map(|text| format!("replica {} {text}", self.pod))
     }
 
-    /// The part of the log that it holds.
+    /// The range of the replication log that this member holds.
     pub(crate) fn extent(&self) -> Extent {
         let end = self.offset.filter(|_| !self.is_empty);
         Extent::new(self.log_start, end.unwrap_or(0))

@@ -13,7 +13,7 @@ use crate::switchover::{NextAction, releases, reopenings, stop_writes};
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Request {
-    /// Makes a pod the master of its group. Without one, every group switches to its best replica.
+    /// Makes a pod the master of its group. Without a pod name, every group switches to its best replica.
     Switchover(Option<String>),
     /// Discards a pod's PVC, which has this UID. A repeated request therefore discards nothing.
     Discard(String, String),
@@ -44,7 +44,7 @@ impl Request {
         }
     }
 
-    /// The pods that it names.
+    /// The pods that the request names.
     fn pods(&self) -> Vec<&String> {
         match self {
             Self::Switchover(pod) => pod.iter().collect(),
@@ -220,7 +220,7 @@ impl MemberOperation {
                     .is_some_and(|member| rebuild::is_refilled(group, member)),
                 Goal::MemberRefilled { pod: pod.clone() },
             ),
-            // A broken release can be stopped too.
+            // An unhealthy group must not keep the release from being stopped.
             Request::Stop => when(
                 !matches!(stop_writes(group, now), Ok(NextAction::Done) | Err(_)),
                 Goal::WritesStopped,

@@ -239,7 +239,7 @@ fn check_silent(group: &Group, member: &Member, holder: &Member) -> Result<(), D
         _ if is_intact || is_newer || holder.was_seen_in_sync => false,
         // Nothing resets a replica with a fixed role, and a replaced pod may have been down since before the restart.
         (Kind::Fixed, _) | (_, None) => true,
-        // Otherwise a member is reset to the holder when it connects.
+        // A member is reset to `holder` when it connects, so it can be ahead only if it has been down ever since that restart.
         (_, Some(down)) => holder
             .ready_since
             .is_none_or(|start| start + RECONNECTION > down),

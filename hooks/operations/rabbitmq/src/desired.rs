@@ -11,7 +11,7 @@ use crate::Names;
 pub struct Desired {
     /// The names of its pods and nodes.
     pub names: Names,
-    /// Its values.
+    /// The release's Helm values.
     pub values: Values,
     pub(crate) revision: Option<u64>,
     pub(crate) template: Option<String>,

@@ -219,7 +219,7 @@ impl Situation<'_> {
             Some(server) if server.members.len() == 1 => true,
             Some(_) if self.is_listed() || is_origin_lost => return Decision::Become(Role::Member),
             Some(_) => self.is_barred(),
-            // This node may now hold the only copies.
+            // The members that this node joined have lost their data, so its volume may hold the only copy.
             None if is_origin_lost && has_run => {
                 return Decision::Run(
                     "the members that this node joined have lost their data; waiting for its server to respond. \

@@ -33,7 +33,7 @@ const BEFORE: &[(&str, Planner)] = &[
     ("limit_joins", membership::limit_joins),
     ("remove_nodes", membership::remove_nodes),
     ("enable_feature_flags", version::enable_flags),
-    // These delete the StatefulSet, which the others read.
+    // These operations run last, because they delete the StatefulSet that the earlier ones read.
     ("grow_volumes", storage::grow_volumes),
     ("recreate_stateful_sets", storage::reset_stateful_set),
 ];

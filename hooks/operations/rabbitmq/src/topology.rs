@@ -136,7 +136,7 @@ pub fn declared(values: &Values) -> Definitions {
 pub fn difference(id: &Id, wanted: &Value, found: &Value) -> Option<String> {
     wanted.as_object()?.iter().find_map(|(key, wanted)| {
         let mut found = match id {
-            // Its identity covers all its fields.
+            // A binding's ID includes all its fields, so an existing binding cannot differ.
             Id::Binding(_) => return None,
             Id::Vhost(_) => found["metadata"][key].clone(),
             _ => found[key].clone(),

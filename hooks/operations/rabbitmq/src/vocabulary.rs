@@ -105,7 +105,7 @@ pub struct Activity {
 /// A running replica of a stream.
 #[derive(Clone, Debug, Eq, PartialEq, Deserialize)]
 pub struct StreamReplica {
-    /// Its node.
+    /// The RabbitMQ node that hosts the replica.
     pub node: String,
     /// `writer` or `replica`.
     pub role: String,

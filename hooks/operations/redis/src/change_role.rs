@@ -165,7 +165,7 @@ fn check_last_copy(job: &PlanInput, site: &Site, seen: &Observation) -> Option<P
         });
     }
     let is_changed = changes_template(job, server, view)?;
-    // If both differ, the upgrade may return to the template that the pod has.
+    // If the pod is outdated and the values change the template too, the upgrade may return to the pod's template without a restart.
     (required.is_ephemeral && is_changed != site.is_outdated(server, view)).then(|| Problem::new(
         "persistence",
         format!("pod {} is not replicating and does not persist its data, so restarting it could lose the last copy", server.pod),

@@ -150,7 +150,7 @@ fn claim_template(job: &PlanInput, set: &StatefulSet) -> Option<Problem> {
         return None;
     };
     let (field, old) = match (&set.data, storage.mode == StorageMode::StorageClass) {
-        // With another size or StorageClass, the guards decide, because they see the PVCs.
+        // A changed size or StorageClass is left to the upgrade guards (`midships-operations-guards`), which can see the PVCs.
         (
             DataVolume::Claim {
                 size,

@@ -137,7 +137,7 @@ impl Operation for RepairSlots {
         };
         match verdict {
             Verdict::Done => nothing("no open slots and no misplaced keys"),
-            // The step does the waiting.
+            // Planning does not wait here, because the planned step waits for the same condition.
             Verdict::Act { .. } | Verdict::Wait { .. } => {
                 let flushing = Flushing::of(&self.desired, &shards);
                 Planning::Steps(vec![RedisStep::SlotsRepaired { shards, flushing }])

@@ -179,7 +179,7 @@ impl Operation for RotatePasswords {
         };
         match everybody.assess(self.desired.shown, seen) {
             Verdict::Done => nothing("all servers accept exactly the passwords in the Secret"),
-            // The step does the waiting for HAProxy.
+            // Planning does not wait for HAProxy, because the planned step does.
             Verdict::Wait { memory, .. } if memory.contains_key(TAKEN) => {
                 Planning::Steps(vec![step(everybody)])
             }

@@ -137,7 +137,7 @@ impl PasswordState {
     }
 }
 
-/// A simulated server.
+/// One Redis server with its pod, keys and view of the cluster.
 #[derive(Clone, Debug)]
 struct SimulatedServer {
     server: Server,
@@ -170,7 +170,7 @@ struct SimulatedServer {
     covered_from: Option<Moment>,
 }
 
-/// A simulated Sentinel.
+/// One Sentinel with its pod.
 #[derive(Clone, Debug)]
 struct SimulatedSentinel {
     server: Server,

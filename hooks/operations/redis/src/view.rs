@@ -161,7 +161,7 @@ impl<'a> View<'a> {
         }
     }
 
-    /// A section of a server's `INFO`.
+    /// One section of a server's response to `INFO`.
     pub(crate) fn section(
         self,
         server: &Server,
@@ -465,7 +465,7 @@ impl<'a> Standing<'a> {
         myself.is_master() && myself.slots.is_empty() && self.nodes.others.is_empty()
     }
 
-    /// The node that it replicates from.
+    /// The master node that this server replicates from.
     pub(crate) fn followed(&self) -> Option<&'a NodeId> {
         match &self.myself().role {
             redis::Role::Replica { of } => of.as_ref(),

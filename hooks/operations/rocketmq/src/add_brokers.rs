@@ -48,7 +48,7 @@ use crate::vocabulary::{Answer, Query};
 /// The maximum number of PVCs that a refusal lists.
 const NAMED: usize = 5;
 
-/// The operation, for one release and one phase.
+/// Copies topics, subscription groups and the order configuration to a release's new broker groups.
 #[derive(Clone, Debug)]
 pub struct AddBrokers {
     desired: Desired,

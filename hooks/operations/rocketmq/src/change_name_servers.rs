@@ -42,7 +42,7 @@ const RELOAD_MARGIN_SECONDS: u64 = 5;
 
 type Observation = Seen<Query, Answer>;
 
-/// The operation, for one release and one phase.
+/// Moves a release's brokers to the desired name server list.
 #[derive(Clone, Debug)]
 pub struct ChangeNameServers {
     desired: Desired,

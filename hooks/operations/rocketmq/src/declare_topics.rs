@@ -17,7 +17,7 @@ use crate::view::{View, ask_config_map};
 use crate::vocabulary::{Answer, Command, Query};
 use crate::{health, metadata};
 
-/// The operation, for one release and one phase.
+/// Creates and updates the topics and consumer groups that a release's values declare.
 #[derive(Clone, Debug)]
 pub struct DeclareTopics {
     desired: Desired,

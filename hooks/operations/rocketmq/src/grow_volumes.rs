@@ -14,7 +14,7 @@ use crate::survey::{self, nothing, wait_for_unresponsive};
 use crate::view::{View, ask_claims, ask_config_map, ask_stateful_sets};
 use crate::vocabulary::{Answer, Query};
 
-/// The operation for one release. It runs only in the pre-upgrade phase.
+/// Expands the PVCs of a release. It runs only in the pre-upgrade phase.
 #[derive(Clone, Debug)]
 pub struct GrowVolumes {
     desired: Desired,

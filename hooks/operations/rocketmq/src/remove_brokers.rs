@@ -44,7 +44,7 @@ const PLACES: char = ';';
 const COMPONENT_LABEL: &str = "midships/component";
 const BROKER_COMPONENT: &str = "broker";
 
-/// The operation, for one release and one phase.
+/// Drains the brokers that a scale-in removes, before Helm deletes them.
 #[derive(Clone, Debug)]
 pub struct RemoveBrokers {
     desired: Desired,

@@ -20,7 +20,7 @@ use crate::survey::{self, nothing, wait_for_unresponsive};
 use crate::view::View;
 use crate::vocabulary::{Answer, Query};
 
-/// The operation, for one release and one phase.
+/// Recreates a release's pods that are on an outdated revision and do not serve.
 #[derive(Clone, Debug)]
 pub struct RenewPods {
     desired: Desired,

@@ -25,7 +25,7 @@ use crate::version;
 use crate::view::{BrokerSettings, View, ask_log_end};
 use crate::vocabulary::{Answer, Query};
 
-/// The operation, for one release and one phase.
+/// Applies a new broker pod template with a rolling restart, and runtime settings without one.
 #[derive(Clone, Debug)]
 pub struct RestartBrokers {
     desired: Desired,

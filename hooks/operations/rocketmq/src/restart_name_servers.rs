@@ -17,7 +17,7 @@ use crate::version;
 use crate::view::{View, ask_config_map, ask_name_server};
 use crate::vocabulary::{Answer, Query};
 
-/// The operation, for one release and one phase.
+/// Restarts a release's outdated name server pods, one at a time.
 #[derive(Clone, Debug)]
 pub struct RestartNameServers {
     desired: Desired,

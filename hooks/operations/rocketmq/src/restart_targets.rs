@@ -13,11 +13,11 @@ use crate::query::Query;
 pub struct NameServerRenewal {
     /// The cluster: the release's full name.
     pub cluster: String,
-    /// Its pod.
+    /// The name of the name server's pod.
     pub pod: String,
-    /// Its StatefulSet.
+    /// The name of the StatefulSet that owns the pod.
     pub stateful_set: String,
-    /// Its address.
+    /// The name server's address, as `host:port`.
     pub address: String,
     /// The addresses of the other name servers.
     pub others: Vec<String>,
@@ -36,7 +36,7 @@ pub struct Silent {
     pub cluster: String,
     /// The pod's name.
     pub pod: String,
-    /// Its StatefulSet.
+    /// The name of the StatefulSet that owns the pod.
     pub stateful_set: String,
     /// The address of the server in it.
     pub address: String,
@@ -48,11 +48,11 @@ pub struct Silent {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Server {
-    /// A name server.
+    /// A name server, which gives clients their routes.
     NameServer,
-    /// A broker.
+    /// A broker, which stores messages.
     Broker,
-    /// A controller.
+    /// A controller, which elects the masters of broker groups.
     Controller,
 }
 

@@ -67,7 +67,7 @@ struct Registration {
     topics: BTreeSet<String>,
 }
 
-/// A simulated name server.
+/// One name server with its pod and the brokers that are registered with it.
 #[derive(Clone, Debug)]
 struct NameServer {
     /// Its pod, if it is one of the release's own.

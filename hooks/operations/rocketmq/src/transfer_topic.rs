@@ -28,7 +28,7 @@ use crate::desired::Broker;
 use crate::steps::transfer::Unread;
 use crate::view::{View, list_of};
 
-/// The operation, for one release.
+/// Moves one topic between broker groups, as a `rocketmq-topic-transfer` release requests.
 #[derive(Clone, Debug)]
 pub struct TransferTopic {
     wish: Wish,
@@ -73,7 +73,7 @@ impl TransferTopic {
         found.into_iter().collect()
     }
 
-    /// Those of the masters that have the topic.
+    /// Filters `masters` to those that report the topic being transferred.
     fn masters_with_topic<'b>(&self, masters: &'b [Broker], view: View<'_>) -> Vec<&'b Broker> {
         let has = |master: &&Broker| {
             view.topic_configurations(&master.address)

@@ -58,7 +58,7 @@ pub const RELOAD_PERIOD_SETTING: &str = "updateNameServerAddrPeriod";
 pub struct BrokerSettings<'a> {
     /// The RocketMQ version in the broker's response.
     pub version: ProductVersion,
-    /// All settings.
+    /// Every configuration property that the broker reported, by key.
     pub properties: &'a BTreeMap<String, String>,
 }
 
@@ -152,7 +152,7 @@ pub struct View<'a> {
 }
 
 impl<'a> View<'a> {
-    /// Reads this observation.
+    /// Wraps the responses of an observation.
     #[must_use]
     pub fn new(seen: &'a Seen<Query, Answer>) -> Self {
         Self { seen }

@@ -53,7 +53,7 @@ pub(crate) fn set(address: &str, setting: &str, value: &str) -> Command {
 }
 
 impl Command {
-    /// A request to a server.
+    /// Creates a command that sends `request` to the server at `address`.
     pub(crate) fn rocketmq(address: &str, request: Request) -> Self {
         let address = address.to_owned();
         Self::Rocketmq { address, request }

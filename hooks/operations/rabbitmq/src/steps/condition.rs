@@ -15,7 +15,7 @@ pub(crate) trait Condition {
 
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment;
 
-    /// The time limit.
+    /// How long the step may take, in seconds.
     fn seconds(&self, values: &Values) -> u32 {
         values.restart_seconds()
     }

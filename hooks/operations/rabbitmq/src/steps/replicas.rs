@@ -171,7 +171,7 @@ impl Condition for ReplicasRemoved {
     }
 
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
-        // Clients can declare queues at any time.
+        // Check again, because clients may have declared queues since the plan was made.
         require!(self.growth.assess(cluster)?);
         let entry = cluster.entry()?;
         if let Some(queue) = entry

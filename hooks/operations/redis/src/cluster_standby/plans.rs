@@ -308,7 +308,7 @@ impl SiteOperation {
                 vec![Goal::DemotionReversed { id }.at(&site), restart]
             }
             _ => {
-                // Such nodes have a new volume, or were not a complete cluster.
+                // Servers that still run as cluster nodes have a new volume or never formed a complete cluster, so demote them first.
                 let demoted = (!site.nodes(seen).is_empty())
                     .then(|| Goal::ServersDemoted { fence: None }.at(&site.responding(seen)));
                 let chosen = Goal::CopyChosen {
@@ -365,7 +365,7 @@ impl SiteOperation {
         let pods: Vec<_> = left_over.map(|one| one.server.pod.clone()).collect();
         let mut steps = forming.map(|copy| form(site, copy)).unwrap_or_default();
         if !pods.is_empty() && (forming.is_some() || others_serve(site, &pods, seen)) {
-            // After the apply, the usual operations attach them to their masters.
+            // After the apply, the usual operations attach the reset servers to their masters.
             steps.push(Goal::ServersReset { pods }.at(&site.responding(seen)));
         } else if !pods.is_empty() {
             return Ok(steps);

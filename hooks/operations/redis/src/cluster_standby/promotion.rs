@@ -28,7 +28,7 @@ fn holder(one: Member, slots: String) -> Holder {
     let mut holder = Holder::default();
     (holder.pod, holder.slots) = (one.server.pod.clone(), slots);
     holder.keys = one.permanent_keys();
-    // An offset means nothing outside a chain.
+    // An offset is a position in a recording chain, so a server that has replicated no chain gets 0.
     holder.offset = one.stream().map_or(0, |_| one.offset());
     holder
 }
@@ -70,7 +70,7 @@ fn slots(record: &Record, chain: &str, shard: usize) -> String {
         .unwrap_or_default()
 }
 
-/// Whether a standby server has the data of a holder, in `chain` or else by its number of keys.
+/// Whether a standby server has all the data recorded in `holder`, judging by its offset in `chain` or else by its key count.
 fn has_data(one: Member, chain: &str, holder: &Holder) -> bool {
     match one.stream() {
         Some(stream) => stream.chain == chain && one.offset() >= holder.offset,
@@ -152,7 +152,7 @@ fn partial_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Data
     };
     let is_usable = |one: &Member| {
         if one.has_keys() {
-            // After a demotion, such keys may be much older than those of the other shards.
+            // After a demotion, keys that came from no chain may be much older than those of the other shards.
             one.is_standby()
                 && one.stream().is_none()
                 && (record.handover.is_none() || site.discards_lost_slots)

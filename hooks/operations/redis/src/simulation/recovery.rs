@@ -77,7 +77,7 @@ impl Helm {
         self.log
             .extend(world.reports.iter().map(ToString::to_string));
         assert_eq!(self.ground().violation, None);
-        // As a Job that yields does, so that the next one does not spend its time waiting for the lease.
+        // Release the lease as a yielding Job does, so that the next Job does not spend its time waiting for it.
         self.ground().lease.holder = None;
         match outcome {
             Ok(Outcome::Done { changed }) => Ok(changed),

@@ -219,7 +219,7 @@ impl Cluster {
 }
 
 impl SimulatedServer {
-    /// Whether the Sentinels know it as a replica that is in sync.
+    /// Whether the Sentinels know this server as a replica that is in sync.
     pub(super) fn is_heir(&self, now: Moment) -> bool {
         self.role != Role::Master && self.up_from <= now && self.linked_from + HEARD <= now
     }
@@ -305,12 +305,12 @@ impl SimulatedServer {
         Ok(())
     }
 
-    /// How many keys it has.
+    /// The number of keys on this server.
     pub(super) fn count(&self) -> usize {
         self.keys.values().map(BTreeMap::len).sum()
     }
 
-    /// How many others it knows.
+    /// The number of other nodes that this server knows.
     pub(super) fn knows(&self) -> usize {
         let known = self.known.values();
         known.filter(|known| known.meeting.is_none()).count()

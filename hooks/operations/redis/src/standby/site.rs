@@ -63,7 +63,7 @@ impl Site {
         self.replication.role == Role::Standby
     }
 
-    /// Whether the release is to be a standby, or some server still is one or is fenced. Other releases need nothing.
+    /// Whether the release is to be a standby, or some server still is one or is fenced. Otherwise no role change is needed.
     pub(crate) fn is_involved(&self, seen: &Observation) -> bool {
         self.is_standby()
             || self

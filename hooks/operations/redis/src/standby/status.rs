@@ -85,7 +85,7 @@ impl<'a> Status<'a> {
         (keys, keys.saturating_sub(expiring))
     }
 
-    /// Whether it has answered a replicated command with an error.
+    /// Whether this replica has failed to run a replicated command, so that its data may differ from its master's.
     pub fn has_diverged(self) -> bool {
         self.0.value::<u64>("unexpected_error_replies") > Some(0)
     }

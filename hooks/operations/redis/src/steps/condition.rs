@@ -75,7 +75,7 @@ pub(crate) trait Condition {
     }
 }
 
-/// The usual limits, with a time limit.
+/// The default limits of a step, with the given timeout in seconds.
 pub(super) fn limits(seconds: u64) -> Limits {
     Limits {
         seconds,
@@ -84,7 +84,7 @@ pub(super) fn limits(seconds: u64) -> Limits {
     }
 }
 
-/// Each shard may need a switchover.
+/// The limits of a step that may need one switchover per shard.
 pub(super) fn switchover_limits(shards: &[Shard]) -> Limits {
     let mut limits = limits(HANDING_OVER_SECONDS);
     limits.attempts += u32::try_from(shards.len()).unwrap_or(u32::MAX);

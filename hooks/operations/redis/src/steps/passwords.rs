@@ -51,7 +51,7 @@ impl Told {
             .map(|(server, holder)| ask_passwords(server, holder))
     }
 
-    /// Returns the next action toward all of them accepting exactly the passwords in the Secret.
+    /// Returns the next action toward all servers and Sentinels accepting exactly the passwords in the Secret.
     pub(crate) fn assess(&self, shown: Shown, seen: &Observation) -> Verdict<Command> {
         let view = View::new(seen);
         let (mut found, mut silent) = (Vec::new(), Vec::new());
@@ -125,7 +125,7 @@ impl Told {
     }
 }
 
-/// Rotates the passwords.
+/// Makes running servers and Sentinels accept exactly the passwords in the Secret.
 pub(crate) struct PasswordsRotated<'a> {
     pub everybody: &'a Told,
     pub shown: Shown,

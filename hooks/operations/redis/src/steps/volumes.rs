@@ -9,7 +9,7 @@ use crate::query::Observation;
 use crate::view::{View, ask_claims, ask_pods, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
 
-/// Expands PVCs.
+/// Raises the storage requests of PVCs, and waits until the volumes have grown.
 pub(crate) struct ClaimsGrown<'a> {
     pub cluster: &'a str,
     pub claims: &'a [GrownClaim],

@@ -37,7 +37,7 @@ impl<'a> Member<'a> {
         self.volume.held.is_some()
     }
 
-    /// Whether it cannot join the group without the hook.
+    /// Whether this broker can join its group only if the hook registers it.
     fn needs_registration(&self) -> bool {
         self.is_held() || self.volume.has_fixed_role
     }

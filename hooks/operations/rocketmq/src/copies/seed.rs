@@ -160,14 +160,14 @@ fn copy(seed: Box<Seed>, facts: CopyView<'_>) -> Assessment {
     Ok(act([Command::Copy(seed, next_parts(missing))], why))
 }
 
-/// The next move toward a ready replica that has all of the donor's messages up to `log_end`.
+/// The next action toward a ready replica that has all of the donor's messages up to `log_end`.
 pub(super) fn assess(
     replica: &Broker,
     donor: &Broker,
     log_end: u64,
     facts: CopyView<'_>,
 ) -> Assessment {
-    // A broker that responds after its seed has gone has merged it.
+    // Read the volume before the log: if the seed is gone and the broker then responds, it has merged the seed.
     let (volume, log) = (facts.volume(replica)?, facts.log(replica)?);
     // After a failover, the next plan starts from the new roles.
     if donor.id.is_none() && (facts.is_master(replica)? || !facts.is_master(donor)?) {

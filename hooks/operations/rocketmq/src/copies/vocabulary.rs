@@ -42,13 +42,13 @@ pub struct Volume {
     pub has_scripts: bool,
     /// Whether they also load a master's metadata and drop leftover queues, as since chart 0.6.0.
     pub can_align: bool,
-    /// Whether it is new, and has a message from before its first start.
+    /// Whether the replica is new, and has a message that is older than its first start.
     pub has_joined_late: bool,
     /// Whether a replica started on it empty, and has not been found complete since.
     pub is_new: bool,
     /// Whether the restore of its master has extended queues that this replica also has.
     pub has_stale_queues: bool,
-    /// Whether it has staged files.
+    /// Whether files of a seed are staged on the volume.
     pub has_stage: bool,
     /// Whether it has a complete seed, which the next start merges into the store.
     pub has_seed: bool,
@@ -62,7 +62,7 @@ pub struct Volume {
     pub held: Option<Log>,
     /// Whether its broker is named by role, and has not been converted for controllers.
     pub has_fixed_role: bool,
-    /// Whether it has no store.
+    /// Whether the volume has no message store.
     pub is_empty: bool,
     /// Whether the pod has the scripts and the settings for the conversion for controllers.
     pub can_convert: bool,
@@ -74,7 +74,7 @@ pub struct Volume {
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Pod {
-    /// Whether it is ready.
+    /// Whether Kubernetes reports the pod as ready.
     pub is_ready: bool,
     /// Whether its PVC is being deleted.
     pub is_claim_deleted: bool,

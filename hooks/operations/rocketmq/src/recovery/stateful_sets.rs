@@ -137,14 +137,14 @@ pub(super) fn plan(desired: &Desired, now: Moment, view: View<'_>) -> PlanningRe
                         .map(|_| Cleanup::RecordUnused { uid, at: None }),
                 );
             } else if volume.unused_at.is_none_or(|at| now > at + FRESH) {
-                // This upgrade may replace the pod, which is the only evidence so far.
+                // Record on the PVC that it is unused. So far only the pod shows that, and this upgrade may replace the pod.
                 cleanups.push(Cleanup::RecordUnused { uid, at: Some(now) });
             }
         }
         if is_deleted {
             cleanups.push(Cleanup::DeleteUnused { uid });
         } else if is_helm_upgrade
-            // `grow_volumes` recreates a resized one.
+            // Skip a StatefulSet whose volume size changes, because `grow_volumes` recreates it.
             && place.is_some_and(|place| !is_resized(set, place))
             && needs_clean_template(desired, inventory, workload)
         {

@@ -21,7 +21,7 @@ use crate::desired::{Broker, Desired, Phase};
 use crate::health::Health;
 use crate::survey;
 
-/// The operation for one release.
+/// Rebuilds the masters of a release that have lost their volumes, from their replicas.
 #[derive(Clone, Debug)]
 pub struct RestoreMasters {
     desired: Desired,

@@ -62,7 +62,7 @@ pub enum Answer {
     Partial {
         /// Where its commit log starts.
         log_start: u64,
-        /// Where it ends.
+        /// Where its commit log ends.
         log_end: i64,
     },
 }

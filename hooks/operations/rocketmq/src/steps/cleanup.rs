@@ -33,7 +33,7 @@ pub enum Cleanup {
     DeleteLeftover {
         /// The StatefulSet's UID.
         uid: String,
-        /// Its broker.
+        /// The removed broker that the StatefulSet runs.
         broker: Broker,
     },
     /// Deletes a StatefulSet and leaves its pods running.

@@ -198,7 +198,7 @@ steps! {
         } as "topics_declared" => declaration.as_ref(),
         /// Name servers include the order configuration in topic routes.
         OrderServed {
-            /// Their addresses.
+            /// The addresses of the name servers to configure.
             name_servers: Vec<String>,
         } as "order_served" => &order_serving::OrderConfigurationEnabled(name_servers),
     }

@@ -48,7 +48,7 @@ pub struct ShortenedEntry {
 /// The broker groups that a scale-in removes, and the settings of their drain.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Removal {
-    /// Their masters.
+    /// The masters of the groups being removed.
     pub masters: Vec<Broker>,
     /// With controllers, the replicas that could be elected in their place. These must be read-only
     /// too.
@@ -244,7 +244,7 @@ pub(super) fn closed(masters: &[Broker], wanted: bool, view: View<'_>) -> Verdic
             if wanted {
                 stays.clone()?;
             } else if stays.is_err() && !settings.is_open() {
-                // It is no longer the master. The marks are now the new master's, but this broker
+                // This broker is no longer the master. The marks are now the new master's, but this broker
                 // must not stay read-only.
                 commands.push(set(&master.address, PERMISSION_SETTING, OPEN));
             }
@@ -253,7 +253,7 @@ pub(super) fn closed(masters: &[Broker], wanted: bool, view: View<'_>) -> Verdic
         });
         let (is_open, is_master, groups) = match found {
             Ok(found) => found,
-            // It starts writable, and the next run removes its marks.
+            // A master that is down is writable when it restarts, and the next run removes its marks.
             Err(_) if !wanted && view.is_down(master) => continue,
             Err(unanswered) => {
                 silent.push(format!("broker {}: {}", master.pod, unanswered.why));

@@ -22,7 +22,7 @@ use crate::steps::transfer::{MovedEntry, MovedGroup, POP, Unread, consuming, tim
 use crate::survey::{nothing, waiting};
 use crate::view::View;
 
-/// The topic at the source.
+/// The source masters that have the topic, its configuration there, and their lowest RocketMQ version.
 pub(super) struct SourceTopic<'a, 'b> {
     pub(super) masters: Vec<&'b Broker>,
     pub(super) configuration: &'a TopicConfiguration,

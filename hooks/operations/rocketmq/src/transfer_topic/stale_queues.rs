@@ -31,7 +31,7 @@ pub(super) struct TargetQueue<'a> {
 }
 
 impl TargetQueue<'_> {
-    /// Asks for its end on this broker and on the master.
+    /// The queries for the queue's end offset on this broker and on its master.
     pub(super) fn queries(&self) -> [Query; 2] {
         [self.address, &self.master.address]
             .map(|address| Query::queue_end(address, &self.topic, self.id))

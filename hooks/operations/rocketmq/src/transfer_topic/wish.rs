@@ -19,9 +19,9 @@ pub struct Wish {
     pub owner: String,
     /// The name of the topic to transfer.
     pub topic: String,
-    /// The groups that it leaves.
+    /// The broker groups that the topic is moved from.
     pub source: Selection,
-    /// The groups that it goes to.
+    /// The broker groups that the topic is moved to.
     pub target: Selection,
     /// The configured name servers, from which the others are discovered.
     pub name_servers: Vec<String>,

@@ -272,7 +272,7 @@ fn kept_by_the_broker(
 }
 
 impl Backlog {
-    /// How many messages are left.
+    /// The total number of undelivered messages in the backlog.
     fn count(&self) -> i64 {
         self.remainders
             .iter()

@@ -182,7 +182,7 @@ pub(super) fn reclosing(
     }))
 }
 
-/// A wait if clients could not find or consume the topic on the target.
+/// Returns a waiting verdict if clients could not find or consume the topic on the target.
 pub(super) fn target_incomplete(
     transfer: &Transfer,
     view: View<'_>,

@@ -366,7 +366,7 @@ fn topic_out_of_target(transfer: &Transfer, seen: &Observation) -> Assessment {
     }
     for master in there.iter().filter(|_| transfer.unread != Unread::Discard) {
         if lag::without_consumer(master, &transfer.configuration, view)?.is_some() {
-            // No consumer will drain them, so the target keeps the topic read-only and the rollback can finish.
+            // No consumer group will read these messages, so the target keeps the topic read-only and the rollback can finish.
             return Ok(Verdict::Done);
         }
     }
@@ -431,7 +431,7 @@ fn retry_topics_in_target(transfer: &Transfer, view: View<'_>) -> Assessment {
             .groups
             .iter()
             .filter_map(|group| group.retry.as_ref());
-        // Consumers may already have created some of them.
+        // Consumers may already have created some of the retry topics.
         let lacking = retried.filter(|topic| !found.contains_key(&topic.name));
         commands.extend(lacking.map(|topic| {
             let request = Request::PutTopic {
