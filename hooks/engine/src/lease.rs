@@ -40,11 +40,11 @@ const REVOKED: &str = " (revoked)";
 /// Why a runner stops before it has an outcome of its own.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) enum StopReason {
-    /// It was killed, or lost the lease without learning of a new holder.
+    /// The runner was killed, or lost the lease without learning of a new holder.
     Interrupted(Interrupted),
     /// Another runner has taken over.
     Superseded,
-    /// It yields to a newer run.
+    /// The runner yields to a newer run.
     Yielded,
 }
 
@@ -64,7 +64,7 @@ pub(crate) enum Acquisition {
     Refused(Problem),
 }
 
-/// A lease that is held.
+/// The lease while this runner holds it. It issues the permits for commands.
 #[derive(Clone, Debug)]
 pub(crate) struct Lease {
     record: LeaseRecord,
@@ -209,7 +209,7 @@ impl Lease {
         self.inherited
     }
 
-    /// Renews it if less than two thirds of its time remain.
+    /// Renews the lease if less than two thirds of its time remain.
     pub(crate) fn keep<W: World>(&mut self, world: &mut W) -> Result<(), StopReason> {
         let now = world.now();
         let age = now.saturating_sub(self.since);

@@ -77,7 +77,7 @@ pub enum Report {
     SurveyStarted {
         /// The operation's name.
         operation: String,
-        /// Its phase.
+        /// The hook phase in which the operation runs.
         phase: String,
     },
     /// Planning is waiting for the cluster to become ready.
@@ -139,7 +139,7 @@ pub enum Report {
         /// The command's error.
         why: String,
     },
-    /// A step waits.
+    /// A step's condition does not hold yet, and it has no command to run.
     StepWaiting {
         /// The step's position and name.
         place: Place,
@@ -175,9 +175,9 @@ pub enum Report {
     Ended {
         /// The operation's name.
         operation: String,
-        /// How it ended.
+        /// The result of the run.
         outcome: Outcome,
-        /// How many seconds it took.
+        /// The duration of the run, in seconds.
         seconds: u64,
     },
 }

@@ -45,7 +45,7 @@ pub trait Simulation: Clone {
     /// Carries out a command.
     ///
     /// # Errors
-    /// When it is declined, or lost.
+    /// When the command is declined or gets no response.
     fn perform(&mut self, now: Moment, command: &Self::Command) -> Result<(), CommandFault>;
 
     /// How many requests the real command takes. The harness also stops it after each but the last.
@@ -144,7 +144,7 @@ pub enum Touch {
 }
 
 impl Touch {
-    /// Whether it changes something.
+    /// Whether the interaction changes the cluster, the journal or the lease.
     #[must_use]
     pub fn is_write(&self) -> bool {
         !matches!(self, Self::Ask(_) | Self::ReadJournal | Self::ReadLease)
@@ -400,7 +400,7 @@ pub fn locked<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
 /// Whether a runner is still allowed to write.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum WriteAccess {
-    /// It may write.
+    /// No other runner has taken over, so this one may write.
     Untouched,
     /// Another runner has taken over and finished.
     Overtaken,
@@ -435,7 +435,7 @@ pub struct SimulatedWorld<'a, S> {
 }
 
 impl<'a, S: Simulation> SimulatedWorld<'a, S> {
-    /// A world without a fault.
+    /// Creates a runner's world in which no fault is injected.
     #[must_use]
     pub fn new(ground: &Shared<S>, name: &str) -> Self {
         Self {

@@ -133,7 +133,7 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// A problem from its three parts.
+    /// Creates a problem from the affected object, the cause and the remedy.
     #[must_use]
     pub fn new(object: impl Display, why: impl Display, remedy: impl Display) -> Self {
         Self {
@@ -225,7 +225,7 @@ pub trait Step: Clone + Debug + Serialize + DeserializeOwned {
         false
     }
 
-    /// Whether the plan has stopped servers by now that only its later steps start again. A newer run must then wait.
+    /// Whether, at this step, servers are stopped that only later steps of the plan start again. A newer run must then wait.
     #[doc(hidden)]
     fn holds_servers(&self, _is_started: bool) -> bool {
         false

@@ -23,7 +23,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 /// The body of a task. It returns a one-line summary.
 pub type Work<'a> = &'a (dyn Fn(&Control) -> Result<String, Problem> + Sync);
 
-/// How a task is run.
+/// The options for running a task: its name, whether it yields the lease, and its log.
 #[derive(Clone, Copy, Debug)]
 pub struct Task {
     /// Its name in the journal, the log and Events.

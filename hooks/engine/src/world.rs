@@ -139,31 +139,31 @@ pub trait World {
     /// Performs one command, unless the permit would expire before it can have taken effect.
     ///
     /// # Errors
-    /// When it may not have been carried out.
+    /// When the command was declined or got no response, or the runner must stop.
     fn perform(&mut self, command: &Self::Command, permit: &Permit) -> Result<(), CommandFault>;
 
     /// Reads the journal.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// When the object is missing, access is denied, the API server does not respond, or the runner must stop.
     fn read_journal(&mut self) -> Result<Stored, StoreFault>;
 
     /// Replaces the journal if it still has the given version, and returns the new version.
     ///
     /// # Errors
-    /// When it was not or may not have been replaced.
+    /// When the write was rejected, or got no response and so may or may not have taken effect.
     fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault>;
 
     /// Reads the lease.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// When the object is missing, access is denied, the API server does not respond, or the runner must stop.
     fn read_lease(&mut self) -> Result<LeaseRecord, StoreFault>;
 
     /// Replaces the lease if it still has the given version, marks a renewal, and returns what is stored.
     ///
     /// # Errors
-    /// When it was not or may not have been replaced.
+    /// When the write was rejected, or got no response and so may or may not have taken effect.
     fn write_lease(&mut self, lease: &LeaseRecord) -> Result<LeaseRecord, StoreFault>;
 
     /// Ranks this run, given the lease that was just read. The lease is taken only in that

@@ -44,13 +44,13 @@ pub struct Finished {
     pub fingerprint: String,
     /// The midships version that created the plan.
     pub version: String,
-    /// How it was closed.
+    /// Whether the plan succeeded, was rolled back or was superseded.
     pub ending: Ending,
     /// The number of steps in the plan.
     pub steps: usize,
     /// When the plan was created.
     pub made: Moment,
-    /// When it was closed.
+    /// When the plan was closed.
     pub ended: Moment,
     /// The epoch of the runner that closed it.
     pub epoch: u64,
@@ -70,7 +70,7 @@ pub struct Note {
     pub why: String,
     /// The step's progress, if it can be counted.
     pub progress: Option<Progress>,
-    /// When this was written.
+    /// When the runner wrote this note.
     pub moment: Moment,
     /// The epoch of the runner that wrote it.
     pub epoch: u64,

@@ -55,7 +55,7 @@ pub enum Error {
     /// The plan is not the one that the first entry names.
     #[snafu(display("journal key `plan` does not match the hash in the first entry"))]
     PlanHash,
-    /// An event that cannot follow the state.
+    /// An event is not allowed in the plan's current state.
     #[snafu(display("the event {event} cannot follow the state {state}"))]
     Illegal {
         /// The plan's state before the event.

@@ -17,7 +17,7 @@ const PREFIX: &str = "task.";
 pub struct Record {
     /// Its progress or result, for display.
     pub status: String,
-    /// When this was written.
+    /// When the record was last written to the journal.
     pub moment: Moment,
     /// The state that the task saved for its next run.
     pub checkpoint: serde_json::Value,

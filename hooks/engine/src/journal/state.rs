@@ -13,7 +13,7 @@ use crate::step::{Direction, Moment, Problem};
 pub enum Event {
     /// The plan was frozen.
     Planned {
-        /// The hash of its text.
+        /// The hash of the plan's stored text.
         plan: String,
     },
     /// The step's *intent*: its commands are about to run, or its condition already holds.
@@ -99,7 +99,7 @@ impl Event {
         }
     }
 
-    /// Its name, and its step counted from 1.
+    /// The event's name and its one-based step number, for error messages.
     #[must_use]
     pub fn title(&self) -> String {
         let name = match self {
@@ -141,11 +141,11 @@ impl Event {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Entry {
-    /// Its position, counted from 0.
+    /// The entry's zero-based position in the hash chain.
     pub sequence: usize,
     /// The epoch of the runner that wrote it.
     pub epoch: u64,
-    /// When it was written.
+    /// When the entry was written to the journal.
     pub moment: Moment,
     /// The hash of the previous line; empty for the first entry.
     pub previous: String,
@@ -162,14 +162,14 @@ pub enum State {
     Doing {
         /// The step's index in the plan.
         step: usize,
-        /// Whether its intent is written.
+        /// Whether the journal has the step's `Started` event, so that its commands may have run.
         started: bool,
     },
     /// The step failed.
     Failed {
         /// The step's index in the plan.
         step: usize,
-        /// Whether its intent is written.
+        /// Whether the journal has the step's `Started` event, so that its commands may have run.
         started: bool,
     },
     /// The plan is rolling back, and this step is the current one.

@@ -214,7 +214,7 @@ where
                 }
             }
             if !done && !failed && takeover::should_yield(self.world, effort.needed_until()) {
-                // The successor may fail before it settles the plan, so clean up here.
+                // The newer run may fail before it resolves the plan, so clean up here.
                 self.run_cleanup(&mut effort, &relief)?;
                 return Err(StopReason::Yielded);
             }
@@ -397,7 +397,7 @@ struct StepRun<'s, S> {
     began: Moment,
     /// When the step started, or when its last attempt was confirmed.
     idle_since: Moment,
-    /// Whether its intent is written.
+    /// Whether the journal records that the step has started.
     started: bool,
     attempts: u32,
     /// The number of consecutive unconfirmed attempts.
