@@ -14,7 +14,7 @@ use crate::input::arguments::{Access, Output};
 use crate::input::confirmation::Confirmation;
 
 const LOCAL: &str = "Without Kubernetes";
-/// A release's values replace the local options.
+/// The flags that conflict with the local options, because a release's values replace those.
 const IN_CLUSTER: [&str; 2] = ["release", "desired"];
 
 /// The backup subcommands.

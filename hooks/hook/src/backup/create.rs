@@ -58,7 +58,8 @@ pub fn run(arguments: &Create) -> Result<(), Failure> {
         }));
     }
     if arguments.before_upgrade {
-        // No lease: its holder may be a stuck Job that yields only to the pre-upgrade Job, which runs after this one.
+        // Run without the lease. Its holder may be a stuck Job that yields only to the pre-upgrade
+        // Job, which runs after this backup.
         return succeeded(TASK.run_detached(&|control| {
             before_upgrade(control, &settings, access).map_err(|mut problem| {
                 problem.remedy += "; to upgrade without a backup, set backup.beforeUpgrade=false";
@@ -91,7 +92,8 @@ fn is_demoted(applied: &Settings) -> bool {
     if applied.file.rendering.values.replication.role == Role::None {
         return false;
     }
-    // Values without a role grant no access, and the pre-upgrade Job refuses them for a standby.
+    // The read fails if the applied values have no role, because they grant no access to this
+    // ConfigMap. The pre-upgrade Job refuses such values for a standby.
     let stored = applied
         .release
         .config_map(cluster_standby::SUFFIX)
@@ -137,7 +139,7 @@ fn before_upgrade(
             format!("{missing} does not exist"),
             "create it first, or correct the name",
         )),
-        // Only the upgrade that turns this backup on may go without it.
+        // Only the upgrade that enables the pre-upgrade backup may continue without one.
         (Some(missing), _) => Ok(format!(
             "WARNING: no backup taken: {missing} does not exist yet"
         )),
@@ -209,7 +211,8 @@ impl Request {
 
     fn run(&self, control: &Control) -> Result<String, Problem> {
         let Self { destination, .. } = self;
-        // An unusable store must not cost the servers a fork.
+        // Check the store first, so that the servers do not fork for a backup that cannot be
+        // stored.
         control.begin(&format!("backing up to {}", destination.store), 0);
         Catalog::read(&destination.store)?;
         let (manifest, unit) = match &self.subject {
@@ -241,7 +244,7 @@ impl Request {
     }
 }
 
-/// A backup that cannot be restored fails its Job, so that an alert fires.
+/// Describes a new backup. Fails if this version cannot restore it, so that an alert fires.
 fn summary(manifest: &Manifest, unit: &str) -> Result<String, Problem> {
     let items = manifest.items().ok_or_else(|| Problem::new(
         format!("backup {}", manifest.id),

@@ -16,12 +16,12 @@ use serde_json::{Value, json};
 
 use super::job::Release;
 
-/// The spec of the second Job, if this is the first.
+/// Returns the spec of the second Job, or `None` if this Job takes the backup itself.
 pub fn spec() -> Option<Value> {
     serde_json::from_str(&std::env::var("MIDSHIPS_BACKUP_JOB").ok()?).ok()
 }
 
-/// Names the PVC if it does not exist.
+/// Returns `PVC NAME` if the PVC does not exist.
 pub fn missing_claim(release: &Release, name: &str) -> Result<Option<String>, Problem> {
     let claims = release.request(async |client| client.list::<PersistentVolumeClaim>("").await)?;
     Ok(claims

@@ -94,7 +94,8 @@ impl Feeder {
         Ok((feeder, values.release))
     }
 
-    /// Whether the mounted values have other settings for the same role. After a new role, Helm deletes the feeder.
+    /// Whether the mounted values have other settings for the same role. A new role does not count,
+    /// because Helm then deletes the feeder.
     fn is_outdated(&self, arguments: &Feed) -> Option<bool> {
         let file = mounted(&arguments.source.desired).ok()?.file;
         let replication = &file.rendering.values.replication;
@@ -171,7 +172,7 @@ impl Site for Feeder {
         *locked(&self.status) = Some(status.clone());
     }
 
-    /// The servers store the position, so the process just exits.
+    /// The feeder needs no graceful shutdown, because the servers store the replication position.
     fn is_stopping(&self) -> bool {
         false
     }
@@ -223,7 +224,8 @@ async fn exchange(feeder: &Feeder, release: &Release, arguments: &Feed) -> Resul
                 note("the values have changed, so the feeder restarts");
                 return Ok(());
             }
-            // The errors of a store differ in their details.
+            // Compare only the start of the reason, because repeated storage errors differ in their
+            // details.
             let gist = |status: &Status| {
                 status
                     .trouble

@@ -1,4 +1,4 @@
-//! Decides when the servers of a new Redis release stop keeping clients out.
+//! Controls the gate that blocks clients of a new Redis release until its restore has finished.
 
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
@@ -13,7 +13,7 @@ const CONFIGURATION: &str = "configuration";
 const AWAIT: &str = "await-restore";
 const ADMIT: &str = "admit-clients";
 
-/// Whether servers that start on an empty volume keep clients out.
+/// Whether servers that start on an empty volume reject clients.
 pub fn is_armed(release: &Release) -> Result<bool, Problem> {
     let keys = release.config_map(CONFIGURATION)?.unwrap_or_default().data;
     Ok(keys.contains_key(AWAIT) && !keys.contains_key(ADMIT))

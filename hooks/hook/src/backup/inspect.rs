@@ -36,7 +36,7 @@ pub const TASK: Task = Task {
     log: note,
 };
 
-/// The task logs nothing beside JSON output.
+/// Returns the read task, silenced for JSON output so that it prints only the document.
 pub fn task(output: Output) -> Task {
     match output {
         Output::Text => TASK,
@@ -47,7 +47,7 @@ pub fn task(output: Output) -> Task {
     }
 }
 
-/// The directory of the release, or of the one that `from` names.
+/// Opens the backup directory of the release, or of the other release that `from` names.
 pub fn store(place: &Place, from: Option<&str>) -> Result<Store, Failure> {
     let Some(path) = &place.desired else {
         return Ok(storage::local(place, None)?);
@@ -106,7 +106,8 @@ pub fn conclude(output: Output, mut document: Value, problems: &[&Problem]) -> E
 pub fn list(place: &Place, origin: &Origin, output: Output) -> Result<Exit, Failure> {
     let read = |store: Store| {
         let found: Vec<_> = Catalog::read(&store)?.backups().collect();
-        // Credentials that are limited to the release's own directory must keep working.
+        // A failure to read the recording is deferred, because the credentials may be limited to
+        // the release's backup directory.
         Ok((
             found,
             Archive::beside(&store).and_then(|archive| archive.timeline()),
@@ -146,7 +147,7 @@ pub fn list(place: &Place, origin: &Origin, output: Output) -> Result<Exit, Fail
     Ok(conclude(output, document, &problems))
 }
 
-/// Whether the place is a release with `backup.continuous.enabled`.
+/// Whether the command runs for a release with `backup.continuous.enabled`.
 fn records(place: &Place) -> Result<bool, Failure> {
     let settings = place.desired.as_deref().map(Settings::read).transpose()?;
     Ok(settings.is_some_and(|settings| settings.file.rendering.records()))
@@ -234,7 +235,7 @@ fn verify_objects(control: &Control, source: &Source) -> Result<String, Problem>
     Ok(format!("backup {id} is intact"))
 }
 
-/// Whether the place is a RocketMQ release, or has the recording of one.
+/// Whether the backups belong to a RocketMQ release, or include a RocketMQ recording.
 fn has_messages(place: &Place, store: &Store) -> Result<bool, Failure> {
     if let Some(path) = &place.desired {
         return Ok(!Settings::read(path)?.is_redis());

@@ -30,7 +30,8 @@ pub use crate::output::log::note;
 /// How long a local command waits for its servers.
 pub const LOCAL_PATIENCE: Duration = Duration::from_secs(4);
 
-/// How long the work on Redis data may go without progress. Every wait for a server or the store is shorter, or reports itself.
+/// How long a Redis backup or restore may make no progress. Every wait for a server or the store is
+/// shorter than this, or reports progress.
 const STALL_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Ends a task that stalls, so that it does not hold the lease until the Job's deadline.
@@ -49,14 +50,14 @@ pub fn succeeded(outcome: Outcome) -> Result<(), Failure> {
     }
 }
 
-/// The names of a release's objects.
+/// Identifies a release, and gives access to its Kubernetes objects.
 #[derive(Clone, Debug)]
 pub struct Release {
     pub namespace: String,
     pub full_name: String,
 }
 
-/// A `desired.json` of any family.
+/// The contents of `desired.json`, for a release of any family.
 pub struct Settings {
     pub file: File,
     pub release: Release,
@@ -88,7 +89,8 @@ impl Settings {
         )
     }
 
-    /// The `backup` section. That of Redis Cluster has the fields of all other charts.
+    /// The `backup` section of the values. The Redis Cluster type is a superset of those of all
+    /// other charts.
     pub fn backup(&self) -> Result<ClusterBackup, Problem> {
         self.section("backup")
     }
@@ -119,7 +121,7 @@ pub fn mismatch(why: impl std::fmt::Display) -> Problem {
 }
 
 impl Release {
-    /// Where its backups are, relative to the prefix.
+    /// The release's backup directory, relative to the prefix of the store.
     pub fn directory(&self) -> String {
         format!("{}/{}", self.namespace, self.full_name)
     }
@@ -255,7 +257,8 @@ impl Release {
         Ok(uid.unwrap_or_default())
     }
 
-    /// What Helm applied last, which may differ from the file that this Job started with.
+    /// Reads the values that Helm applied last, which may differ from those that this Job started
+    /// with.
     pub fn applied(&self) -> Result<Option<Settings>, Problem> {
         let data = self
             .config_map("after")?

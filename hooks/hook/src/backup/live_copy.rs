@@ -57,7 +57,7 @@ impl<'a> LiveCopy<'a> {
         self.judge("retry").map(|_| source)
     }
 
-    /// Says whether the finished copy has all writes.
+    /// Reports whether the finished copy has all writes. Fails if not, unless `allowWrites` is set.
     pub fn conclude(&self) -> Result<String, Problem> {
         self.judge("retry with overwrite: Everything")
     }

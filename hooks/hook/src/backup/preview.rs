@@ -1,4 +1,4 @@
-//! What a person is shown before `backup restore` overwrites data.
+//! The confirmation prompt that `backup restore` shows before it overwrites data.
 
 use std::time::Duration;
 
@@ -14,12 +14,12 @@ use crate::kubernetes::lookup::Person;
 
 const QUERY_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Whether a person has to agree to this restore.
+/// Whether the user has to confirm this restore.
 pub fn is_needed(restore: &Restore) -> bool {
     !matches!(restore.overwrite, Overwrite::Never) && restore.confirmation.is_needed()
 }
 
-/// Asks about a restore into a release.
+/// Prompts the user to confirm a restore into a release.
 pub async fn confirm_release(
     restore: &Restore,
     client: &Client,
@@ -37,12 +37,13 @@ pub async fn confirm_release(
     )
 }
 
-/// Asks about a restore into `target`, which now has this many keys.
+/// Prompts the user to confirm a restore into `target`. `keys` is its current number of keys.
 pub fn confirm(restore: &Restore, target: &str, keys: Option<u64>) -> Result<(), Problem> {
     confirmation::ask(&text(restore, target, keys)?)
 }
 
-/// `None` if the caller may not query the servers, or a master does not respond.
+/// Counts the keys on all masters. Returns `None` if the user may not query the servers, or a
+/// master does not respond.
 async fn count_keys(client: &Client, place: &Place) -> Option<u64> {
     let (family, access) = families::access(&Person::of(client.clone()), place)
         .await

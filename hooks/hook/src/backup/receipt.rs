@@ -25,7 +25,8 @@ pub fn write(release: &Release, request: &str) -> Result<(), Problem> {
     )
 }
 
-/// Before a new restore writes, so that its partial data is never taken for the earlier result.
+/// Clears the receipt. Call it before a new restore writes, so that partial data is never mistaken
+/// for the earlier result.
 pub fn revoke(release: &Release) -> Result<(), Problem> {
     release
         .config_map(SUFFIX)?
@@ -61,7 +62,8 @@ pub fn is_valid(
     {
         return Ok(true);
     }
-    // With HostPath storage, or after a replica's PVC was replaced: clients cannot write to new volumes yet, so any key is a kept one.
+    // The PVC UIDs prove nothing with HostPath storage, or after a replica's PVC was replaced.
+    // Clients cannot write to new volumes yet, so any key must come from a kept volume.
     Ok(
         matches!(subject, Subject::Redis(servers) if gate::is_armed(release)? && servers.keys(control)? > 0),
     )

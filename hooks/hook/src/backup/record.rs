@@ -43,7 +43,8 @@ struct Recorder<'a> {
     is_stopping: AtomicBool,
 }
 
-/// The kubelet updates the mounted values, so a scale-out needs no restart, which could leave a gap.
+/// Reads the mounted values again. The kubelet updates them, so a scale-out needs no recorder
+/// restart, which could leave a gap.
 pub fn mounted(path: &Path) -> Result<Settings, Problem> {
     Ok(Settings::of(File::read(path).map_err(mismatch)?))
 }
@@ -121,7 +122,8 @@ impl Site for Recorder<'_> {
     fn has_configured_backlog(&self) -> bool {
         let is_set = |path| {
             let tuning = mounted(path).and_then(|it| it.section::<serde_json::Value>("tuning"));
-            // In doubt, the servers are left alone.
+            // If the values cannot be read, assume that the backlog is configured, so that the
+            // recorder does not change it.
             tuning.map_or(true, |it| {
                 it["configuration"].get("repl-backlog-size").is_some()
             })
@@ -131,7 +133,8 @@ impl Site for Recorder<'_> {
 
     fn origin(&self) -> String {
         let has_role = |it: Settings| it.file.rendering.values.replication.role != Role::None;
-        // Without it, the other site asks for a confirmation before it follows this chain.
+        // If the origin is empty, the other site requires a confirmation before it follows this
+        // chain.
         let record = self
             .values()
             .is_some_and(has_role)
@@ -238,7 +241,7 @@ pub fn run(arguments: &Record) -> Result<(), Failure> {
     })
 }
 
-/// An open gap ends now.
+/// Formats the metrics. For a gap that is still open, the end is the current time.
 fn scrape(status: &Status) -> String {
     let gap = status.gap.as_ref().map(|gap| gap.to.unwrap_or_else(now));
     let gauge =

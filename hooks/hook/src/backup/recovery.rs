@@ -15,7 +15,8 @@ use super::{messages, times};
 use crate::input::arguments::job_name;
 use crate::output::failure::Failure;
 
-/// A restore of some keys does not count as the release's restore, finished or not.
+/// A restore of selected keys is a separate task, because it does not count as the release's
+/// restore, finished or not.
 const SOME_KEYS: Task = Task {
     name: task_names::SOME_KEYS,
     ..ON_DEMAND
@@ -66,7 +67,8 @@ pub fn run(arguments: &Restore) -> Result<(), Failure> {
                 ..unfinished
             })?,
             Some(unfinished) if request.can_move_on() => fresh.began = unfinished.began,
-            // An overwrite starts again, with a new backup. But `latest` would now be what the first attempt has left.
+            // An overwrite starts again, with a new safety backup. It reuses the source of the
+            // first attempt, because `latest` would now resolve to that attempt's partial data.
             Some(unfinished) => {
                 control.log("an earlier run of this command did not finish, so the same data is restored again");
                 (fresh.backup, fresh.point, fresh.began) = (unfinished.backup, unfinished.point, unfinished.began);

@@ -12,7 +12,7 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
 
-/// Returns `None` if the command names no release.
+/// Runs the command in a Job. Returns `None` if the command names no release.
 pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
     let json = |output: &Output| matches!(output, Output::Json).then(|| "--output=json".to_owned());
     let (place, verb, flags) = match command {
@@ -93,7 +93,7 @@ fn from(origin: &Origin) -> Option<String> {
         .map(|directory| format!("--from={directory}"))
 }
 
-/// Kubernetes expands `$(NAME)` in an argument.
+/// Formats a flag with `$` escaped, because Kubernetes expands `$(NAME)` in container arguments.
 fn literal(flag: &str, value: &str) -> String {
     format!("--{flag}={}", value.replace('$', "$$"))
 }

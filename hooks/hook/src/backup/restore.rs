@@ -79,7 +79,7 @@ fn local(arguments: &flags::Restore) -> Result<(), Failure> {
                 ..ON_DEMAND
             },
         );
-        // The restore itself reports a server that does not respond.
+        // Ignore a failed count: the restore itself reports a server that does not respond.
         let _ = quiet.run_detached(&|control| {
             let count = Request::local(arguments)?.target_keys(control)?;
             keys.get_or_init(|| count);
@@ -98,7 +98,7 @@ fn local(arguments: &flags::Restore) -> Result<(), Failure> {
     )
 }
 
-/// Runs once per installation, whatever the values become later.
+/// Restores once per installation, even if the values change later.
 fn at_install(settings: &Settings, access: &Access) -> Result<(), Failure> {
     const FINISHED: &str = "this release was already restored; nothing to do";
     let release = &settings.release;
@@ -147,7 +147,8 @@ fn at_install(settings: &Settings, access: &Access) -> Result<(), Failure> {
     conclude(settings, access)
 }
 
-/// Follows every finished restore into a release with `restore.enabled`. It is repeated, because a Job can be killed just before it.
+/// Writes the receipt and admits clients after a finished restore into a release with
+/// `restore.enabled`. Later Jobs repeat this, because a Job can be killed just before it.
 pub fn conclude(settings: &Settings, access: &Access) -> Result<(), Failure> {
     let (release, wanted) = (
         &settings.release,

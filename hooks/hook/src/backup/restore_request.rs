@@ -42,9 +42,11 @@ pub mod task_names {
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
 pub struct Checkpoint {
-    /// The installation of the `redis-restore` release.
+    /// Identifies the initiator of the restore: the installation of a `redis-restore` release, or a
+    /// Job.
     pub owner: String,
-    /// A digest of what was requested. Credentials and endpoints are left out, so that changing them restores nothing again.
+    /// A digest of the request. It excludes credentials and endpoints, so that changing them does
+    /// not trigger another restore.
     pub request: String,
     /// The bucket or PVC, and the prefix.
     pub location: String,
@@ -54,14 +56,14 @@ pub struct Checkpoint {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub point: Option<String>,
     pub position: Option<Position>,
-    /// How to get the overwritten data back.
+    /// Instructions for restoring the overwritten data.
     pub undo: Option<String>,
     /// The write counters of a live source before the snapshot that `position` belongs to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub activity: Option<Activity>,
     /// The summary, once finished.
     pub result: Option<String>,
-    /// When it began to change the target and when it finished, in Unix microseconds.
+    /// When the restore began to change the target, and when it ended, in Unix microseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub began: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -97,7 +99,8 @@ pub struct Request<'a> {
     files: &'a [String],
     identities: Identities,
     overwrite: Overwrite,
-    /// The patterns of the keys to restore; empty for all. `None` for a chart, which has no such choice.
+    /// The patterns of the keys to restore; empty for all. `None` if a chart requests the restore,
+    /// because charts cannot select keys.
     keys: Option<&'a [String]>,
     /// The moment to restore instead of a backup.
     moment: Option<(Moment, Tools)>,
@@ -109,7 +112,7 @@ pub struct Request<'a> {
     pub live: Option<&'a LiveSource>,
     /// The release to back up before an overwrite.
     pub backup_first: Option<&'a Release>,
-    /// The release whose record of an earlier restore ends with the first write.
+    /// The release whose receipt of an earlier restore is revoked before the first write.
     pub revokes: Option<&'a Release>,
 }
 
@@ -143,7 +146,7 @@ impl<'a> Request<'a> {
         .with(arguments)
     }
 
-    /// Adds the choices that only the command line has.
+    /// Adds the options that only the command line has.
     pub fn with(self, arguments: &'a flags::Restore) -> Result<Self, Problem> {
         self.overwrite.check(&arguments.keys)?;
         let tools = Tools::of(
@@ -306,7 +309,8 @@ impl<'a> Request<'a> {
             }
             _ => {}
         }
-        // This comes first, because the other refusals of `latest` offer the end of the window.
+        // Check this first, because the other refusals of `latest` suggest restoring the end of the
+        // window.
         if *moment == Moment::Latest
             && self.is_own
             && let Some((newest, _)) = recording.timeline().windows().next_back()
@@ -446,16 +450,17 @@ impl<'a> Request<'a> {
     }
 }
 
-/// Checks that the newest backup is worth restoring, also in the light of a recording.
+/// Checks the newest backup against the recording, if there is one, before `latest` is restored.
 pub fn check_latest_backup(store: &Store) -> Result<(), Problem> {
-    // Credentials that are limited to the release's own directory must keep working.
+    // Ignore an unreadable recording, because the credentials may be limited to the release's
+    // backup directory.
     let timeline = Archive::beside(store).and_then(|archive| archive.timeline());
     timeline
         .unwrap_or_default()
         .check_latest_backup(&Catalog::read(store)?)
 }
 
-/// Refuses the end of a window that shows a half-restored release.
+/// Refuses to restore to `end` if the release was only partly restored at that time.
 fn require_no_restore_at(control: &Control, end: i64) -> Result<(), Problem> {
     let last = Record::checkpoint::<Checkpoint>(control.journal(), task_names::ON_DEMAND);
     let Some(last) = last.filter(|it| it.was_writing_at(end)) else {

@@ -8,7 +8,7 @@ use crate::families;
 use crate::input::arguments::Access;
 use crate::kubernetes::admission;
 
-/// The servers of a release, once they admit this pod.
+/// Returns the servers of a release, after waiting for the network policies to admit this pod.
 pub fn servers(release: &Release, access: &Access) -> Result<Subject, Problem> {
     let applied = release.applied()?.ok_or_else(|| {
         let why = format!(

@@ -34,7 +34,7 @@ pub fn missing_secret() -> Option<String> {
         .map(|(_, content)| format!("the Secret with the {content}"))
 }
 
-/// The prefix of a location in the values.
+/// Opens the store that a location in the values describes, at its prefix.
 pub fn mounted(location: &Location) -> Result<Store> {
     let store = match location.kind {
         StoreType::Pvc => Store::directory(Path::new(VOLUME))?,
@@ -129,7 +129,7 @@ fn secret_key(secret: &str, path: &str) -> Result<Option<String>> {
         .transpose()
 }
 
-/// The location that `--store` names.
+/// Opens the store that `--store` names.
 pub fn local(place: &Place, checksums: Option<bool>) -> Result<Store> {
     let location = place.store.as_deref().unwrap_or_default();
     let Some(path) = location.strip_prefix("s3://") else {
@@ -170,7 +170,8 @@ fn read(file: &Path) -> Result<String> {
         .map_err(|error| Problem::new(file.display(), error, "check the path"))
 }
 
-/// `/tmp` is often in memory, which a server on the same host needs for its fork.
+/// Returns the directory for local spool files. It avoids `/tmp`, which is often in memory that a
+/// server on the same host needs for its fork.
 pub fn spool_directory() -> PathBuf {
     std::env::var_os("TMPDIR").map_or_else(|| "/var/tmp".into(), PathBuf::from)
 }

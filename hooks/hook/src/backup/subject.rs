@@ -1,4 +1,4 @@
-//! What a family gives to `backup create` and `backup restore`.
+//! The interface through which `backup create` and `backup restore` reach a family's servers.
 
 use midships_backup::metadata::Metadata;
 use midships_backup_redis::Servers;

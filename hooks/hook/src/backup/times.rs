@@ -1,4 +1,5 @@
-//! The spellings of a time on the command line. A time without a clear zone is refused, because a guess restores the wrong hour.
+//! Parses times on the command line. A time without a clear zone is refused, because a wrong guess
+//! would restore the wrong hour.
 
 use std::path::Path;
 
@@ -11,7 +12,7 @@ use midships_backup_redis::continuous::point::Moment;
 const ZONES: &str = "/usr/share/zoneinfo";
 const EXAMPLES: &str = r#"write it like "2026-01-31 14:03:00 UTC", "14:03 +08:00", "14:03 Asia/Shanghai" or "10m ago""#;
 
-/// The value of `--to`.
+/// Parses the value of `--to`.
 pub fn moment(text: &str) -> Result<Moment, String> {
     let is_id =
         |(time, suffix): (&str, &str)| time.len() == 16 && time.ends_with('Z') && suffix.len() == 6;
@@ -23,7 +24,7 @@ pub fn moment(text: &str) -> Result<Moment, String> {
     }
 }
 
-/// The text that [`moment`] reads back, on any machine and at any later time.
+/// Formats a moment as a flag that has the same meaning on any machine and at any later time.
 pub fn spelled(moment: &Moment) -> String {
     match moment {
         Moment::At(time) => format!("--to={time}"),
@@ -34,7 +35,7 @@ pub fn spelled(moment: &Moment) -> String {
     }
 }
 
-/// A time.
+/// Parses an absolute time with a zone, a Unix timestamp, or a relative time such as `10m ago`.
 pub fn parse(text: &str) -> Result<Timestamp, String> {
     parse_at(text.trim(), Timestamp::now())
 }
@@ -81,7 +82,8 @@ fn parse_at(text: &str, now: Timestamp) -> Result<Timestamp, String> {
     })
 }
 
-/// A time of day within the last 12 hours. An earlier one more likely has the wrong zone than means yesterday.
+/// Resolves a time of day to one within the last 12 hours. An earlier time more likely has the
+/// wrong zone than means yesterday.
 fn recent(time: Time, now: DateTime) -> Option<DateTime> {
     let days = [now.date(), now.date().yesterday().ok()?];
     let is_recent = |then: &DateTime| *then <= now && now.duration_since(*then).as_hours() < 12;
@@ -90,7 +92,7 @@ fn recent(time: Time, now: DateTime) -> Option<DateTime> {
         .find(is_recent)
 }
 
-/// Splits off what follows the time of day.
+/// Splits a text into the date and time, and the zone that follows them.
 fn split_zone(text: &str) -> (&str, &str) {
     let start = text.find(':').unwrap_or(text.len());
     let length = text[start..].find(|it: char| !it.is_ascii_digit() && !matches!(it, ':' | '.'));

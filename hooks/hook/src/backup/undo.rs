@@ -15,8 +15,9 @@ use crate::input::arguments::job_name;
 
 const START_TIMEOUT: Duration = Duration::from_mins(3);
 
-/// Returns how to get the data back, or `None` if the target has no backup destination. `keys` are the patterns of a
-/// `backup restore` command, and `None` for the chart.
+/// Backs up the target, and returns instructions for undoing the restore. Returns `None` if the
+/// target has no backup destination. `keys` are the patterns of a `backup restore` command, and
+/// `None` for the chart.
 pub fn back_up(
     control: &Control,
     target: &Release,
@@ -65,7 +66,7 @@ fn advice(target: &Release, backup: &Backup, id: &str) -> String {
     )
 }
 
-/// Returns the ID of the new backup.
+/// Runs the target's backup Job, and returns the ID of the new backup.
 fn run_job(control: &Control, target: &Release) -> Result<String, Problem> {
     let (cron_job, own) = (
         format!("{}-backup", target.full_name),

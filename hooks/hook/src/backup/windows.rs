@@ -49,7 +49,7 @@ fn groups(chain: &Chain) -> usize {
         .count()
 }
 
-/// A table, newest first; `None` if nothing was recorded.
+/// Formats the windows and gaps as a table, newest first. Returns `None` if nothing was recorded.
 pub fn text(timeline: &Timeline) -> Option<String> {
     let mut rows = Vec::new();
     for (chain, (from, to)) in timeline.windows() {

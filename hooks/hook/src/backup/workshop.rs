@@ -48,7 +48,7 @@ pub fn serve_sandbox() -> Result<(), Failure> {
     served?.map_err(|error| Failure::Crash(format!("{SOCKET}: {error}")))
 }
 
-/// The owner of a [`Workshop`]'s parts.
+/// Owns the paths and the configuration that a [`Workshop`] borrows to start temporary servers.
 pub struct Tools {
     program: PathBuf,
     scratch: PathBuf,
@@ -77,7 +77,7 @@ impl Tools {
         })
     }
 
-    /// A Job uses the sandbox if its chart provides one.
+    /// Returns the replay options. A Job uses the sandbox container if its chart provides one.
     pub fn choices(&self) -> Choices<'static> {
         let mut choices = Choices::default();
         choices.sandbox =

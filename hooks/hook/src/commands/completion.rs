@@ -10,7 +10,8 @@ pub(super) const KUBECTL_COMPLETER: &str = "kubectl_complete-midships";
 const FILES: &str = ":0";
 const NO_FILES: &str = ":4";
 
-/// A copy without hidden commands and flags, which the script generators would offer.
+/// Copies a command without its hidden subcommands and flags, which the script generators would
+/// otherwise offer.
 pub(super) fn visible(command: &Command) -> Command {
     let arguments = command.get_arguments().filter(|it| !it.is_hide_set());
     let subcommands = command.get_subcommands().filter(|it| !it.is_hide_set());

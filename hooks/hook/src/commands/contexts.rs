@@ -47,7 +47,8 @@ pub fn select(named: &[String], all: bool) -> Result<Option<Vec<String>>, String
 /// A context, and its response or the reason why there is none.
 pub type Response<T> = (String, Result<T, String>);
 
-/// Queries all contexts, and returns their responses by name. For text output, `show` receives them in batches as they arrive.
+/// Queries all contexts, and returns their responses sorted by context name. For text output,
+/// `show` receives them in batches as they arrive.
 ///
 /// Each context gets a thread, because a credential plugin blocks the thread that runs it.
 pub fn query_all<T: Send>(
@@ -91,7 +92,8 @@ pub fn query_all<T: Send>(
     all
 }
 
-/// The responses until the next pause. A cluster that fails at once does not start the clock, or the table would split after it.
+/// Collects responses until none arrives for `pause`. The timer starts with the first success, so
+/// that a cluster that fails at once does not split the table.
 fn next_batch<T>(receiver: &Receiver<Response<T>>, pause: Duration) -> Option<Vec<Response<T>>> {
     let mut batch: Vec<Response<T>> = Vec::new();
     loop {
@@ -240,7 +242,7 @@ pub fn finish<R: Serialize>(
     }
 }
 
-/// Reports contexts that cannot be selected.
+/// Prints why the contexts cannot be selected, and returns the exit code of a usage error.
 pub fn unusable(why: &str) -> Exit {
     log::complain(why);
     Exit::Usage

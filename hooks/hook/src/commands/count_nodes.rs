@@ -37,11 +37,12 @@ pub struct CountNodes {
     pub identity: String,
 }
 
-/// How long nodes are waited for: a cluster that adds them by itself needs minutes, and Helm gives up after five unless told.
+/// How long to wait for nodes. A cluster autoscaler needs minutes, and Helm's default timeout is
+/// five.
 const PATIENCE: Duration = Duration::from_mins(3);
-/// How long to pause between two looks.
+/// The interval between two polls of the pods.
 const LOOK: Duration = Duration::from_secs(1);
-/// The label that tells the pods of a Job from those of a former one of its name.
+/// The label that distinguishes a Job's pods from those of an earlier Job with the same name.
 const JOB_LABEL: &str = "batch.kubernetes.io/controller-uid";
 
 /// Waits until there are enough nodes, or refuses.
@@ -62,7 +63,7 @@ pub fn count(arguments: &CountNodes) -> Exit {
     })
 }
 
-/// The nodes that there are when they are enough, or when the time is over.
+/// Polls until there are enough nodes or the timeout expires, and returns the nodes found.
 async fn awaited(arguments: &CountNodes) -> Result<Vec<String>, Error> {
     let client = Client::connect(Some(&arguments.namespace)).await?;
     let query = Query::Pods {
@@ -89,7 +90,8 @@ async fn awaited(arguments: &CountNodes) -> Result<Vec<String>, Error> {
     }
 }
 
-/// The nodes of this pod's Job, and those of the pods that it stands in for: one that is cordoned or full keeps what it has.
+/// The nodes that run a pod of this Job or of `component`. A cordoned or full node counts if it
+/// already runs a pod of the component.
 fn nodes(pods: &[Pod], identity: &str, component: &str) -> Vec<String> {
     let own = pods.iter().find(|pod| pod.name == identity);
     let job = own.and_then(|pod| pod.labels.get(JOB_LABEL));

@@ -1,4 +1,5 @@
-//! `doctor`: prints what is wrong with releases and with the links between their sites, and what to type.
+//! `doctor`: prints the problems of releases and of the links between their sites, with commands
+//! that fix them.
 
 use std::fmt::Write;
 use std::sync::{Mutex, PoisonError};
@@ -39,7 +40,7 @@ pub struct Doctor {
     probe: bool,
 }
 
-/// The groups of sites that have one of the examined releases.
+/// The groups of linked sites that include an examined release.
 #[derive(Default, Serialize)]
 struct Sites {
     sites: Vec<Group>,
@@ -74,7 +75,7 @@ impl Sites {
             .fold(String::new(), |text, group| format!("{text}\n{group}"))
     }
 
-    /// The exit code, given that of the releases.
+    /// Turns the releases' exit code into a failure if a site has findings.
     fn exit(&self, exit: Exit) -> Exit {
         let has_findings = self.sites.iter().any(|group| !group.findings.is_empty());
         if has_findings && exit == Exit::Done {
@@ -200,7 +201,7 @@ pub fn doctor(
     }
 }
 
-/// Runs the check of `helm test`, and returns what it has printed if it fails.
+/// Runs the `helm test` check, and returns its output if it fails.
 async fn probe_failures(client: &Client, desired: &Desired<Value>) -> Vec<String> {
     match Box::pin(probe::run(client, &desired.full_name, &desired.chart)).await {
         Ok(probe) if probe.has_passed => {
@@ -210,7 +211,8 @@ async fn probe_failures(client: &Client, desired: &Desired<Value>) -> Vec<String
             Vec::new()
         }
         Ok(probe) if probe.lines.is_empty() => vec!["the check ended without a message".to_owned()],
-        // One line, because a finding shows only its first few, and the failures may be the last.
+        // Join the lines, because a finding shows only its first few lines and the failures may
+        // come last.
         Ok(probe) => vec![probe.lines.join("; ")],
         Err(refusal) => vec![format!("the check could not run: {refusal}")],
     }

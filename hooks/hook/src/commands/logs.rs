@@ -20,9 +20,9 @@ use crate::output::exit::Exit;
 use crate::output::log;
 
 const DEFAULT_LINES: u32 = 200;
-/// How many pods are asked at a time.
+/// How many pods are queried concurrently.
 pub(super) const CONCURRENCY: usize = 8;
-/// The limits of one container log.
+/// The size and time limits for reading one container log.
 pub(super) const MAX_BYTES: u32 = 16 << 20;
 pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -79,7 +79,7 @@ pub fn logs(arguments: &Logs) -> Exit {
     })
 }
 
-/// What could not be read, or why nothing could.
+/// The errors of the logs that could not be read, or a refusal if none could be.
 type Problems = Result<Vec<String>, Refusal>;
 
 impl Logs {
@@ -245,7 +245,7 @@ impl Logs {
     }
 }
 
-/// Warns of the Secrets whose values cannot be masked.
+/// Builds the redactor, and warns about each Secret whose values it cannot mask.
 async fn redactor(api: &Person, place: &Place) -> Redactor {
     let (redactor, unknown) = secrets::redactor(api, place).await;
     for unknown in unknown {

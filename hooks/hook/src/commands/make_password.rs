@@ -29,7 +29,7 @@ pub struct MakePassword {
     pub cluster: String,
 }
 
-/// How many random bytes a password has; it is written in hexadecimal.
+/// The number of random bytes in a password, which is encoded in hexadecimal.
 const BYTES: usize = 32;
 
 /// Creates each Secret, unless it exists.
@@ -68,7 +68,7 @@ pub fn make(
     })
 }
 
-/// A password from the system's own source.
+/// Generates a password with the operating system's random number generator.
 fn random() -> Result<SecretString, String> {
     let mut bytes = [0; BYTES];
     SystemRandom::new().fill(&mut bytes).map_err(|_| {

@@ -250,7 +250,7 @@ impl Told for Found<Operated> {
 }
 
 impl Operated {
-    /// What is open, and the last ones that ended.
+    /// Returns a table row for the open plan and for each of the most recently finished operations.
     fn rows(&self) -> Vec<[String; 6]> {
         let row = |operation: &str, state: &str, since: &str, what: String| {
             [&self.namespace, &self.release, operation, state, since]
@@ -286,7 +286,7 @@ impl Operated {
             row(&past.operation, past.ending, &past.ended, what)
         });
         let rows = open.chain(finished);
-        // Each has as many cells as there are columns.
+        // The conversion cannot fail, because each row has one cell per column.
         rows.filter_map(|row| row.try_into().ok()).collect()
     }
 }
@@ -295,7 +295,7 @@ fn counted(Counted { done, total, unit }: &Counted) -> String {
     format!(", {done} of {total} {unit}")
 }
 
-/// Lists what operations do and did, of the releases of a namespace or of all.
+/// Lists the running and past operations of the selected releases.
 pub fn operations(arguments: &Releases, contexts: &[String]) -> Exit {
     let query = async |context: Option<&str>| {
         let (member, listed) = found(arguments, context).await?;
@@ -338,7 +338,7 @@ pub fn operations(arguments: &Releases, contexts: &[String]) -> Exit {
     })
 }
 
-/// Asks the servers of a release who serves.
+/// Queries the servers of a release, and prints their topology.
 pub fn topology(arguments: &TopologyOf) -> Exit {
     let namespace = arguments.namespace.as_deref();
     with_release(namespace, &arguments.release, async |person, place| {

@@ -30,7 +30,8 @@ pub fn report(namespace: &str, jobs: &[String]) -> Exit {
     }
 }
 
-/// A Job that has reached its deadline has no pod left, so only Events explain it.
+/// Describes a Job that has reached its deadline. Such a Job has no pod left, so the cause comes
+/// from Events.
 fn timeout(jobs: &[String], pods: &[Pod], events: &[Event]) -> Option<String> {
     let timeouts = events
         .iter()

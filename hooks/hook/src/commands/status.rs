@@ -120,7 +120,7 @@ async fn describe(
     Ok((!parts.is_empty()).then(|| parts.join("\n\n")))
 }
 
-/// Who holds a lease, in words.
+/// Describes the holder and the epoch of a lease.
 fn held(lease: &LeaseRecord) -> String {
     let LeaseRecord {
         holder,

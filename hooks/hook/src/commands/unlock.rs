@@ -1,7 +1,8 @@
 //! `unlock`: marks a pending release as failed after its Helm client was killed.
 //!
-//! Helm refuses every upgrade of a pending release. A Job that the client had started continues without it, so this command looks for
-//! Jobs, takes the lease, which fences out any remaining runner, and looks again.
+//! Helm refuses every upgrade of a pending release. A Job that the client had started keeps
+//! running, so this command checks for Jobs, takes the lease to fence any remaining runner, and
+//! then checks again.
 
 use std::time::Duration;
 
@@ -28,17 +29,17 @@ pub struct Unlock {
     pub namespace: Option<String>,
 }
 
-/// How long to pause between two looks at a lease that somebody holds.
+/// The interval between two polls of a lease that is held.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// For how long this command takes a lease, in milliseconds; it does not renew it.
+/// The duration of the lease that this command takes. It is never renewed.
 const DURATION_MILLISECONDS: u64 = 15_000;
 
-/// How an attempt to unlock ends early.
+/// Why an attempt to unlock a release has failed.
 enum End {
-    /// It must not be done.
+    /// Unlocking is unsafe or not permitted.
     Refused(Problem),
-    /// There was no answer; the same command may be run again.
+    /// A temporary failure. The command can be retried.
     Crash(String),
 }
 
@@ -56,7 +57,7 @@ impl From<Error> for End {
     }
 }
 
-/// Marks a release failed that a killed helm client left pending.
+/// Marks a release as failed if a killed Helm client has left it pending.
 pub fn unlock(arguments: &Unlock) -> Exit {
     run_command(async {
         match unlocked(arguments).await {
@@ -101,7 +102,7 @@ async fn unlocked(arguments: &Unlock) -> Result<String, End> {
         Ok(since) => mark(&client, &found, &revision, clock, since).await,
         Err(end) => Err(end),
     };
-    // What was taken is given back whatever came of it; a lease that stays runs out by itself.
+    // Release the leases even after a failure. A lease that cannot be released expires.
     for (mut store, identity) in held {
         if let Err(fault) = store.release_lease(&identity).await {
             log::complain(&format!(
@@ -122,7 +123,7 @@ async fn unlocked(arguments: &Unlock) -> Result<String, End> {
     ))
 }
 
-/// Takes the leases of all clusters of a release; says since when they are held.
+/// Takes the leases of all clusters of a release, and returns when the first was taken.
 async fn take_all(
     client: &Client,
     found: &[String],
@@ -140,7 +141,7 @@ async fn take_all(
     }
     refuse_while_a_job_runs(client, found).await?;
     let identity = format!("unlock by {}", identity(clock));
-    // Their time counts from before the first one was taken.
+    // The first lease expires first, so keep the time from just before it was taken.
     let mut since = None;
     for full_name in found {
         let mut store = Store::new(client.clone(), full_name);
@@ -151,7 +152,7 @@ async fn take_all(
     Ok(since.unwrap_or_else(|| clock.now()))
 }
 
-/// Marks the revision failed while the leases are surely held.
+/// Marks the revision as failed, unless the leases could expire before the update completes.
 async fn mark(
     client: &Client,
     found: &[String],
@@ -159,8 +160,8 @@ async fn mark(
     clock: Clock,
     since: Moment,
 ) -> Result<(), End> {
-    // A Job may have started between the first look and the taking of the lease. It cannot act
-    // now, but it would be surprised by a second helm client.
+    // A Job may have started between the first check and the taking of the lease. It cannot act
+    // now, but it would conflict with a second Helm client.
     refuse_while_a_job_runs(client, found).await?;
     if !found.is_empty()
         && clock.now().saturating_sub(since) + longest_request() > DURATION_MILLISECONDS
@@ -204,7 +205,7 @@ async fn refuse_while_a_job_runs(client: &Client, found: &[String]) -> Result<()
     Ok(())
 }
 
-/// Takes the lease of one cluster, after watching whether its holder still renews it; says since when it is held.
+/// Takes the lease of one cluster unless its holder still renews it. Returns when it was taken.
 async fn take(
     store: &mut Store,
     full_name: &str,
@@ -255,14 +256,14 @@ async fn take(
     }
 }
 
-/// What a look at a lease says about its holder.
+/// The state of a lease, as far as polling has shown.
 #[derive(Debug, Eq, PartialEq)]
 enum Judgement {
-    /// Nobody holds it, or its holder has been silent for longer than any of its commands can take.
+    /// The lease has no holder, or has not been renewed for longer than any command can take.
     Free,
-    /// Somebody holds it; look again.
+    /// The lease has a holder that may have died. Poll again.
     Watch,
-    /// Somebody wrote it between two looks.
+    /// The lease was written between two polls, so its holder is running.
     Alive,
 }
 
@@ -286,7 +287,7 @@ fn judge(seen: Option<&(LeaseRecord, Moment)>, record: &LeaseRecord, now: Moment
     }
 }
 
-/// The longest that a request of this program, and so a command of a holder, may take, in milliseconds.
+/// The request timeout in milliseconds, which also limits each command of a lease holder.
 fn longest_request() -> u64 {
     u64::try_from(TIMEOUT.as_millis()).unwrap_or(u64::MAX)
 }

@@ -29,9 +29,9 @@ pub struct Watch {
     pub wait_seconds: u64,
 }
 
-/// How often the journal is looked at.
+/// The interval between two polls of the journal.
 const PAUSE: Duration = Duration::from_secs(1);
-/// How often a number alone is worth another line of a log, in milliseconds.
+/// The minimum interval between two log lines that differ only in their progress count.
 const SPACING_MILLISECONDS: Moment = 10_000;
 
 /// Follows the operations of a release.
@@ -92,17 +92,17 @@ fn end_of(ending: Ending) -> Exit {
     }
 }
 
-/// What was seen of a cluster's plans.
+/// The state of one cluster's journal at the last poll.
 #[derive(Debug, Default)]
 struct Followed {
-    /// When the last plan was closed that was told of, or was closed before anybody watched.
+    /// The end time of the last plan that was printed, or that finished before the watch began.
     told: Option<Moment>,
     /// The operation that is open, and why it failed if it did.
     problem: Option<(String, Option<Problem>)>,
 }
 
 impl Followed {
-    /// The plans that were closed since the last look; none at the first.
+    /// Returns the plans that have finished since the last poll. The first call returns none.
     fn news<'a>(&mut self, journal: &'a Journal) -> impl Iterator<Item = &'a Finished> {
         let last = journal.history().last().map_or(0, |last| last.ended);
         let told = self.told.replace(last).unwrap_or(last);
@@ -111,10 +111,10 @@ impl Followed {
     }
 }
 
-/// A bar on a terminal, lines elsewhere.
+/// Shows progress as a bar on a terminal, and as log lines otherwise.
 struct Screen {
     bar: Option<ProgressBar>,
-    /// What was written last, and when.
+    /// The last text that was printed, and its time.
     last: (String, Moment),
 }
 
@@ -122,7 +122,7 @@ impl Screen {
     fn new() -> Self {
         let bar = std::io::stderr().is_terminal().then(|| {
             let bar = ProgressBar::new(0);
-            // The template is a constant; without it the bar looks plainer.
+            // If this constant template were invalid, the bar would use the default style.
             if let Ok(style) = ProgressStyle::with_template("{bar:30} {pos}/{len} {msg} {eta}") {
                 bar.set_style(style);
             }
@@ -146,7 +146,7 @@ impl Screen {
         let is_new = text != self.last.0;
         if let Some(bar) = &self.bar {
             if is_new {
-                // What is left is estimated anew for each thing that is counted.
+                // Restart the time estimate for each new counter.
                 bar.reset();
                 bar.set_message(format!("{}: {text}", progress.unit));
             }
@@ -168,7 +168,8 @@ impl Screen {
     }
 }
 
-/// What is done now, how far it is, and when that was written: what the runner counts, or else the steps.
+/// Returns the current activity, its progress and the time of that report. If the runner reports no
+/// progress, the finished steps are counted.
 fn told(open: &Open, note: Option<Note>) -> (String, Progress, Moment) {
     let total = open.plan.steps.len();
     let steps = Progress {

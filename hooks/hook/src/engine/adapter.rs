@@ -1,4 +1,5 @@
-//! What a family gives to the engine: an adapter for its queries and commands, and its operations.
+//! The interface between a family and the engine: an adapter for queries and commands, and the
+//! family's operations.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -10,16 +11,17 @@ use midships_engine::runner::Surveys;
 use midships_engine::step::{Operation, Problem, Unanswered};
 use midships_engine::world::CommandFault;
 
-/// Carries out the queries and commands of some steps. Every command ends within [`midships_client_kubernetes::TIMEOUT`].
+/// Executes the queries and commands of a family's steps. Every command ends within
+/// [`midships_client_kubernetes::TIMEOUT`].
 pub trait Adapter {
-    /// What can be asked.
+    /// A read-only request of a step.
     type Query;
-    /// What is answered.
+    /// The response to a query.
     type Answer;
-    /// What can be commanded.
+    /// A change that a step requests.
     type Command;
 
-    /// Asks one question.
+    /// Runs one query.
     fn ask(
         &self,
         kubernetes: &Client,
@@ -33,12 +35,14 @@ pub trait Adapter {
         command: &Self::Command,
     ) -> impl Future<Output = Result<(), CommandFault>>;
 
-    /// The pods that a command evicts or deletes. Their logs are saved, and the replacement of an evicted one is checked first.
+    /// The pods that a command evicts or deletes. Their logs are saved. Before an eviction, the
+    /// replacement pod is checked.
     fn removed_pods(_command: &Self::Command) -> Removal {
         Removal::NONE
     }
 
-    /// Why a command must not stop its server. Evictions that discard the volume have their own rules.
+    /// Returns a problem if the command would stop a server that must keep running. Evictions that
+    /// discard the volume have their own rules.
     fn stop_refusal(
         &self,
         _kubernetes: &Client,
@@ -48,7 +52,7 @@ pub trait Adapter {
     }
 }
 
-/// The refusal to stop a pod whose data files were deleted.
+/// Refuses to stop a pod whose server still uses data files that were deleted from its volume.
 pub async fn deleted_files_refusal(client: &Client, name: &str) -> Option<Problem> {
     let selector = format!("statefulset.kubernetes.io/pod-name={name}");
     let pod = client.list::<Pod>(&selector).await.ok()?.pop()?;
@@ -58,14 +62,14 @@ pub async fn deleted_files_refusal(client: &Client, name: &str) -> Option<Proble
 
 /// The pods that one command removes.
 pub enum Removal {
-    /// Its StatefulSet creates this pod again.
+    /// An evicted pod, which its StatefulSet recreates.
     Evicted(String),
-    /// These go with their StatefulSet.
+    /// Pods that are deleted together with their StatefulSet.
     Deleted(Vec<String>),
 }
 
 impl Removal {
-    /// That of any other command.
+    /// The value for a command that removes no pod.
     pub const NONE: Self = Self::Deleted(Vec::new());
 
     /// The names of the pods.
@@ -82,23 +86,23 @@ pub type Operations<S> = Vec<Box<dyn Operation<Step = S>>>;
 
 /// The operations of one phase.
 pub struct Work<S> {
-    /// Those that reconcile the release.
+    /// The operations that reconcile the release.
     pub operations: Operations<S>,
     /// The lossless repairs that self-healing runs. Each plans nothing on a healthy release.
     pub repairs: Operations<S>,
-    /// When they are planned.
+    /// Whether the operations are planned in turn, or all before the first one runs.
     pub surveys: Surveys,
 }
 
-/// Why a server of a family could not be called.
+/// An error from a call to a server, which can be converted to the engine's fault types.
 pub trait CallFault {
-    /// What went wrong, for words that begin with the server's address.
+    /// Describes the error, for a message that already starts with the server's address.
     fn after_address(&self, address: &str) -> String;
 
-    /// Whether what was sent may have been carried out.
+    /// Whether the server may have executed the request despite the error.
     fn may_have_taken_effect(&self) -> bool;
 
-    /// That a question has no answer.
+    /// Converts the error to the failure of a query.
     fn unanswered(&self, address: &str) -> Unanswered {
         Unanswered {
             object: address.to_owned(),
@@ -106,7 +110,8 @@ pub trait CallFault {
         }
     }
 
-    /// What it means for a command.
+    /// Converts the error to the failure of a command: `Declined` only if it cannot have taken
+    /// effect.
     fn of_command(&self, address: &str) -> CommandFault {
         let unanswered = self.unanswered(address);
         if self.may_have_taken_effect() {
@@ -137,7 +142,7 @@ impl CallFault for midships_client_rocketmq::CallError {
     }
 }
 
-/// Evicts a pod that was cleared for it, if it still is the same one.
+/// Evicts a pod that has passed its restart checks, unless its UID has changed since.
 pub async fn evict(client: &Client, name: &str, uid: &str) -> Result<(), CommandFault> {
     let evict = kubernetes::Command::EvictPod {
         name: name.to_owned(),
@@ -146,7 +151,7 @@ pub async fn evict(client: &Client, name: &str, uid: &str) -> Result<(), Command
     client.perform(&evict).await
 }
 
-/// For a world that is used only for its lease, its journal and its Events.
+/// The adapter of a world that runs no steps, and is used only for its lease, journal and Events.
 pub struct NoSteps;
 
 impl Adapter for NoSteps {

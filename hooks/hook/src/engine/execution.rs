@@ -26,7 +26,7 @@ pub struct Execution<'a> {
     pub phase: Phase,
     /// The full name of the release, unless it is an operation chart.
     pub cluster: Option<&'a str>,
-    /// This Job's place among the release's Jobs.
+    /// This Job's rank among the Jobs that compete for the lease.
     pub succession: Option<&'a Succession>,
     /// The run's hold on the lease. Without one, each operation takes and releases the lease.
     pub tenure: Option<&'a Tenure>,
@@ -43,7 +43,7 @@ pub struct Execution<'a> {
 }
 
 impl<'a> Execution<'a> {
-    /// A run about whose release nothing is known yet.
+    /// Creates an execution with all release-specific settings off.
     pub fn new(clock: Clock, phase: Phase, tenure: Option<&'a Tenure>) -> Self {
         Self {
             clock,
@@ -74,7 +74,8 @@ impl<'a> Execution<'a> {
         })
     }
 
-    /// Runs `operations` as this Job, and turns their outcome into its result.
+    /// Runs `operations` under this Job's identity and lease, and converts their outcome to the
+    /// Job's result.
     pub fn supervise<F: Adapter>(
         &self,
         mut world: RealWorld<F>,
@@ -195,7 +196,7 @@ where
     Ok(Some(Outcome::Done { changed: false }))
 }
 
-/// Whether a plan is open that can only go forward. Nobody is kept from deleting a release for it.
+/// Whether an open plan can no longer be rolled back. Such a plan does not block an uninstall.
 fn is_past_return<F: Adapter>(world: &mut RealWorld<F>) -> bool {
     let Ok(stored) = world.read_journal() else {
         return false;

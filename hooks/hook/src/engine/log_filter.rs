@@ -17,7 +17,7 @@ pub fn is_brief() -> bool {
     std::env::var(VARIABLE).is_ok_and(|value| value == "brief")
 }
 
-/// What a report waits for, without the elapsed time. `None` if it is not about a wait.
+/// Describes the wait in a report, without the elapsed time. Returns `None` for other reports.
 pub fn wait_of(report: &Report) -> Option<String> {
     match report {
         Report::LeaseHeld { holder, .. } => Some(holder.clone()),

@@ -1,4 +1,5 @@
-//! Saves the end of a pod's logs when a command evicts or deletes it. A failure only costs the saved log.
+//! Saves the end of a pod's logs when a command evicts or deletes it. A failure loses only the
+//! saved log, and never fails the command.
 
 use std::fs;
 use std::path::Path;
@@ -18,7 +19,8 @@ use super::adapter::Removal;
 use crate::kubernetes::lookup::Person;
 use crate::output::log;
 
-/// How long reading may delay a command, as it does on a dead node. A permit has at least 2 s to spare.
+/// How long reading logs may delay a command, for example on a dead node. A command's permit has at
+/// least 2 s to spare.
 const READ_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// How long storing may take. The pod is shutting down meanwhile, and the lease is valid for 4 s after any command.
 const STORE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -70,7 +72,7 @@ impl LogSaver {
         }
     }
 
-    /// Reads the logs of pods that are about to go.
+    /// Reads the logs of pods that are about to be evicted or deleted.
     pub async fn capture(client: &Client, pods: &[String]) -> Vec<Captured> {
         let deadline = Instant::now() + READ_TIMEOUT;
         let read = pods.iter().map(async |pod| {
@@ -88,7 +90,8 @@ impl LogSaver {
         join_all(read).await.into_iter().flatten().collect()
     }
 
-    /// Stores what was captured. It follows the command, so that the work does not come between a step's checks and its eviction.
+    /// Stores the captured logs. Call it after the command, so that it adds no delay between a
+    /// step's checks and the eviction.
     pub async fn store(&self, client: &Client, captured: Vec<Captured>) {
         if captured.is_empty() {
             return;
@@ -119,7 +122,7 @@ impl LogSaver {
     }
 }
 
-/// Fails only if there are logs and none can be read.
+/// Reads the container logs of a pod. Fails only if there are logs and none can be read.
 async fn read(client: &Client, pod: &str) -> Result<Vec<(String, bool, String)>, Error> {
     let pod = client.listed_pod(pod).await?;
     let logs = pod.iter().flat_map(ContainerLog::of);

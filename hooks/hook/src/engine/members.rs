@@ -19,20 +19,23 @@ use midships_operations_members::{Command, Group, Member, Order};
 use super::adapter::{Adapter, Removal, evict};
 use crate::output::log::told;
 
-/// What a family provides for switchover and rebuild.
+/// A family's queries and commands for switchover and rebuild.
 pub trait Servers {
     /// The release's groups, with only the names of their pods.
     fn groups(&self) -> Vec<Group>;
 
-    /// Adds what the servers of a group report. A server that does not respond stays unknown.
+    /// Fills in the state that the servers of a group report. A server that does not respond stays
+    /// unknown.
     fn observe<'a>(&'a self, group: &'a mut Group) -> LocalBoxFuture<'a, Result<(), Unanswered>>;
 
-    /// Compares the data of a pod's group, where [`Self::observe`] cannot tell its lineage by itself. This may take minutes.
+    /// Compares the data in a pod's group, if [`Self::observe`] cannot determine whether it has
+    /// diverged. This may take minutes.
     fn compare<'a>(&'a self, _client: &'a Client, _pod: &'a str) -> LocalBoxFuture<'a, ()> {
         Box::pin(async {})
     }
 
-    /// Compares what a pod's group keeps outside its log. The pod `is_leaving` if it is a master that is about to hand over.
+    /// Compares the state that a pod's group stores outside its replicated log. `is_leaving` is
+    /// true for a master that is about to switch over.
     fn compare_state<'a>(
         &'a self,
         _client: &'a Client,
@@ -42,12 +45,13 @@ pub trait Servers {
         Box::pin(async {})
     }
 
-    /// Looks for data that only a pod has, where that takes too long for [`Self::observe`]. It precedes every decision on the pod's volume.
+    /// Searches for data that only this pod has, if that is too slow for [`Self::observe`]. It runs
+    /// before every decision about the pod's volume.
     fn inspect<'a>(&'a self, _client: &'a Client, _pod: &'a str) -> LocalBoxFuture<'a, ()> {
         Box::pin(async {})
     }
 
-    /// Carries out an order for the server of a pod.
+    /// Sends an order, such as a promotion or a fence, to the server of a pod.
     fn order<'a>(
         &'a self,
         pod: &'a str,
@@ -55,7 +59,7 @@ pub trait Servers {
     ) -> LocalBoxFuture<'a, Result<(), CommandFault>>;
 }
 
-/// An order that was not carried out.
+/// Returns the fault for an order that was not executed.
 pub fn declined(pod: &str, why: impl std::fmt::Display) -> CommandFault {
     CommandFault::Declined(Unanswered {
         object: format!("pod {pod}"),
@@ -63,15 +67,15 @@ pub fn declined(pod: &str, why: impl std::fmt::Display) -> CommandFault {
     })
 }
 
-/// The members of one release.
+/// The engine adapter for switchover and rebuild in one release.
 pub struct Members {
     /// The release's full name.
     pub cluster: String,
-    /// Its servers.
+    /// The family's access to the release's servers.
     pub servers: Rc<dyn Servers>,
     /// The pods that the operation may evict.
     pub evicted: Vec<String>,
-    /// What earlier Jobs have seen.
+    /// The pods that earlier Jobs have recorded as in sync.
     pub in_sync: InSync,
     /// Whether replicas count as repaired, as they will be when the request runs.
     pub is_preview: bool,
@@ -82,7 +86,7 @@ pub struct Members {
 /// The [`unbroken_since`] of each pod when its whole group was last seen in sync.
 pub type InSync = BTreeMap<String, Moment>;
 
-/// Since when no restart can have taken data from a member.
+/// The time since which a member cannot have lost data in a restart.
 pub fn unbroken_since(member: &Member) -> Option<Moment> {
     member.intact_since.or(member.ready_since)
 }
@@ -96,7 +100,7 @@ fn moment(time: Option<&Time>) -> Option<Moment> {
     time?.0.as_millisecond().try_into().ok()
 }
 
-/// `member` already has the creation time of its volume.
+/// Fills in a member from its pod. `member.volume_created` must already be set.
 fn describe_pod(member: &mut Member, pod: &Pod) {
     let history = inventory::Member::from(pod.clone());
     let is_first_pod = history.created <= member.volume_created + CREATED_TOGETHER;
@@ -129,7 +133,7 @@ fn describe_pod(member: &mut Member, pod: &Pod) {
 }
 
 impl Members {
-    /// Adds what Kubernetes knows about the members of these groups.
+    /// Fills in the members of these groups from their pods and PVCs.
     pub async fn read_objects(
         client: &Client,
         cluster: &str,
@@ -185,7 +189,8 @@ impl Adapter for Members {
             member.was_seen_in_sync = was_seen(&self.in_sync, member);
             member.mismatch.take_if(|_| self.is_preview);
         }
-        // This comes last, to be as close as possible to the deletion of the PVC.
+        // Check the eviction last, so that the result is as fresh as possible when the PVC is
+        // deleted.
         for member in group
             .members
             .iter_mut()
@@ -203,7 +208,8 @@ impl Adapter for Members {
                 && !member.is_claim_deleted
             {
                 let refusal = successors::check_rebuild(client, &self.cluster, &member.pod).await;
-                // An error must not hide the group's state, from which a fenced master is reopened.
+                // Do not fail the query: the group's state is needed to make a fenced master
+                // writable again.
                 member.eviction_refusal = match refusal {
                     Ok(denial) => denial.as_ref().map(told),
                     Err(error) => Some(format!("its replacement cannot be checked: {error}")),

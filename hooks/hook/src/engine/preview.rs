@@ -42,7 +42,8 @@ where
     let (mut exit, patience) = (Exit::Done, admission::limit().unwrap_or_default());
     for operation in operations {
         let mut planning = runner::plan_once(world, operation.as_ref())?;
-        // Planning can discover servers, such as a transfer's brokers, that do not admit this pod yet.
+        // Planning can discover servers, such as a transfer's brokers, whose network policies do
+        // not admit this pod yet.
         while matches!(planning, Planning::Wait { .. }) && world.elapsed() < patience {
             world.pause(operation.limits().poll_milliseconds)?;
             planning = runner::plan_once(world, operation.as_ref())?;

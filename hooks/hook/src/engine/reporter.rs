@@ -12,7 +12,7 @@ use super::stall::Stall;
 use crate::input::desired::is_offline;
 use crate::output::log;
 
-/// What to say when only Argo CD can end the sync.
+/// The advice to print when a sync is blocked and has to be terminated in Argo CD.
 pub const SYNC_ADVICE: &str = "Argo CD applies no new commit during a sync, and can wait for unhealthy pods indefinitely. End it with \
                                `argocd app terminate-op APP`, or set controller.sync.timeout.seconds in argocd-cmd-params-cm";
 
@@ -150,8 +150,8 @@ impl Reporter {
     }
 }
 
-/// The Event that a report is worth, if any: starts, outcomes and refusals. A run that found
-/// nothing to do is worth none.
+/// The reason of the Event for a report. Only starts, outcomes and refusals get an Event, and a run
+/// with nothing to do gets none.
 fn reason(report: &Report, announced: bool) -> Option<Reason> {
     match report {
         Report::PlanMade { .. } | Report::Resumed { .. } => Some(Reason::OperationStarted),

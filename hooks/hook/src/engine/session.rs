@@ -23,7 +23,7 @@ pub trait Session {
     fn refusal(self: Box<Self>, phase: Phase) -> Option<Problem>;
 }
 
-/// A family's world, with the work that it does in each phase.
+/// A session is a family's world, paired with a function that returns the work of each phase.
 impl<A, S, W> Session for (RealWorld<A>, W)
 where
     S: Step,

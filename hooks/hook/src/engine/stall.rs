@@ -9,7 +9,8 @@ use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::step::{Moment, Problem};
 use midships_operations_guards::objects::{Object, REVISION, is_scaling_up};
 
-/// Allows for several container restarts or image pulls.
+/// How long a server may be unable to start. It allows for several container restarts or image
+/// pulls.
 const LIMIT_SECONDS: u64 = 60;
 
 /// Tracks how long one server has been unable to start.
@@ -47,8 +48,9 @@ impl Stall {
     }
 }
 
-/// Volumes that are being provisioned or attached, and nodes that are down, can recover on their own. So can a container that has exited
-/// once, whose reason is `Error` for as long as its second start takes.
+/// Whether a finding needs a change by the user. Volumes that are being provisioned or attached,
+/// and nodes that are down, can recover on their own. So can a container that has exited once,
+/// whose reason stays `Error` during its second start.
 pub fn needs_a_fix(
     Finding {
         reason, message, ..

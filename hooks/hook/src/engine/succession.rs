@@ -2,8 +2,8 @@
 //!
 //! Revision numbers cannot do that: a rollback carries an old one, and Argo CD always renders 1.
 //! Every upgrade and rollback starts with the pre-upgrade Job, so that Job supersedes all Jobs
-//! created before it. Its creation time stays in the lease, which keeps retried pods of those Jobs
-//! out after Helm has deleted it. If it is refused, they continue.
+//! created before it. Its creation time stays in the lease, which blocks retried pods of the older
+//! Jobs even after Helm has deleted it. If the pre-upgrade Job is refused, the older Jobs continue.
 
 use midships_actions::checks::UPGRADE_STARTED;
 use midships_client_kubernetes::{Client, Error, Store};
@@ -21,7 +21,7 @@ const YIELDING_EPOCH: &str = "yieldingEpoch";
 
 /// Lease key: the creation time of the last pre-upgrade Job that was refused.
 pub const UPGRADE_REFUSED: &str = "upgradeRefusedMilliseconds";
-/// A digest of the values that the last change of values replaced.
+/// Lease key: a digest of the values from before the last change of values.
 pub const REPLACED_VALUES: &str = "replacedValues";
 
 const MINUTE: u64 = 60_000;
@@ -29,12 +29,12 @@ const MINUTE: u64 = 60_000;
 const SAME_REVISION: u64 = 2_000;
 /// How long self-healing stays paused when the post-upgrade hook never follows the pre-upgrade hook.
 const LONGEST_APPLY: u64 = 60 * MINUTE;
-/// How long an action waits for that hook.
+/// How long an action waits for the post-upgrade hook after the pre-upgrade hook has succeeded.
 const USUAL_APPLY: u64 = 5 * MINUTE;
 /// How far the time in a scheduled Job's name can be from the time it runs.
 const LONGEST_DELAY: u64 = 366 * 24 * 60 * MINUTE;
 
-/// What started a Job.
+/// The event that created a Job.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Trigger {
     /// Helm's pre-upgrade or pre-rollback hook.
@@ -70,11 +70,11 @@ impl Trigger {
     }
 }
 
-/// What earlier Jobs recorded in the lease.
+/// The state that earlier Jobs have recorded in extra keys of the lease.
 #[derive(Debug, Default)]
 pub struct Marks {
     upgrade_started: Moment,
-    /// Whether that upgrade was refused, and so supersedes nothing.
+    /// Whether the last upgrade was refused, so that it supersedes no Job.
     is_refused: bool,
     /// Since when Helm has been between its two hooks.
     applying_since: Option<Moment>,
@@ -82,12 +82,12 @@ pub struct Marks {
 }
 
 impl Marks {
-    /// The marks of the lease that `store` has read.
+    /// Parses the marks of the lease that `store` has read.
     pub fn of(store: &Store) -> Self {
         Self::read(|key| store.lease_mark(key))
     }
 
-    /// The marks among the keys of a lease.
+    /// Parses the marks, given a function that looks up a key of the lease.
     pub fn read<'a>(key: impl Fn(&str) -> Option<&'a str>) -> Self {
         let number = |name| key(name)?.parse().ok();
         let upgrade_started = number(UPGRADE_STARTED).unwrap_or(0);
@@ -102,23 +102,24 @@ impl Marks {
     }
 }
 
-/// This Job's place among the Jobs of its release.
+/// The facts that rank this Job among the Jobs that compete for its release's lease.
 #[derive(Clone, Debug)]
 pub struct Succession {
-    /// What started it.
+    /// The event that created this Job.
     pub trigger: Trigger,
     full_name: String,
     created: Moment,
     /// A digest of the applied values, if this Job's revision changes them.
     pub replaces: Option<String>,
-    /// Whether it acts on the release's values. A backup does not, so it neither waits for an apply nor ends one.
+    /// Whether the Job acts on the release's values. A backup does not, so it neither waits for an
+    /// apply nor marks one as finished.
     pub reads_values: bool,
     /// The start of an upgrade that Helm has recorded as failed, so that no apply follows.
     pub failed_upgrade: Option<Moment>,
 }
 
 impl Succession {
-    /// The place of a Job that is not identified by its name, such as a backup.
+    /// Describes a Job whose trigger is not derived from its name, such as a backup.
     pub fn new(trigger: Trigger, full_name: &str, created: Moment) -> Self {
         Self {
             trigger,
@@ -133,7 +134,8 @@ impl Succession {
     /// Identifies the Job that this process runs in. Returns `None` outside a Job.
     ///
     /// # Errors
-    /// When the Job cannot be read.
+    ///
+    /// Fails if the Job cannot be read.
     pub async fn discover(
         client: &Client,
         full_name: &str,
@@ -159,7 +161,7 @@ impl Succession {
         self.created + SAME_REVISION < created
     }
 
-    /// When the last upgrade began, if that was after this Job did, and it has been refused.
+    /// Returns the start time of the last upgrade, if it began after this Job and was refused.
     pub fn refusal_since_start(&self, marks: &Marks) -> Option<Moment> {
         let is_later = marks.upgrade_started + SAME_REVISION >= self.created;
         (marks.is_refused && is_later && self.trigger != Trigger::PreUpgrade)
@@ -194,7 +196,8 @@ impl Succession {
         self.rank(&Marks::of(store), lease, now)
     }
 
-    /// How much longer this Job must leave the release to a deployment tool that is between its two hooks.
+    /// How many more milliseconds this Job must wait for a deployment tool that is between its
+    /// pre-upgrade and post-upgrade hooks.
     pub fn apply_time_left(&self, marks: &Marks, now: Moment) -> Option<u64> {
         let limit = match self.trigger {
             Trigger::Schedule => LONGEST_APPLY,

@@ -17,22 +17,23 @@ use crate::output::failure::Failure;
 use crate::output::log;
 
 const TICK: Duration = Duration::from_millis(500);
-/// A fifth of the lease's duration.
+/// The interval between two renewals: a fifth of the lease's duration.
 const RENEWAL: Duration = Duration::from_secs(3);
 /// How long a run may only check or wait before it yields to a newer Job.
 const IDLE: Duration = Duration::from_secs(6);
 const WRITE_ATTEMPTS: usize = 3;
 
-/// What a run has of the lease.
+/// The state of the lease from the view of one run.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Hold {
-    /// It waits for its turn, and reads the release afterwards.
+    /// The run waits for the lease, and reads the release afterwards.
     Queued,
-    /// It has read the release under this epoch, and takes the lease only if it has work and no other run has had the lease since.
+    /// The run has read the release under this epoch. It takes the lease only if it has work and no
+    /// other run has held the lease since.
     Optional(u64),
-    /// It has taken the lease.
+    /// The run holds the lease.
     Held,
-    /// It has lost or released the lease, and never takes it again.
+    /// The run has lost or released the lease, and never takes it again.
     Ended,
 }
 
@@ -65,7 +66,7 @@ struct State {
     renewed: Instant,
 }
 
-/// One run's hold on the lease.
+/// Holds and renews the release's lease across all stages of one run.
 #[derive(Clone, Debug)]
 pub struct Tenure(Arc<Mutex<State>>);
 
@@ -180,22 +181,22 @@ impl Tenure {
         self.state().identity.clone()
     }
 
-    /// What the run has of the lease.
+    /// Whether the run holds the lease, waits for it, or has ended its hold.
     pub fn hold(&self) -> Hold {
         self.state().hold
     }
 
-    /// Makes the run wait for the lease, whichever runs have it first.
+    /// Makes the run wait for the lease, even if other runs take it first.
     pub fn queue(&self) {
         self.state().hold = Hold::Queued;
     }
 
-    /// This Job's place among the release's Jobs.
+    /// This Job's rank among the Jobs that compete for the lease.
     pub fn succession(&self) -> Option<Succession> {
         self.state().succession.clone()
     }
 
-    /// Replaces that place with one that knows more.
+    /// Updates this Job's rank after more is known about the release.
     pub fn set_succession(&self, succession: Option<Succession>) {
         self.state().succession = succession;
     }
@@ -261,7 +262,8 @@ impl Tenure {
         }
     }
 
-    /// The same, also for a run that has not taken the lease, while no other run has. The write may fail unnoticed.
+    /// Like [`Self::set_mark`], but also writes if this run has not taken the lease and the lease
+    /// is free. A failed write is ignored.
     pub fn leave_mark(&self, key: &str, value: &str) {
         self.set_mark(key, value);
         let State {

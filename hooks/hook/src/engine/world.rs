@@ -25,13 +25,13 @@ use crate::output::clock::Clock;
 use crate::output::failure::Failure;
 use crate::output::log;
 
-/// How many questions are open at the same time.
+/// How many queries run concurrently.
 const QUESTIONS_AT_ONCE: usize = 32;
 
 /// The longest pause between two observations of a first install, in milliseconds.
 const INSTALL_POLL: u64 = 250;
 
-/// The world as a Job of a release meets it.
+/// The engine's [`World`] for a Job in a real cluster. `F` is the family's [`Adapter`].
 #[derive(Debug)]
 pub struct RealWorld<F> {
     runtime: Runtime,
@@ -40,24 +40,24 @@ pub struct RealWorld<F> {
     family: F,
     identity: String,
     signals: Signals,
-    /// Why everything is refused from now on.
+    /// Set after a signal or a stall. All later calls fail with it.
     stopped: Option<Interrupted>,
     reporter: Reporter,
-    /// This Job's place among the Jobs of its release; none outside such a Job.
+    /// This Job's rank among the Jobs that compete for the lease. `None` outside such a Job.
     succession: Option<Succession>,
     /// The run's hold on the lease, if it lasts longer than this world.
     tenure: Option<Tenure>,
     /// Saves the logs of the pods that commands remove.
     pub log_saver: Option<LogSaver>,
-    /// Whether a person is waiting for a first install, which then polls more often.
+    /// Whether this is a first install, which polls more often because a user is waiting.
     pub is_first_install: bool,
     /// The cluster whose servers are evicted only if their replacements would be admitted.
     pub checked_cluster: Option<String>,
     /// Why the last eviction was declined, if a retry would get the same denial.
     veto: Option<Problem>,
-    /// Whether this world is only looked at: nothing is told, no Event written and nothing waited for.
+    /// Whether this world only plans: it logs nothing, creates no Events and never waits.
     glance: bool,
-    /// What a look would have waited for.
+    /// In a world that only plans, the reason why planning would have waited.
     awaited: Option<String>,
 }
 
@@ -92,12 +92,13 @@ impl<F: Adapter> RealWorld<F> {
         })
     }
 
-    /// Makes this one stage of a run that keeps the lease. Call it before [`Self::join`].
+    /// Makes this world share the lease that `tenure` holds across stages. Call it before
+    /// [`Self::join`].
     pub fn continue_tenure(&mut self, tenure: &Tenure) {
         (self.identity, self.tenure) = (tenure.identity(), Some(tenure.clone()));
     }
 
-    /// Makes this a run on a cluster: its pods are diagnosed, and its Jobs are ranked.
+    /// Attaches this world to a cluster, so that its pods are diagnosed and its Jobs are ranked.
     pub fn join(&mut self, cluster: &str, succession: Option<Succession>, ends_on_stall: bool) {
         self.reporter = Reporter::new(self.identity.clone(), Some(cluster.to_owned()));
         self.succession = succession;
@@ -106,7 +107,7 @@ impl<F: Adapter> RealWorld<F> {
         }
     }
 
-    /// The server that the run has stopped waiting for.
+    /// The problem of a server that has been unable to start for so long that the run has ended.
     pub fn stalled(&self) -> Option<&Problem> {
         self.reporter.stalled()
     }
@@ -121,7 +122,7 @@ impl<F: Adapter> RealWorld<F> {
         self.reporter.findings()
     }
 
-    /// The name of this run, which no other has.
+    /// The unique name under which this run holds the lease.
     pub fn identity(&self) -> &str {
         &self.identity
     }
@@ -136,8 +137,8 @@ impl<F: Adapter> RealWorld<F> {
         self.clock.elapsed()
     }
 
-    /// Gives the lease back after an interruption by a signal, so that the next run need not wait
-    /// for it to run out. Nothing of this run is under way then: every call was awaited.
+    /// Releases the lease after a signal, so that the next run need not wait for it to expire. This
+    /// is safe because every command was awaited, so none is in flight.
     pub fn leave(&mut self) {
         if self.stopped.is_none() || self.tenure.is_some() {
             return;
@@ -153,7 +154,7 @@ impl<F: Adapter> RealWorld<F> {
         log::line(self.clock.now(), &text);
     }
 
-    /// Whether a signal has come, without waiting for one.
+    /// Fails if a termination signal has arrived. It does not wait.
     fn check(&mut self) -> Result<(), Interrupted> {
         if let Some(stopped) = &self.stopped {
             return Err(stopped.clone());
@@ -172,7 +173,7 @@ impl<F: Adapter> RealWorld<F> {
         interrupted
     }
 
-    /// Carries something that may be given up when a signal comes.
+    /// Runs `work`, and cancels it if a termination signal arrives.
     fn carry<T>(&mut self, work: impl AsyncFnOnce(&Store, &F) -> T) -> Result<T, Interrupted> {
         self.check()?;
         let (store, family, signals) = (&self.store, &self.family, &mut self.signals);
@@ -188,7 +189,7 @@ impl<F: Adapter> RealWorld<F> {
         carried.map_err(|name| self.stop(name))
     }
 
-    /// Carries something on the store to its end, whatever comes.
+    /// Runs a journal or lease request to completion, even if a signal arrives meanwhile.
     fn settle<T>(
         &mut self,
         work: impl AsyncFnOnce(&mut Store) -> Result<T, StoreFault>,
@@ -198,7 +199,7 @@ impl<F: Adapter> RealWorld<F> {
     }
 }
 
-/// Asks all questions, some at the same time; answers in the same order.
+/// Runs the queries concurrently, and returns the responses in the same order.
 async fn ask_all<'a, Q: 'a, A, W: Future<Output = A>>(
     queries: &'a [Q],
     ask: impl Fn(&'a Q) -> W,
@@ -209,7 +210,7 @@ async fn ask_all<'a, Q: 'a, A, W: Future<Output = A>>(
         .await
 }
 
-/// Whether a command that is sent now has taken effect by the time that its permit ends.
+/// Whether a command that is sent now is sure to end before its permit expires.
 fn in_time(now: Moment, until: Moment) -> bool {
     let longest = u64::try_from(TIMEOUT.as_millis()).unwrap_or(u64::MAX);
     now.checked_add(longest).is_some_and(|end| end <= until)
@@ -271,7 +272,7 @@ impl<F: Adapter> World for RealWorld<F> {
                 why: "would expire before the command completes".to_owned(),
             }));
         }
-        // To its end, even if a signal comes: the lease is given back only when nothing is under way.
+        // Do not cancel on a signal: the lease may be released only when no command is in flight.
         let result = self.runtime.block_on(self.family.perform(client, command));
         if let Some(saver) = &self.log_saver
             && !matches!(result, Err(CommandFault::Declined(_)))

@@ -1,23 +1,25 @@
-//! Numbers that cannot shrink while a release is stopped.
+//! Counts of stored data that must not shrink while a release is stopped.
 //!
-//! Clients still work between the count and the stop, and again before the comparison, so each count also says how much they remove.
+//! Clients still run between the count and the stop, and again before the comparison, so each count
+//! also tracks how much they remove.
 
 use std::time::Duration;
 
-/// How long clients may go on removing after the last count.
+/// How many seconds clients may keep removing data between the last count and the stop.
 const UNTIL_STOP: u64 = 120;
-/// How many items a usual removal takes at most.
+/// The assumed maximum number of items that one removal request deletes.
 const USUAL_REACH: u64 = 10;
 
 /// One reading from a running server.
 #[derive(Clone, Debug, Default)]
 pub struct Count {
-    /// What is counted and where, in the plural. It is stored, so a new wording skips the comparison once.
+    /// The plural name of the counted items, with their location. It is stored, so rewording it
+    /// skips the comparison once.
     pub name: String,
     pub value: u64,
     /// How many requests since the server's start may have lowered the value.
     pub removals: u64,
-    /// By how much they can have lowered it in all.
+    /// An upper bound on the number of items that those requests have removed.
     pub most_removed: u64,
     pub uptime_seconds: u64,
 }
@@ -32,7 +34,8 @@ impl Count {
         }
     }
 
-    /// The least that will be left at the stop, if clients continue as they have since the `earlier` reading or since the start.
+    /// A lower bound on the value at the stop, if clients keep removing items at their rate since
+    /// the `earlier` reading or since the server's start.
     pub fn floor(&self, earlier: &Self, interval: Duration) -> u64 {
         let until_stop = |amount: u64, seconds: u64| amount * UNTIL_STOP / seconds.max(1);
         let recent = self.removals.saturating_sub(earlier.removals) * USUAL_REACH

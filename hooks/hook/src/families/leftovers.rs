@@ -1,4 +1,4 @@
-//! What the servers keep when a revision is rolled back.
+//! Definitions and settings that remain on the servers after a rollback.
 
 use midships_engine::step::Problem;
 use midships_model::change::Change;
@@ -7,17 +7,17 @@ use serde_json::Value;
 /// How many leftovers a warning names.
 const NAMED: usize = 20;
 
-/// What only the replaced revision declares, and no operation removes.
+/// Objects and settings that only the replaced revision declares, and that no operation removes.
 #[derive(Debug, Default)]
 pub struct Leftovers {
-    /// A description of each.
+    /// A description of each leftover.
     pub kept: Vec<String>,
-    /// The refusal of a rollback, if one of them would keep rejecting clients.
+    /// The refusal of a rollback, if a leftover would keep rejecting clients.
     pub obstacle: Option<Problem>,
 }
 
 impl Leftovers {
-    /// The warning that names them.
+    /// A warning that lists the leftovers, if there are any.
     pub fn warning(&self) -> Option<String> {
         let named = self.kept.get(..NAMED).unwrap_or(&self.kept).join("; ");
         let rest = if self.kept.len() > NAMED {
@@ -35,7 +35,8 @@ pub fn name(entry: &Value) -> &str {
     entry["name"].as_str().unwrap_or_default()
 }
 
-/// Each old entry of a changed list, with the new entry of the same name and virtual host. That is null if it is removed.
+/// Pairs each old entry of a changed list with the new entry of the same name and virtual host. The
+/// new entry is null if it was removed.
 pub fn entries<'a>(changes: &'a [Change], path: &str) -> Vec<(&'a Value, &'a Value)> {
     let id = |entry: &'a Value| (name(entry), entry["vhost"].as_str().unwrap_or("/"));
     let items = |list: &'a Value| list.as_array().into_iter().flatten();

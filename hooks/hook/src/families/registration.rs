@@ -1,4 +1,4 @@
-//! What a product family provides to the hook: its charts, its credentials Secret and its subcommands.
+//! The interface of a product family: its charts, its credentials Secret and its subcommands.
 
 use std::path::Path;
 use std::rc::Rc;
@@ -61,24 +61,25 @@ pub struct Chart {
     pub is_cluster: bool,
     /// Deserializes and validates the desired state.
     pub read: Reader,
-    /// Its default values.
+    /// Returns the chart's default values.
     pub defaults: fn() -> Value,
     /// The fields that allow deleting data. A run limits them to what a Helm change has asked for.
     pub discard_fields: &'static [DiscardField],
-    /// How the data gets to a new release, as the end of a remedy.
+    /// Advice on moving the data to a new release. It is appended to a remedy.
     pub migration: &'static str,
 }
 
 /// A switch, or a confirmation text, that allows deleting data.
 #[derive(Debug)]
 pub struct DiscardField {
-    /// Its path in the values.
+    /// The field's dotted path in the values.
     pub path: &'static str,
-    /// Whether it allows a scale-in to delete data.
+    /// Whether the field allows a scale-in to delete data.
     pub covers_scale_in: bool,
-    /// Whether it allows giving up data after the loss of a volume.
+    /// Whether the field allows giving up data after the loss of a volume.
     pub covers_loss: bool,
-    /// If it covers both, the JSON pointers of up to two sizes. A change that lowers one sets the field only for that scale-in.
+    /// For a field that covers both cases, the JSON pointers of up to two size fields. An upgrade
+    /// that lowers one of them consents only to that scale-in.
     pub sizes: &'static [&'static str],
 }
 
@@ -103,12 +104,12 @@ impl DiscardField {
         }
     }
 
-    /// Its JSON pointer in the values.
+    /// The field's JSON pointer in the values.
     pub fn pointer(&self) -> String {
         format!("/{}", self.path.replace('.', "/"))
     }
 
-    /// Its value, unless that is false or empty.
+    /// The field's value, unless it is false or empty.
     pub fn setting<'a>(&self, values: &'a Value) -> Option<&'a Value> {
         values
             .pointer(&self.pointer())
@@ -154,7 +155,8 @@ pub struct Context<'a> {
     pub scope: Scope,
     /// Whether rolling restarts are left out, because a switchover could choose a pod whose PVC is being deleted.
     pub skips_restarts: bool,
-    /// Whether a PVC is being deleted, so that its server may be kept from failovers on purpose.
+    /// Whether a PVC is being deleted, in which case its server may be excluded from failovers on
+    /// purpose.
     pub has_deleted_claim: bool,
     /// Present if the servers' pods have less memory than the values say.
     pub memory_limit: Option<midships_questions_releases::memory_limits::LoweredLimit>,
@@ -165,15 +167,16 @@ pub struct Context<'a> {
 /// Which of a family's operations a run includes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Scope {
-    /// Those of its phase, or the repairs on a schedule.
+    /// The operations of the phase, or the repairs in a scheduled run.
     Usual,
     /// The rolling restart counts as a repair.
     HealingRestarts,
-    /// Also the repair that Helm runs leave out: reopening a master that may have been closed by hand.
+    /// The usual operations, plus a repair that Helm's hooks skip: making a master writable,
+    /// although an administrator may have made it read-only.
     Reconcile,
     /// Only the rebalancing of queue leaders.
     Rebalance,
-    /// The repairs, without reopening a master.
+    /// The repairs, except the one that makes a read-only master writable.
     Refill,
 }
 
@@ -279,7 +282,8 @@ pub trait Release {
         Ok(())
     }
 
-    /// What the servers keep of the applied revision, if `changes` take it back.
+    /// Returns the objects and settings that stay on the servers if `changes` roll back the applied
+    /// revision.
     fn leftovers(
         &self,
         _changes: &[Change],
@@ -294,10 +298,11 @@ pub trait Release {
         Presented::read(directory).map(drop)
     }
 
-    /// Has servers write to disk what only their memory holds: those of `pods` before a restart, or all before a stop.
+    /// Makes servers save unwritten data to disk: those of `pods` before a restart, or all before a
+    /// stop.
     fn save(&self, _access: &Access, _pods: Option<&[String]>) {}
 
-    /// Why stopping a pod would lose data. It fails if the pod does not tell.
+    /// Returns why stopping a pod would lose data. Fails if the pod cannot be inspected.
     fn stop_risk(&self, _access: &Access, pod: &Pod) -> Result<Option<StopRisk>, Failure> {
         let namespace = pod.metadata.namespace.as_deref().unwrap_or_default();
         with_client(namespace, async |client| {
@@ -306,7 +311,7 @@ pub trait Release {
         })
     }
 
-    /// Counts what must outlast a stop, on the servers that respond.
+    /// Counts the data that must survive a stop, on the servers that respond.
     fn counts(&self, access: &Access) -> Vec<Count>;
 
     /// Whether any replica may become the master after a stop, so that the writes must be stopped first.
@@ -319,7 +324,8 @@ pub trait Release {
         false
     }
 
-    /// Tells the `running` pods that the `blank` ones have no data, and returns whether one of them has accepted that.
+    /// Notifies the `running` pods that the `blank` pods have no data. Returns whether one of them
+    /// has accepted the notice.
     fn report_blank_servers(
         &self,
         _access: &Access,
@@ -334,7 +340,8 @@ pub trait Release {
         Ok(())
     }
 
-    /// Repairs the replicas of the `masters` that a request replaces, where replication alone does not make them respond alike.
+    /// Repairs the replicas of the `masters` that a request replaces, if replication alone leaves
+    /// differences that clients would see.
     fn align_replicas(
         &self,
         _access: &Access,
@@ -360,12 +367,12 @@ pub trait Release {
         Ok(())
     }
 
-    /// What needs attention after a successful install, upgrade or rollback.
+    /// Returns the warnings to publish after a successful install, upgrade or rollback.
     fn warnings(&self, _values: &Value, _access: &Access) -> Result<Vec<String>, Failure> {
         Ok(Vec::new())
     }
 
-    /// Removes what disabled features left, after the operations of a phase have succeeded.
+    /// Removes the leftovers of disabled features, after the operations of a phase have succeeded.
     fn clean_up(&self, _access: &Access, _phase: Phase) -> Result<(), Failure> {
         Ok(())
     }
@@ -379,7 +386,8 @@ pub trait Release {
         ))
     }
 
-    /// The servers as switchover and rebuild use them, or as a stop does.
+    /// Returns the access to the servers for switchover and rebuild, or for a stop if
+    /// `is_stopping`.
     fn members(&self, access: &Access, is_stopping: bool) -> Result<Rc<dyn Servers>, Failure>;
 
     /// Reads the credentials and connects to Kubernetes.

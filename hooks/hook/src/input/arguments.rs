@@ -89,7 +89,7 @@ pub enum Phase {
 }
 
 impl Phase {
-    /// The phase of an upgrade, unless a release is deleted.
+    /// Converts this to the engine's upgrade phase. Returns `None` for the pre-delete hook.
     pub fn around_an_upgrade(self) -> Option<midships_engine::step::Phase> {
         match self {
             Self::Before => Some(midships_engine::step::Phase::Before),

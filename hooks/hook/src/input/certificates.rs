@@ -16,23 +16,24 @@ use rustls::server::WebPkiClientVerifier;
 /// The field that names the Secret, in every chart that has one.
 pub const FIELD: &str = "tls.secretName";
 
-/// The authorities in a directory into which a Secret is mounted.
+/// Reads the CA certificates from a mounted TLS Secret.
 pub fn authorities(directory: &Path) -> Result<Authorities, Problem> {
     let certificates = certificates(directory, AUTHORITIES_KEY)?;
     Authorities::new(certificates).map_err(|error| unusable(AUTHORITIES_KEY, error))
 }
 
-/// What servers present, from the directory into which their Secret is mounted.
+/// The certificate chain that the servers present, read from their mounted TLS Secret.
 #[derive(Debug)]
 pub struct Presented {
     chain: Vec<CertificateDer<'static>>,
 }
 
 impl Presented {
-    /// Reads the certificate and sees that the authorities beside it have issued it.
+    /// Reads the certificate, and verifies that a CA in `ca.crt` has issued it.
     ///
     /// # Errors
-    /// When a key is missing, has something else, or the certificate is not trusted.
+    ///
+    /// Fails if a key of the Secret is missing or invalid, or the certificate is not trusted.
     pub fn read(directory: &Path) -> Result<Self, Problem> {
         let chain = certificates(directory, CERTIFICATE_KEY)?;
         authorities(directory)?
@@ -47,7 +48,8 @@ impl Presented {
     }
 }
 
-/// Checks that servers which verify each other can present the certificate as clients. `field` is what requires that.
+/// Checks that servers which verify each other can use the certificate as a client certificate.
+/// `field` is the values field that requires this.
 pub fn check_client_usage(directory: &Path, field: &str) -> Result<(), Problem> {
     let chain = certificates(directory, CERTIFICATE_KEY)?;
     let mut roots = RootCertStore::empty();
@@ -97,7 +99,7 @@ fn content(directory: &Path, key: &str) -> Result<Vec<u8>, Problem> {
     })
 }
 
-/// What can be done about a Secret whose key cannot be used.
+/// The default advice for an invalid key of the TLS Secret.
 fn remedy(key: &str) -> String {
     format!(
         "set {FIELD} to a Secret in the release's namespace whose key `{key}` contains {}",
@@ -158,7 +160,8 @@ const CAUSES: [(&str, &str, &str); 9] = [
     ),
 ];
 
-/// What is wrong with a key of the Secret.
+/// Builds the problem for an invalid key of the TLS Secret, with a plain cause if the error is
+/// known.
 pub fn unusable(key: &str, why: impl std::fmt::Display) -> Problem {
     let error = why.to_string();
     let known = CAUSES.iter().find(|(name, ..)| error.contains(name));

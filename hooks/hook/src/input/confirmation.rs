@@ -1,4 +1,4 @@
-//! Asks a person before a command deletes data. A script is never asked.
+//! Prompts the user before a command deletes data. Without a terminal, there is no prompt.
 
 use std::io::{self, IsTerminal, Write};
 
@@ -15,7 +15,8 @@ pub struct Confirmation {
 }
 
 impl Confirmation {
-    /// Whether a person has to agree. A script that was started from a terminal usually captures some of the output.
+    /// Whether to prompt the user. Standard output must be a terminal too, because a script that
+    /// was started from a terminal usually captures it.
     pub fn is_needed(&self) -> bool {
         !self.yes && has_terminal() && io::stdout().is_terminal()
     }
@@ -26,7 +27,7 @@ pub fn has_terminal() -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
-/// Shows what is about to happen, and waits for the response.
+/// Prints the preview and prompts the user. Fails unless the user confirms.
 pub fn ask(preview: &str) -> Result<(), Problem> {
     let mut response = String::new();
     let asked = write!(io::stderr(), "{preview}\nContinue? [y/N] ")

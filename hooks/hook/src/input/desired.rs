@@ -26,73 +26,73 @@ pub enum Error {
         "{path}: cannot read the file: {source}; pass the path of desired.json with --desired"
     ))]
     Unread {
-        /// The file.
+        /// The path of `desired.json`.
         path: String,
-        /// What was wrong.
+        /// The I/O error.
         source: std::io::Error,
     },
-    /// The file is empty: a Job that a person starts gets it from an annotation.
+    /// The file is empty. A manually started Job gets it from a pod annotation, which is missing.
     #[snafu(display(
         "{path}: the file is empty because the Job's pod has no annotation `{ANNOTATION}`"
     ))]
     Absent {
-        /// The file.
+        /// The path of `desired.json`.
         path: String,
     },
-    /// It is not the input of a chart that this version knows.
+    /// The file is not in a format that this version supports.
     #[snafu(display("{path}: {source}"))]
     Invalid {
-        /// The file.
+        /// The path of `desired.json`.
         path: String,
-        /// What was wrong.
+        /// The parse error.
         source: input::Error,
     },
-    /// It is about a chart that this program does not know.
+    /// The file names a chart that this version does not support.
     #[snafu(display(
         "{path}: chart is {found}; supported charts: `{}`", known.join("`, `")
     ))]
     UnknownChart {
-        /// The file.
+        /// The path of `desired.json`.
         path: String,
-        /// What stands there.
+        /// The chart name in the file, as JSON.
         found: String,
-        /// The charts that may stand there.
+        /// The names of the supported charts.
         known: Vec<&'static str>,
     },
-    /// Its fields are not those of the model.
+    /// The values do not match the fields of the chart's model.
     #[snafu(display("{path}: the values do not match this version of midships-hook: {source}"))]
     Unfit {
-        /// The file.
+        /// The path of `desired.json`.
         path: String,
-        /// What was wrong.
+        /// The deserialization error.
         source: serde_json::Error,
     },
-    /// The model of this program is at fault.
+    /// The chart's model cannot describe its fields, which is a bug.
     #[snafu(display("{path}: {source}; this is a bug"))]
     Describe {
-        /// The file.
+        /// The path of `desired.json`.
         path: String,
-        /// Why.
+        /// The model's error.
         source: midships_model::description::DescriptionError,
     },
-    /// It was copied from another namespace.
+    /// The pod was copied from a release in another namespace.
     #[snafu(display("{}: {}; {}", problem.object, problem.why, problem.remedy))]
     Copied {
-        /// The refusal.
+        /// The refusal, which names both namespaces.
         problem: Problem,
     },
-    /// Its values break rules between fields.
+    /// The values violate the chart's cross-field rules.
     #[snafu(display("{path}: {findings}"))]
     Broken {
-        /// The file.
+        /// The path of `desired.json`.
         path: String,
-        /// The findings, joined.
+        /// The violations, separated by semicolons.
         findings: String,
     },
 }
 
 impl Error {
-    /// The refusal that it is, or nothing where the command line is to blame.
+    /// Converts the error to a refusal. Returns `None` for a usage error.
     pub fn problem(&self) -> Option<Problem> {
         let remedy = match self {
             Self::Unread { .. } => return None,
@@ -136,7 +136,7 @@ pub struct File {
     pub digest: String,
     /// The Helm revision, if known.
     pub revision: Option<u64>,
-    /// What only the chart's templates know.
+    /// The facts about the release that the chart's templates computed at render time.
     pub rendering: Rendering,
 }
 
@@ -169,13 +169,13 @@ impl File {
             .transpose()
     }
 
-    /// `path` is only used in messages.
+    /// Parses the keys of the hook's ConfigMap. `path` is only used in messages.
     fn parse(path: &str, key: Keys<'_>) -> Result<Self, Error> {
         let mut input = match Input::read(key) {
             Err(input::Error::Empty) => return AbsentSnafu { path }.fail(),
             read => read.context(InvalidSnafu { path })?,
         };
-        // Helm hands `global` to every chart that another one depends on; it is no value of ours.
+        // Helm passes `global` to every subchart, but it is not part of the model.
         if let Some(values) = input.desired.values.as_object_mut() {
             values.remove("global");
         }
@@ -231,7 +231,7 @@ pub fn is_offline() -> bool {
     std::env::var_os("MIDSHIPS_RENDERED_OFFLINE").is_some()
 }
 
-/// The values of a chart that break none of its rules.
+/// Deserializes the values of a chart, and fails if they violate one of its rules.
 fn typed<V: ChartValues>(path: &str, document: Value) -> Result<Desired<V>, Error>
 where
     Desired<V>: DeserializeOwned,

@@ -38,7 +38,7 @@ pub fn wait(missing: impl Fn() -> Option<String>) {
     wait_with(missing, log::note, std::thread::sleep);
 }
 
-/// The same, with another log and clock.
+/// Like [`wait`], with the caller's functions for logging and sleeping.
 pub fn wait_with(
     missing: impl Fn() -> Option<String>,
     log: impl Fn(&str),

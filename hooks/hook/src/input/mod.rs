@@ -1,4 +1,4 @@
-//! Reads and validates what a Job is given: its arguments, its ConfigMap and its mounted Secrets.
+//! Reads and validates a Job's input: its arguments, its ConfigMap and its mounted Secrets.
 
 pub mod arguments;
 pub mod certificates;

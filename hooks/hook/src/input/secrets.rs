@@ -11,7 +11,7 @@ use serde_json::Value;
 /// The longest password that Redis accepts, in bytes.
 const MAX_BYTES: usize = 512;
 
-/// What is wrong with the value of a key, from least to most severe.
+/// A defect in the value of a Secret's key. The variants are ordered from least to most severe.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum Flaw {
     /// Servers run, but reject clients that send the value unchanged.

@@ -36,12 +36,12 @@ impl Signals {
 
     /// The name of a signal that has arrived, without waiting for one.
     pub async fn arrived(&mut self) -> Option<&'static str> {
-        // The runtime has to turn once before it sees a signal.
+        // Yield once, because the runtime sees a signal only after it has polled its I/O driver.
         tokio::task::yield_now().await;
         self.poll(&mut Context::from_waker(Waker::noop()))
     }
 
-    /// The name of the next signal.
+    /// Waits for the next signal, and returns its name.
     pub async fn next(&mut self) -> &'static str {
         std::future::poll_fn(|context| self.poll(context).map_or(Poll::Pending, Poll::Ready)).await
     }

@@ -10,7 +10,7 @@ use tokio::time::{sleep, timeout};
 
 use super::connection::{IDENTITY, runtime};
 
-/// What a server that really is down adds to a Job.
+/// The longest wait, and so the delay that a server which is really down adds to a Job.
 const LIMIT: Duration = Duration::from_secs(8);
 const RETRY: Duration = Duration::from_millis(200);
 

@@ -44,7 +44,7 @@ impl Runtime {
     }
 }
 
-/// One thread is enough: the program waits most of the time.
+/// Creates a single-threaded runtime, which is enough because the program mostly waits for I/O.
 pub fn runtime() -> Result<Runtime, String> {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -79,7 +79,8 @@ pub fn run_command(
         })
 }
 
-/// A name that no other process has: the pod's or the host's, with the process and its start.
+/// Returns a unique name for this process: the pod or host name, the process ID and the current
+/// time.
 pub fn identity(clock: Clock) -> String {
     let host = std::env::var(IDENTITY).unwrap_or_else(|_| {
         rustix::system::uname()

@@ -1,4 +1,4 @@
-//! Prints the log of a Job that this command has started, and ends as the Job does.
+//! Prints the log of a Job that this command has started, and returns the Job's exit code.
 
 use std::time::Duration;
 
@@ -24,7 +24,8 @@ pub async fn follow_to(client: &Client, job: &str, print: fn(&str)) -> Result<Ex
     let kind = tokio::select! {
         ended = relay(client, job, print) => {
             if matches!(ended, Ok(Exit::Done | Exit::Refused)) {
-                // Its whole log has been printed, and it would count against a quota. If this fails, its TTL removes it.
+                // Delete the Job: its whole log has been printed, and it would count against a
+                // quota. If this fails, its TTL removes it.
                 let _ = client.delete_finished_command(job).await;
             }
             return ended;

@@ -1,4 +1,4 @@
-//! Finds the clusters of a Helm release by their journals, and reads what queries need of them.
+//! Finds the clusters of a Helm release by their journals, and connects queries to them.
 
 use std::collections::BTreeSet;
 
@@ -16,29 +16,32 @@ use crate::output::log;
 
 /// The prefix of the journal keys under which the guards record their plans.
 pub const GUARD_JOURNAL: &str = "guards.";
-/// The same for the restore of RocketMQ masters.
+/// The prefix of the journal keys for the restore of RocketMQ masters.
 pub const RESTORE_JOURNAL: &str = "restore.";
-/// The journal section of the seeds of RocketMQ replicas and the recovery of controllers.
+/// The prefix of the journal keys for seeding RocketMQ replicas and recovering controllers.
 pub const COPIES_JOURNAL: &str = "copies.";
-/// What the name of a journal's `ConfigMap` ends with, after the cluster's full name.
+/// The suffix of a journal ConfigMap's name, after the cluster's full name.
 const JOURNAL: &str = "-journal";
 
-/// A client for a namespace, or for the one that the kubeconfig names, and the clusters of a release there.
+/// Connects to a namespace, by default that of the kubeconfig, and finds the clusters of a release
+/// in it.
 ///
 /// # Errors
-/// When there is no way to the API server, or it does not answer.
+///
+/// Fails if the API server is not configured or does not respond.
 pub async fn find(namespace: Option<&str>, release: &str) -> Result<(Client, Vec<String>), Error> {
     let client = Client::connect(namespace).await?;
     let found = of_release(&client, release).await?;
     Ok((client, found))
 }
 
-/// The full names of a release's clusters, sorted. A release of this project's charts has one once
-/// Helm has applied it, any other has none. `RELEASE/FULLNAME` selects one subchart of an umbrella release.
-/// A full name alone also works if no release has that name.
+/// Returns the sorted full names of a release's clusters. A release of a midships chart has one
+/// once Helm has applied it, and other releases have none. `RELEASE/FULLNAME` selects one subchart
+/// of an umbrella release. A full name alone also works if no release has that name.
 ///
 /// # Errors
-/// When the API server does not answer.
+///
+/// Fails if the API server does not respond.
 pub async fn of_release(client: &Client, release: &str) -> Result<Vec<String>, Error> {
     let (release, selected) = release.split_once('/').unwrap_or((release, ""));
     let mut maps = client.config_maps_of_release(release).await?;
@@ -58,7 +61,8 @@ pub async fn of_release(client: &Client, release: &str) -> Result<Vec<String>, E
     Ok(names.into_iter().map(str::to_owned).collect())
 }
 
-/// The clusters among them, without what a person asks for beside them: that has a journal of its own and goes on whatever Helm does.
+/// Removes the names of manually started topic transfers from a list of clusters. Such a transfer
+/// has its own journal, and runs independently of Helm.
 #[must_use]
 pub fn without_asked_for(found: &[String]) -> Vec<String> {
     let is_asked_for = |name: &String| {
@@ -69,10 +73,11 @@ pub fn without_asked_for(found: &[String]) -> Vec<String> {
     clusters.cloned().collect()
 }
 
-/// The journal of a cluster and its lease.
+/// Reads the journal and the lease of a cluster.
 ///
 /// # Errors
-/// Says which of them cannot be read, and why.
+///
+/// The error names the object that cannot be read, and the cause.
 pub async fn read(client: &Client, full_name: &str) -> Result<(Stored, LeaseRecord), String> {
     let mut store = Store::new(client.clone(), full_name);
     let journal = store.read_journal().await;
@@ -82,14 +87,14 @@ pub async fn read(client: &Client, full_name: &str) -> Result<(Stored, LeaseReco
     Ok((journal, lease))
 }
 
-/// That there is no such release, in words.
+/// The error message for a release that was not found.
 pub fn absent(release: &str) -> String {
     format!(
         "release {release}: no journal found; check the release name and --namespace with `helm list --all-namespaces --deployed --failed --pending`. If its install was refused, read the log of its failed Job. If it is pending and no Helm command is running, run `unlock`. Under Argo CD, try the name of the Application"
     )
 }
 
-/// Why journal or lease could not be used, in words.
+/// The error message for a failed request for the journal or the lease, which `what` names.
 pub fn unread(what: &str, fault: &StoreFault) -> String {
     match fault {
         StoreFault::Conflict => format!("{what}: conflict with a concurrent update"),
@@ -101,15 +106,16 @@ pub fn unread(what: &str, fault: &StoreFault) -> String {
     }
 }
 
-/// One cluster, with the caller's permissions.
+/// Access to the API of one Kubernetes cluster, with the permissions of the user who runs the
+/// command.
 pub struct Person {
     pub client: Client,
-    /// Present if the cluster is one of several.
+    /// The kubeconfig context, if the command queries several clusters.
     context: Option<String>,
 }
 
 impl Person {
-    /// The only cluster of a command.
+    /// Wraps the client of a command that uses only one cluster.
     pub fn of(client: Client) -> Self {
         Self {
             client,

@@ -24,15 +24,15 @@ pub struct Approval {
     pub dry_run: bool,
 }
 
-/// What a write has started or done.
+/// The result of an approved write.
 pub enum Effect {
-    /// It is done; this is its result.
+    /// The write has finished, with this summary.
     Done(String),
-    /// This Job does it.
+    /// The Job with this name performs the write.
     Job(String),
 }
 
-/// One write.
+/// A write to messages or clients that is previewed and needs approval.
 pub struct Write<'a> {
     /// The release that gets the Event. There is none for servers that are named by address.
     pub release: Option<(&'a Person, &'a Place)>,
@@ -103,7 +103,8 @@ impl Write<'_> {
         exit
     }
 
-    /// Asks, and leaves the Event. Returns the result if the write does not go ahead.
+    /// Prompts for approval, and creates the Event. Returns the command's result if the write must
+    /// not proceed.
     async fn approve(&self, preview: &Preview) -> Option<(&'static str, String, Exit)> {
         if self.approval.dry_run {
             return Some((

@@ -5,8 +5,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use midships_engine::step::Moment;
 use rustix::time::{ClockId, Timespec, clock_gettime};
 
-/// A clock that nobody sets. It counts the time in which the machine was suspended, during which a
-/// lease runs out as well.
+/// A clock that ignores changes of the system time. It keeps counting while the machine is
+/// suspended, because a lease expires during that time too.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
     began: Moment,
@@ -37,7 +37,7 @@ impl Clock {
     }
 }
 
-/// Milliseconds since the machine was started, the time in which it was suspended included.
+/// Milliseconds since boot, including the time in which the machine was suspended.
 fn since_boot() -> u64 {
     #[cfg(target_os = "linux")]
     const CLOCK: ClockId = ClockId::Boottime;

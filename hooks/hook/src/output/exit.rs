@@ -4,31 +4,31 @@ use std::process::ExitCode;
 
 use midships_engine::report::Outcome;
 
-/// An end of the program.
+/// The result of the program, which determines its exit code.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Exit {
-    /// The desired state holds, or a question was answered.
+    /// The desired state is reached, or a query has succeeded.
     Done,
-    /// A check found something that is not as it should be, or a question was not wholly answered.
+    /// A check has failed, or a query has returned only partial results.
     Failed,
-    /// It was not tried; nothing was changed.
+    /// The operation was refused, and nothing was changed.
     Refused,
-    /// It needs a person.
+    /// The operation cannot continue without manual intervention.
     Stuck,
-    /// It was taken back.
+    /// The operation failed and was rolled back.
     Unwound,
     /// Another run took over.
     Superseded,
     /// The command line or the file that it names cannot be used (`EX_USAGE` of sysexits).
     Usage,
-    /// A fault of the program itself (`EX_SOFTWARE` of sysexits).
+    /// A bug in this program (`EX_SOFTWARE` of sysexits).
     Bug,
-    /// It was interrupted or had no answer, and may be run again (`EX_TEMPFAIL` of sysexits).
+    /// An interruption or a temporary failure. A retry is safe (`EX_TEMPFAIL` of sysexits).
     Crash,
 }
 
 impl Exit {
-    /// The code that the process ends with.
+    /// The numeric exit code.
     pub fn code(self) -> i32 {
         i32::from(self.byte())
     }

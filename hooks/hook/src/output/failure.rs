@@ -35,7 +35,7 @@ impl From<midships_client_kubernetes::Error> for Failure {
 }
 
 impl Failure {
-    /// What a person has to solve, if anything.
+    /// The problem that the user has to fix, if any.
     pub fn problem(&self) -> Option<&Problem> {
         match self {
             Self::Refused(problem) => Some(problem),
@@ -44,7 +44,8 @@ impl Failure {
         }
     }
 
-    /// Logs the problem as a warning, for a caller that checks the result itself. A failure without a problem stays one.
+    /// Logs the problem as a warning, for a caller that checks the result itself. A failure without
+    /// a problem is returned as an error.
     pub fn into_warning(self) -> Result<(), Self> {
         let Some(problem) = self.problem() else {
             return Err(self);

@@ -7,7 +7,7 @@ use midships_engine::step::{Moment, Problem};
 
 use super::clock::Clock;
 
-/// Says one line of the log.
+/// Writes a log line with the given time to standard output.
 pub fn line(moment: Moment, text: &str) {
     say(&format!("{} {text}", time(moment)));
 }
@@ -17,25 +17,25 @@ pub fn note(text: &str) {
     line(Clock::start().now(), text);
 }
 
-/// Says a text to whoever asked for it.
+/// Writes a line to standard output.
 pub fn say(text: &str) {
-    // Nobody may be listening any more; an operation does not stop for that.
+    // Ignore a closed pipe, which must not stop an operation.
     let _ = writeln!(std::io::stdout(), "{text}");
 }
 
-/// Says what is wrong.
+/// Writes a line to standard error.
 pub fn complain(text: &str) {
-    // As above.
+    // Ignore a closed pipe, which must not stop an operation.
     let _ = writeln!(std::io::stderr(), "{text}");
 }
 
-/// Says on one line of a terminal how far something has come; the next text replaces it, and an empty one clears it.
+/// Shows a progress line on standard error. The next call replaces it, and an empty text clears it.
 pub fn progress(text: &str) {
-    // As above.
+    // Ignore a closed pipe, which must not stop an operation.
     let _ = write!(std::io::stderr(), "\r{text}\x1b[K");
 }
 
-/// A moment as people write it, such as `2026-01-31T12:00:00Z`.
+/// Formats a time in RFC 3339, such as `2026-01-31T12:00:00Z`.
 pub fn time(moment: Moment) -> String {
     let seconds = i64::try_from(moment / 1_000).unwrap_or(i64::MAX);
     Timestamp::from_second(seconds)
@@ -43,7 +43,7 @@ pub fn time(moment: Moment) -> String {
         .to_string()
 }
 
-/// A problem and its remedy on one line.
+/// Formats a problem and its remedy on one line.
 pub fn told(problem: &Problem) -> String {
     format!("{}: {}; {}", problem.object, problem.why, problem.remedy)
 }

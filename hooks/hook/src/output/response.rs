@@ -8,13 +8,14 @@ use super::exit::Exit;
 use super::log;
 use crate::input::arguments::Output;
 
-/// An option whose files cannot be used.
+/// Reports a command-line option whose files are invalid, and returns the exit code of a usage
+/// error.
 pub fn unusable(option: &str, problem: &Problem) -> Exit {
     log::complain(&format!("{option}: {}; {}", problem.why, problem.remedy));
     Exit::Usage
 }
 
-/// Prints an answer.
+/// Prints a response as text or JSON, and returns its exit code.
 pub fn print(told: &(impl Told + Serialize), output: Output) -> Exit {
     match output {
         Output::Text => log::say(told.text().trim_end()),
@@ -29,7 +30,7 @@ pub fn print(told: &(impl Told + Serialize), output: Output) -> Exit {
     end(told)
 }
 
-/// Prints a topology as a graph in the language of Graphviz.
+/// Prints a topology as a Graphviz DOT graph, and its problems to standard error.
 pub fn draw(graph: &str, topology: &impl Told) -> Exit {
     log::say(graph.trim_end());
     for problem in topology.problems() {
@@ -38,7 +39,7 @@ pub fn draw(graph: &str, topology: &impl Told) -> Exit {
     end(topology)
 }
 
-/// How the program ends with an answer.
+/// The exit code for a response: a failure if it reports any problem.
 fn end(told: &impl Told) -> Exit {
     if told.problems().is_empty() {
         Exit::Done

@@ -1,8 +1,9 @@
-//! Limits the `discard…` fields to what a Helm change asked for.
+//! Limits the `discard…` fields, which allow data loss, to the Helm change that set them.
 //!
-//! A field covers a scale-in in every Job that Helm runs. It covers the loss of other data only in the change that turns it on, and in
-//! retries of that change within a day. The lease records that change and the pods that were down then, because the post-upgrade Job
-//! cannot see the previous values.
+//! A field covers a scale-in in every Job that Helm runs. It covers the loss of other data only in
+//! the change that turns it on, and in retries of that change within a day. The lease records that
+//! change and the pods that were down then, because the post-upgrade Job cannot see the previous
+//! values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +16,8 @@ use serde_json::Value;
 use crate::families;
 use crate::families::registration::DiscardField;
 
-/// The lease key with the state of the chart's field for losses: [`OFF`], [`USED`] or the hash of the values that turned it on.
+/// The lease key with the state of the chart's data loss field: [`OFF`], [`USED`] or the hash of
+/// the values that turned it on.
 pub const MARK: &str = "consent";
 /// The lease key with the [`Scope`]. It is apart from [`MARK`], which older hooks compare as a whole.
 const SCOPE: &str = "consentScope";
@@ -31,20 +33,20 @@ pub fn fields(chart: &str) -> impl Iterator<Item = &'static DiscardField> {
         .flat_map(|chart| chart.discard_fields)
 }
 
-/// What started a run.
+/// The event that started a run, as far as consent to data loss depends on it.
 #[derive(Clone, Copy, Debug)]
 pub enum Origin<'a> {
-    /// Helm, before it replaces these values, if they are known.
+    /// The pre-upgrade hook, with the currently applied values if they are known.
     Upgrade(Option<&'a Value>),
-    /// Helm, before it returns to an older revision.
+    /// The pre-rollback hook.
     Rollback,
-    /// Helm, after the apply.
+    /// A hook that runs after the apply.
     Applied,
     /// An action or self-healing.
     Other,
 }
 
-/// What a run finds besides its values.
+/// The inputs of the consent decision other than the values.
 pub struct Circumstances<'a> {
     /// Reads a key of the lease.
     pub mark: &'a dyn Fn(&str) -> Option<String>,
@@ -53,7 +55,7 @@ pub struct Circumstances<'a> {
     pub down: BTreeSet<String>,
 }
 
-/// What the release looked like at the change in [`MARK`].
+/// The state of the release when the change recorded in [`MARK`] gave its consent.
 #[derive(Debug, Default, Deserialize, Serialize)]
 struct Scope {
     given: Moment,
@@ -62,16 +64,16 @@ struct Scope {
     sizes: [Option<u64>; 2],
 }
 
-/// What the `discard…` fields allow in one run.
+/// The data loss that the `discard…` fields allow in one run.
 #[derive(Debug, Default)]
 pub struct Consent {
     /// If the chart's field allows giving up data that no scale-in removes: the pods that were down when it was turned on.
     pub given_up: Option<BTreeSet<String>>,
     /// The JSON pointers of the fields that are on and allow nothing, each with the value that the operations get instead.
     pub withheld: BTreeMap<String, Value>,
-    /// The keys of the lease that this run decides.
+    /// The lease keys that this run must write, with their values.
     pub marks: Vec<(&'static str, String)>,
-    /// The fields that are on and do not allow all that they could.
+    /// The fields that are on, but whose effect is limited in this run.
     limited: Vec<(&'static DiscardField, Value)>,
 }
 
@@ -84,7 +86,7 @@ impl Consent {
                 let (mark, scope) = next_mark(field, values, origin, found);
                 let stored = serde_json::to_string(&scope).unwrap_or_default();
                 consent.given_up = (![OFF, USED].contains(&mark.as_str())).then_some(scope.down);
-                // The scope comes first, so that a new mark never goes with an old one.
+                // Write the scope first, so that a new mark is never paired with an old scope.
                 consent.marks = vec![(SCOPE, stored), (MARK, mark)];
             }
             let Some(setting) = field
@@ -105,7 +107,8 @@ impl Consent {
                 consent.limited.push((field, setting.clone()));
             }
         }
-        // It may cover another group than the one that a refusal is about.
+        // An active field may cover another group than the one in a refusal, so it may need an
+        // explanation too.
         let active = fields(chart).filter(|field| {
             field.covers_loss && field.covers_scale_in && consent.given_up.is_some()
         });
@@ -166,7 +169,8 @@ fn next_mark(
     };
     let is_asked = match origin {
         Origin::Upgrade(Some(applied)) => {
-            // This upgrade may never be applied.
+            // Keep the larger of the old and the new sizes, because this upgrade may never be
+            // applied.
             scope.sizes =
                 std::array::from_fn(|index| scope.sizes[index].max(sizes(applied)[index]));
             if field.setting(applied) == field.setting(values) {

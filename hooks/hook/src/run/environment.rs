@@ -33,7 +33,7 @@ pub trait Kubernetes {
     /// The object with this name, if it exists.
     fn get<K: Namespaced>(&self, name: &str) -> Result<Option<K>, Error>;
 
-    /// What `convert` returns for each object that matches a label selector.
+    /// Lists the objects that match a label selector, mapped and filtered by `convert`.
     fn list_with<K: Namespaced, T>(
         &self,
         labels: &str,
@@ -69,7 +69,7 @@ pub trait Kubernetes {
     /// The objects that the guards observe.
     fn snapshot(&self, scope: &Scope) -> Result<Snapshot, Error>;
 
-    /// Adds what Kubernetes knows about the members of these groups.
+    /// Fills in the members of these groups from their pods and PVCs.
     fn describe_members(&self, groups: &mut [Group]) -> Result<(), Error>;
 
     /// Why the release's pods do not start.
@@ -105,20 +105,20 @@ pub fn replacing_owners(owners: &[OwnerReference]) -> Value {
 /// A slow query about a pod's data, whose result the [`Servers`] keep for later observations.
 #[derive(Clone, Copy, Debug)]
 pub enum Examination<'a> {
-    /// [`Servers::compare`].
+    /// Compares the logs in this pod's group with [`Servers::compare`].
     Log(&'a str),
-    /// [`Servers::inspect`].
+    /// Searches for data that only this pod has with [`Servers::inspect`].
     SoleData(&'a str),
-    /// [`Servers::compare_state`].
+    /// Compares the state outside the log with [`Servers::compare_state`].
     State { pod: &'a str, is_leaving: bool },
 }
 
 /// The surroundings of one Job: Kubernetes, its process, the release's lease, and the servers.
 pub trait Environment: Kubernetes {
-    /// The time, which never goes back.
+    /// The current time, from a monotonic clock.
     fn now(&self) -> Moment;
 
-    /// The same as a date.
+    /// [`Self::now`] as a timestamp.
     fn time(&self) -> Timestamp {
         Timestamp::from_millisecond(self.now().cast_signed()).unwrap_or(Timestamp::MAX)
     }
@@ -128,7 +128,7 @@ pub trait Environment: Kubernetes {
         Duration::from_millis(self.now().saturating_sub(start))
     }
 
-    /// Waits.
+    /// Blocks for `duration`.
     fn pause(&self, duration: Duration);
 
     /// Writes a line to the Job's log.
@@ -143,29 +143,30 @@ pub trait Environment: Kubernetes {
     /// Whether the chart was rendered without a cluster, as by Argo CD.
     fn is_offline(&self) -> bool;
 
-    /// Words all later remedies for the tool that deploys the release.
+    /// Sets the deployment tool, such as Helm or Argo CD, that later remedies give advice for.
     fn set_deployment(&self, deployment: Deployment);
 
-    /// Waits for the lease if the run needs it, and returns this Job's place among the release's Jobs.
+    /// Waits for the lease if the run needs it, and returns this Job's rank among the release's
+    /// Jobs.
     fn take_turn(&self, phase: Phase, requested: &Requested)
     -> Result<Option<Succession>, Failure>;
 
-    /// Replaces that place with one that knows more.
+    /// Updates this Job's rank after more is known about the release.
     fn set_succession(&self, succession: Option<Succession>);
 
     /// Whether a Job that outranks this one is unfinished.
     fn has_successor(&self, succession: &Succession) -> Result<bool, Error>;
 
-    /// What the run has of the lease. `None` if that does not exist.
+    /// Whether the run holds the lease. `None` if the lease does not exist.
     fn hold(&self) -> Option<Hold>;
 
     /// An extra key of the lease, unless it is empty.
     fn mark(&self, key: &str) -> Option<String>;
 
-    /// Sets such a key, if the run holds the lease.
+    /// Sets an extra key of the lease, if the run holds the lease.
     fn set_mark(&self, key: &str, value: &str);
 
-    /// The same, also while the lease is free.
+    /// Like [`Self::set_mark`], but also writes while the lease is free.
     fn leave_mark(&self, key: &str, value: &str);
 
     /// Validates the values, and returns the family's access to their servers.
@@ -174,7 +175,7 @@ pub trait Environment: Kubernetes {
     /// Waits briefly until the network policies let this pod reach these addresses.
     fn await_network(&self, addresses: &[String]);
 
-    /// How operations run in this process, before anything is known about the release.
+    /// Creates the execution settings for a phase, with all release-specific settings off.
     fn execution(&self, phase: Phase) -> Execution<'_>;
 
     /// Runs a guard, with the journal and the lease that have the name prefix `store`.
@@ -193,7 +194,8 @@ pub trait Environment: Kubernetes {
         execution: &Execution<'_>,
     ) -> Result<(), Failure>;
 
-    /// Plans one, without the lease and without a write.
+    /// Plans a switchover, a rebuild or a write stop, without taking the lease or changing
+    /// anything.
     fn plan_members(
         &self,
         members: Members,

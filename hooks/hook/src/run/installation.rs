@@ -1,4 +1,4 @@
-//! What exists of a release when a run starts, and the checks that depend on it. The same for every family.
+//! The state of a release when a run starts, and the checks on it that all families share.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -37,7 +37,7 @@ use crate::output::failure::Failure;
 const POLL: Duration = Duration::from_millis(250);
 const POLLS: u32 = 240;
 
-/// A release of a cluster chart.
+/// The live objects and the revisions of a release that has servers, as read when a run starts.
 #[derive(Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct Installation {
@@ -45,7 +45,7 @@ pub struct Installation {
     pub rollout: Rollout,
     /// The objects when the run started. Pods that need no restart count as up to date.
     pub live: Snapshot,
-    /// This Job's place among the release's Jobs.
+    /// This Job's rank among the Jobs that compete for the lease.
     pub succession: Option<Succession>,
     /// Whether the journal or the lease is missing before the apply.
     pub lacks_store: bool,
@@ -73,7 +73,8 @@ fn overlay(defaults: &mut Value, values: &Value) {
     }
 }
 
-/// Describing a chart's fields takes far longer than comparing them, so it is done once.
+/// Returns the description of a chart's fields. It is cached, because building it takes far longer
+/// than comparing values.
 fn description(chart: &'static str, model: &Model) -> Option<Arc<Description>> {
     static KNOWN: Mutex<BTreeMap<&str, Option<Arc<Description>>>> = Mutex::new(BTreeMap::new());
     let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
@@ -201,12 +202,12 @@ impl Installation {
         }
     }
 
-    /// What started this Job.
+    /// The event that created this Job.
     pub fn trigger(&self) -> Option<Trigger> {
         self.succession.as_ref().map(|job| job.trigger)
     }
 
-    /// What started this run, as far as consent depends on it.
+    /// Classifies this run for the decision about consent to data loss.
     pub fn origin(&self) -> Origin<'_> {
         match &self.rollout.applied {
             _ if matches!(self.trigger(), Some(Trigger::Manual | Trigger::Schedule)) => {
@@ -313,7 +314,8 @@ impl Installation {
     /// Checks the credentials Secret mounted at `directory`, and returns a warning if there is one.
     ///
     /// # Errors
-    /// When the run must be refused.
+    ///
+    /// Fails if the Secret has a defect for which the run must be refused.
     pub fn check_secret(&self, directory: &Path) -> Result<Option<Problem>, Problem> {
         let secret = families::secret(&self.rollout.desired.chart, &self.rollout.desired.values);
         let Some((flaw, problem)) = secret.as_ref().and_then(|secret| secret.check(directory))
@@ -341,7 +343,8 @@ impl Installation {
         applied.is_some_and(|old| secret(old) == secret(&self.rollout.desired))
     }
 
-    /// The same, and an upgrade also changes no other field that names a Secret.
+    /// Whether the credentials Secret stays the same and, unless this is a rollback, no other field
+    /// that names a Secret changes.
     pub fn keeps_secrets(&self) -> bool {
         let names_secret = |it: &Change| {
             format!("{} {}", it.path, it.new)
@@ -398,7 +401,8 @@ impl Installation {
             .ok_or_else(unknown)
     }
 
-    /// A warning if an upgrade undoes the last change. When Helm has timed out on that change, reusing values does so unasked.
+    /// A warning if an upgrade undoes the last change. If Helm timed out on that change,
+    /// `--reuse-values` does so silently.
     pub fn describe_return(&self) -> Option<String> {
         let applied = self.applied_revision.filter(|_| {
             self.is_return && !self.is_rollback() && Deployer::current() == Deployer::Helm
@@ -421,7 +425,8 @@ impl Installation {
         ))
     }
 
-    /// Refuses new violations of advisory rules, which the templates can tell from existing ones only with `lookup`.
+    /// Refuses new violations of advisory rules. The templates can distinguish them from existing
+    /// violations only with `lookup`.
     pub fn check_advisories(&self) -> Result<(), Problem> {
         let findings: Vec<_> = self
             .compare(Model::new_violations)

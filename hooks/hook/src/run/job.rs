@@ -1,4 +1,4 @@
-//! One run of a hook Job: what it reads at its start, and what all its stages share.
+//! The state of one run of a hook Job, which is read at its start and shared by all its stages.
 
 use std::cell::RefCell;
 
@@ -20,7 +20,7 @@ use crate::input::arguments::{Access, Phase, Requested};
 use crate::input::desired::File;
 use crate::output::failure::Failure;
 
-/// A Job that has had its turn and has read its release.
+/// One run of a hook Job, after it has waited for the lease and read its release.
 pub struct Run<'a, E> {
     pub env: &'a E,
     pub phase: Phase,
@@ -110,7 +110,7 @@ impl<'a, E: Environment> Run<'a, E> {
         Ok(run)
     }
 
-    /// What selects the stages.
+    /// Collects the facts that select the stages of this run.
     pub fn situation(&self) -> Situation {
         let lacks_secret = || {
             self.file.rendering.creates_secrets
@@ -144,7 +144,7 @@ impl<'a, E: Environment> Run<'a, E> {
             || self.release.rejects_secret(self.file.values(), self.access)
     }
 
-    /// What a user should know besides the reason of a failure.
+    /// Returns advice to print with a failure, about a `discard…` field or the deployment tool.
     pub fn advice(&self, failure: &Failure) -> Option<String> {
         let consent = failure
             .problem()
@@ -170,7 +170,7 @@ impl<'a, E: Environment> Run<'a, E> {
         self.installation.as_ref().and_then(Installation::trigger) == Some(Trigger::Schedule)
     }
 
-    /// The release, if `applies` to it.
+    /// Returns the installation if there is one and `applies` accepts it.
     pub fn when(&self, applies: impl FnOnce(&Installation) -> bool) -> Option<&Installation> {
         self.installation
             .as_ref()

@@ -1,4 +1,4 @@
-//! The ordered list of stages for each trigger of a Job. `stages` says what each one does.
+//! The ordered list of stages for each trigger of a Job. The module `stages` implements them.
 
 use midships_operations_guards::Stage as Guard;
 
@@ -70,7 +70,7 @@ pub enum Stage {
 }
 
 impl Stage {
-    /// Whether it may block the writes of a master, which a failure must then undo.
+    /// Whether the stage may block a master's writes, which must be undone if the run fails.
     pub fn may_fence(self) -> bool {
         matches!(self, StopWrites | Switchover | Discard | ReplaceVolumes)
     }
@@ -79,7 +79,8 @@ impl Stage {
 #[allow(clippy::enum_glob_use, reason = "the lists name nothing else")]
 use Stage::*;
 
-/// Nothing has been applied yet: a first install or sync, or the upgrade after a refused install.
+/// The stages when nothing has been applied yet: a first install or sync, or the upgrade after a
+/// refused install.
 const PRE_INSTALL: &[Stage] = &[
     OwnHookObjects,
     CheckRendering,
@@ -93,7 +94,7 @@ const PRE_INSTALL: &[Stage] = &[
     Done("the hook has no objection to the install"),
 ];
 
-/// Before an upgrade or a rollback is applied.
+/// The stages before an upgrade or a rollback is applied.
 const PRE_UPGRADE: &[Stage] = &[
     OwnHookObjects,
     Guards(Guard::Protect),
@@ -119,7 +120,8 @@ const PRE_UPGRADE: &[Stage] = &[
     RevokePasswordJob,
 ];
 
-/// The same, when only the apply creates or corrects the Secret with which the Job reaches the servers.
+/// The pre-upgrade stages when only the apply creates or corrects the Secret with which the Job
+/// reaches the servers.
 const PRE_UPGRADE_WITHOUT_SECRET: &[Stage] = &[
     OwnHookObjects,
     Guards(Guard::Protect),
@@ -130,7 +132,7 @@ const PRE_UPGRADE_WITHOUT_SECRET: &[Stage] = &[
     Done("the post-upgrade Job runs the checks, with the Secrets as they are applied"),
 ];
 
-/// After an install, an upgrade or a rollback is applied, and for `reconcile`.
+/// The stages after an install, an upgrade or a rollback is applied, and those of `reconcile`.
 const POST_UPGRADE: &[Stage] = &[
     OwnHookObjects,
     Guards(Guard::Protect),
@@ -165,7 +167,7 @@ const POST_UPGRADE: &[Stage] = &[
     CheckZones,
 ];
 
-/// Before `stopped` is applied to a running release.
+/// The stages before `stopped` is applied to a running release.
 const PRE_STOP: &[Stage] = &[
     OwnHookObjects,
     Guards(Guard::Protect),
@@ -180,7 +182,7 @@ const PRE_STOP: &[Stage] = &[
     StopWrites,
 ];
 
-/// Before any upgrade of a stopped release, including the one that starts it.
+/// The stages before any upgrade of a stopped release, including the one that starts it.
 const PRE_UPGRADE_STOPPED: &[Stage] = &[
     OwnHookObjects,
     Guards(Guard::Protect),
@@ -191,7 +193,7 @@ const PRE_UPGRADE_STOPPED: &[Stage] = &[
     Done("the release is stopped, so no server is checked"),
 ];
 
-/// After `stopped` is applied.
+/// The stages after `stopped` is applied.
 const POST_STOP: &[Stage] = &[
     OwnHookObjects,
     AwaitStop,
@@ -201,7 +203,7 @@ const POST_STOP: &[Stage] = &[
     Done("the release is stopped, and its volumes are kept"),
 ];
 
-/// Self-healing, whose [`Operate`] runs only the family's repairs.
+/// The stages of self-healing, in which [`Operate`] runs only the family's repairs.
 const SCHEDULE: &[Stage] = &[
     Guards(Guard::Protect),
     CheckCredentials,
@@ -217,13 +219,14 @@ const SCHEDULE: &[Stage] = &[
     ConnectionSecret(SecretState::Pending),
 ];
 
-/// `switchover`.
+/// The stages of the `switchover` command.
 const SWITCHOVER: &[Stage] = &[CheckCredentials, RequireNoPlan, Switchover];
 
-/// `rebalance`, whose [`Operate`] runs only that operation.
+/// The stages of the `rebalance` command, in which [`Operate`] runs only that operation.
 const REBALANCE: &[Stage] = &[CheckCredentials, RequireNoPlan, Operate];
 
-/// `rebuild`. [`Discard`] decides per member whether an unfinished plan forbids it.
+/// The stages of the `rebuild` command. [`Discard`] decides per member whether an unfinished plan
+/// forbids it.
 const REBUILD: &[Stage] = &[
     CheckCredentials,
     Discard,
@@ -232,17 +235,18 @@ const REBUILD: &[Stage] = &[
     RecordInSync,
 ];
 
-/// `recover-controllers`. An unfinished plan does not forbid it, since that may be waiting for a master.
+/// The stages of the `recover-controllers` command. It may run during an unfinished plan, because
+/// that plan may be waiting for a master.
 const RECOVER_CONTROLLERS: &[Stage] = &[
     CheckCredentials,
     RecoverControllers,
     Done("the controllers know every broker group"),
 ];
 
-/// A topic transfer, which has no servers of its own, and the pre-delete hook.
+/// The stages of a topic transfer, which has no servers of its own, and of the pre-delete hook.
 const OPERATION: &[Stage] = &[AwaitSecrets, Operate];
 
-/// What selects the stages of a run.
+/// The facts that select the stages of a run.
 #[derive(Clone, Copy, Debug)]
 pub struct Situation {
     pub phase: Phase,
@@ -253,10 +257,10 @@ pub struct Situation {
     pub stops: bool,
 }
 
-/// The release when the run starts.
+/// The state of the release when the run starts.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum State {
-    /// It has no servers of its own, or is being deleted.
+    /// The release has no servers of its own, or is being deleted.
     WithoutServers,
     /// Nothing has been applied yet.
     New,
@@ -264,7 +268,7 @@ pub enum State {
     Stopped,
     /// Only the apply creates the Secret with which the Job reaches the servers.
     WithoutSecret,
-    /// Any other.
+    /// The release is installed and not stopped.
     Running,
 }
 

@@ -44,7 +44,7 @@ fn home(directory: &Path, number: usize) -> PathBuf {
     directory.join(format!("group-{number}"))
 }
 
-/// Writes `group-N/store` for some `groups`. Returns a summary and the ledgers of all.
+/// Writes `group-N/store` for each of `groups`. Returns a summary, and the ledgers of all groups.
 fn write(
     control: &Control,
     (plan, point): (&Plan<'_>, Point),
@@ -204,7 +204,8 @@ struct Broker {
     output: PathBuf,
 }
 
-/// A broker also listens two ports below its own and one above. Outgoing connections could take ports of the ephemeral range meanwhile.
+/// Finds a port for a broker, which also listens two ports below it and one above. The ephemeral
+/// range is avoided, because outgoing connections could take those ports.
 fn free_port() -> std::io::Result<u16> {
     let is_free = |port| TcpListener::bind(("0.0.0.0", port)).is_ok();
     (20_000..32_000_u16)

@@ -16,11 +16,11 @@ use crate::families::rocketmq::store::queues::end_arguments;
 use crate::families::rocketmq::store::volume::{self, Place};
 use crate::kubernetes::connection::{self, Runtime};
 
-/// The unit of the positions of the script's command `write`.
+/// The block size in which the `write` command of `store.sh` takes file positions.
 const BLOCK: u64 = 64 << 10;
-/// How much of all commit logs is held in memory.
+/// The buffer size in bytes for the commit logs of all groups together.
 const BUFFER: usize = 24 << 20;
-/// The most deleted topics of a group that the log names.
+/// The maximum number of deleted topics that are logged for a group.
 const MAX_NAMED: usize = 20;
 
 pub fn runtime() -> Result<Runtime, Problem> {
@@ -53,15 +53,16 @@ pub fn resolve(
     }
 }
 
-/// The room that the store of a group needs. The queues and the index take about a tenth of the log.
+/// The disk space in bytes that a group's store needs. The queues and the index add about a tenth
+/// to the commit log.
 pub fn room_for(group: &GroupPlan) -> u64 {
     (group.log.end - group.log.start) / 10 * 11
 }
 
-/// The copies of one group's store. A group without places is only verified.
+/// The destinations of one group's store. A group without destinations is only verified.
 pub struct Target<'a> {
     pub places: Vec<Place<'a>>,
-    /// What the group has now.
+    /// The metadata tables that the group has before the restore.
     pub tables: Tables,
     /// How long its brokers keep a commit log file, if that is known.
     pub retention: Option<Duration>,
@@ -71,11 +72,11 @@ pub struct Target<'a> {
 struct Pending {
     position: u64,
     bytes: Vec<u8>,
-    /// For each place, where the log of an earlier attempt ends.
+    /// For each destination, the end of the commit log that an earlier attempt has staged.
     staged: Vec<u64>,
 }
 
-/// Writes a plan to its targets.
+/// Writes the broker stores of a restore plan to the staging directories of their targets.
 pub struct Fill<'a> {
     pub control: &'a Control,
     pub runtime: &'a Runtime,
@@ -85,13 +86,15 @@ pub struct Fill<'a> {
 }
 
 impl Fill<'_> {
-    /// The directory on each volume. Its name identifies its content, so a later attempt continues in it.
+    /// The staging directory on each volume. Its name is a hash of its content, so a retry resumes
+    /// in it.
     pub fn stage(&self) -> String {
         let logs: Vec<_> = self.plan.groups.iter().map(|group| &group.log).collect();
         format!("restore/{}", hash(&format!("{:?}{logs:?}", self.point)))
     }
 
-    /// Returns a summary, and what has become of each group's messages.
+    /// Stages all stores. Returns a summary and, for each group, the counts of restored, deleted
+    /// and expired messages.
     pub fn run(&self) -> Result<(String, Vec<Ledger>), Problem> {
         let (groups, stage) = (&self.plan.groups, self.stage());
         let pending: Result<Vec<_>, _> = (0..groups.len())
@@ -167,9 +170,11 @@ impl Fill<'_> {
         }
     }
 
-    /// Lets the brokers of a group replace a store whose log ends at `end`, and has only the messages of `helm test`.
+    /// Allows the brokers of a group to discard their current store, whose commit log ends at
+    /// `end`. That store holds only the messages of `helm test`.
     pub fn allow_replacing(&self, number: usize, end: u64) -> Result<(), Problem> {
-        // The second word is the end by which a broker recognizes a peer that has not loaded its store yet.
+        // The second number lets a broker recognize a peer that has not loaded its restored store
+        // yet.
         let note = if end == self.plan.groups[number].log.end {
             format!("{end}\n")
         } else {
@@ -226,7 +231,8 @@ impl Fill<'_> {
         })
     }
 
-    /// Writes whole blocks and the ends of files, and the rest too if it `is_last`.
+    /// Writes the buffered whole blocks and file ends. If `is_last`, also writes the remaining
+    /// bytes.
     fn flush(&self, number: usize, pending: &mut Pending, is_last: bool) -> Result<(), Problem> {
         let GroupPlan { file_size, .. } = self.plan.groups[number];
         loop {

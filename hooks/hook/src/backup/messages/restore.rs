@@ -1,7 +1,8 @@
-//! Restores a time into a RocketMQ release that has no messages.
+//! Restores the messages of a point in time into an empty RocketMQ release.
 //!
-//! The stores are staged while the empty brokers run read-only. Then all brokers restart at once, and their start script swaps the stores.
-//! A broker never waits for this Job, so an interrupted one leaves a release that can be upgraded.
+//! The stores are staged while the empty brokers run read-only. Then all brokers restart at once,
+//! and their start script swaps the stores. A broker never waits for this Job, so an interrupted
+//! restore leaves a release that can be upgraded.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -56,14 +57,15 @@ struct Checkpoint {
 }
 
 impl Checkpoint {
-    /// The point that a `job` must keep. A new Job looks for the latest time again, unless brokers may have loaded the earlier one.
+    /// The restore point that `job` must reuse, if any. A new Job resolves the requested time
+    /// again, unless brokers may already have loaded the earlier point.
     fn point_for(&self, job: Option<&String>) -> Option<Point> {
         let is_retry = job.is_some() && self.resolved_by.as_ref() == job;
         self.point.filter(|_| is_retry || self.staged.is_some())
     }
 }
 
-/// What is complete on every volume.
+/// The stores that are completely staged on every volume.
 #[derive(Clone, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Staged {
@@ -329,7 +331,7 @@ impl Job<'_> {
                 )
             })
         };
-        // A failure must not keep the other masters closed.
+        // Try every master, so that one failure does not leave the others read-only.
         self.members()
             .iter()
             .enumerate()
@@ -404,7 +406,8 @@ impl Job<'_> {
                     "run the same command again",
                 )));
             }
-            // Until every broker has its offer, one that restarts would meet an empty peer.
+            // Restart only after every broker has been offered its staged store. Otherwise a
+            // restarted broker would connect to an empty peer.
             if states.iter().all(Result::is_ok) {
                 self.runtime.block_on(join_all(
                     waiting

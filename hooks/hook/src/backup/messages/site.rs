@@ -1,4 +1,4 @@
-//! Tells the recorder where the brokers are.
+//! Provides the broker addresses and the accounts to the recorder.
 
 use std::net::ToSocketAddrs;
 use std::sync::{Arc, Mutex};
@@ -26,7 +26,8 @@ pub struct OfRelease<'a> {
 }
 
 impl<'a> OfRelease<'a> {
-    /// Follows the applied values through the API. The kubelet could update the mounted ones only after a new group has taken messages.
+    /// Polls the applied values through the Kubernetes API. The kubelet might update the mounted
+    /// copy only after a new broker group has accepted messages.
     pub fn follow(settings: &Settings, access: &'a Access) -> Result<Self, Problem> {
         let file = Arc::new(Mutex::new(Cluster::read(&settings.file).map_err(mismatch)?));
         let (shared, release) = (file.clone(), settings.release.clone());
@@ -60,7 +61,8 @@ impl<'a> OfRelease<'a> {
         })
     }
 
-    /// Whether the next group has a Service. DNS still responds while the API server is down, which must not stop the recording.
+    /// Whether a Service exists for one more broker group than the known values have. It uses DNS,
+    /// so that an API server outage does not stop the recording.
     fn has_unknown_group(&self) -> bool {
         let mut grown = locked(&self.file).clone();
         grown.file.values.brokers.groups += 1;

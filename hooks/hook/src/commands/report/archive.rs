@@ -38,7 +38,7 @@ impl Archive {
         self.append(name, format!("{value:#}\n").as_bytes())
     }
 
-    /// Passes on a part that was read, or lists it as missing.
+    /// Returns the content of a part that was read. Otherwise, records the part as missing.
     pub(super) fn known<T>(&mut self, part: &str, read: Result<T, impl Display>) -> Option<T> {
         read.inspect_err(|why| self.missing(part, why)).ok()
     }
@@ -49,7 +49,7 @@ impl Archive {
             .push(format!("{part} could not be read. {why}\n"));
     }
 
-    /// Returns the number of missing parts.
+    /// Completes the archive, and returns the number of missing parts.
     pub(super) fn finish(mut self) -> io::Result<usize> {
         if !self.missing.is_empty() {
             self.append("missing.txt", self.missing.concat().as_bytes())?;

@@ -65,7 +65,7 @@ pub fn report(arguments: &Report) -> Exit {
     })
 }
 
-/// Returns the number of missing parts.
+/// Writes all parts to the archive, and returns the number of missing ones.
 async fn write(file: File, name: String, api: &Person, place: &Place) -> io::Result<usize> {
     let (redactor, unknown) = secrets::redactor(api, place).await;
     let mut archive = Archive::new(file, name, redactor);

@@ -1,4 +1,4 @@
-//! What a bug report contains.
+//! Collects the parts of a bug report: findings, objects, Events, journals and logs.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -25,7 +25,8 @@ use crate::kubernetes::lookup::{COPIES_JOURNAL, GUARD_JOURNAL, Person, RESTORE_J
 
 const LOG_LINES: u32 = 5_000;
 
-/// Secrets are never listed. Objects are read untyped, so that fields of any Kubernetes version are kept.
+/// The kinds of objects in a report, which never include Secrets. They are read untyped, to keep
+/// the fields of any Kubernetes version.
 const KINDS: [(&str, &str); 11] = [
     ("/api/v1", "pods"),
     ("/api/v1", "services"),
@@ -128,7 +129,8 @@ async fn events(archive: &mut Archive, api: &Person, place: &Place) -> io::Resul
     archive.json("events.json", &events)
 }
 
-/// Events have no labels and outlive their objects, so the longest full name that an object's name starts with decides.
+/// Whether an Event's object belongs to the release. Events have no labels and outlive their
+/// objects, so the release with the longest matching name prefix is taken as the owner.
 fn belongs(object: &str, full_name: &str, releases: &BTreeSet<String>) -> bool {
     let is_named_after = |release: &str| {
         [Some(object), object.strip_prefix("data-")]

@@ -24,7 +24,7 @@ const SLOW_READ_LIFETIME: Duration = Duration::from_secs(15);
 
 type Request<T> = Background<Result<T, Unanswered>>;
 
-/// The RabbitMQ side of a run.
+/// The engine adapter for a RabbitMQ release.
 #[derive(Debug)]
 pub struct Rabbitmq {
     nodes: Arc<Nodes>,

@@ -37,9 +37,10 @@ use crate::output::exit::Exit;
 use crate::output::{listening, log};
 
 const TICK: Duration = Duration::from_secs(1);
-/// How often a healthy member looks at its own server and its peers.
+/// How often a healthy member polls its own server and its peers.
 const IDLE_INTERVAL: Duration = Duration::from_secs(30);
-/// Shorter than the time that others wait for a report.
+/// The timeout for the local server. It is shorter than the time that callers wait for the agent's
+/// report.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long a member with data waits for its peers before it starts anyway.
 const MEMBER_TIMEOUT: Duration = Duration::from_secs(4);
@@ -158,7 +159,7 @@ fn authenticate(headers: &HeaderMap) -> Result<(), Rejection> {
     ))
 }
 
-/// Mounted files are read on every use, because the kubelet updates them in place.
+/// Reads a mounted credential. It is read on every use, because the kubelet updates it in place.
 fn secret(file: &str) -> io::Result<SecretString> {
     credentials::read(Path::new(credentials::DIRECTORY), file)
 }
@@ -177,7 +178,7 @@ struct Progress {
     status: String,
     is_ready: bool,
     has_administrator: bool,
-    /// Until when nothing needs a decision, unless the record changes.
+    /// Until this time the agent skips reconciling, unless the record changes.
     idle_until: Option<Instant>,
 }
 
@@ -221,7 +222,8 @@ impl Agent {
         }
     }
 
-    /// The first node creates the administrator before any other node can see it, and so before any pod is ready.
+    /// Queries the local server. On the founding node, it also creates the administrator before any
+    /// other node can see that server, and so before any pod is ready.
     async fn local_server(&self) -> io::Result<Result<Server, Error>> {
         let (client, address) = (
             client(SERVER_TIMEOUT)?,
@@ -286,7 +288,8 @@ impl Agent {
         })
     }
 
-    /// Also asks the ordinals above `replicas`, which a scale-in may not have removed yet.
+    /// Collects the reports of the other agents. It includes the ordinals above `replicas`, which a
+    /// scale-in may not have removed yet.
     async fn peers(&self, timeout: Duration) -> io::Result<BTreeMap<u32, Report>> {
         let client = &client(timeout)?;
         let requests = (0..MAX_REPLICAS)
@@ -337,7 +340,8 @@ impl Agent {
         let peers = match role {
             _ if restart => BTreeMap::new(),
             Role::Founding => BTreeMap::new(),
-            // Even a healthy member asks, because its server is not told if it was forgotten while it was unreachable.
+            // Even a healthy member queries its peers, because its server is not notified if the
+            // cluster forgot it while it was unreachable.
             Role::Member => self.peers(MEMBER_TIMEOUT).await?,
             Role::Blank | Role::Joining | Role::Removed => self.peers(READ_TIMEOUT).await?,
         };
@@ -364,7 +368,7 @@ impl Agent {
         self.apply(decision, &own)
     }
 
-    /// The series that the server container has reported.
+    /// The RabbitMQ release series of the image, as the server container has reported it.
     fn image(&self) -> Option<Version> {
         Version::of(&self.volume.image_version().ok()?)
     }
@@ -380,7 +384,8 @@ impl Agent {
         {
             return decision;
         }
-        // The values stand in until the server container has reported its image's version.
+        // Use the version in the values until the server container has reported its image's
+        // version.
         let Some(image) = self
             .image()
             .or_else(|| Version::of(&setting("version").ok()?))

@@ -12,7 +12,8 @@ use super::credentials::{self, HOOK_PASSWORD};
 use crate::backup::subject::Subject;
 use crate::input::arguments::Access;
 
-/// One request imports many definitions, and each quorum queue among them holds an election.
+/// The request timeout. It is long because one request imports many definitions, and each quorum
+/// queue among them holds an election.
 pub(super) const TIMEOUT: Duration = Duration::from_mins(5);
 
 pub(super) fn subject(file: &rabbitmq::Desired, access: &Access) -> Result<Subject, Problem> {

@@ -6,7 +6,8 @@ use serde_json::Value;
 use super::nodes::Nodes;
 use crate::families::counts::Count;
 
-/// Whether only a request to delete it removes a queue. Any policy may let it expire.
+/// Whether a queue disappears only when it is explicitly deleted. If any policy sets `expires`,
+/// every queue with a policy is assumed to expire.
 fn is_lasting(queue: &Value, has_expiry_policy: bool) -> bool {
     queue["durable"] == true
         && queue["exclusive"] != true
@@ -35,7 +36,7 @@ async fn count_at(nodes: &Nodes, ordinal: u32) -> Option<Count> {
     let query = [("columns", columns), ("disable_stats", "true")];
     let add = |queue| count.value += u64::from(is_lasting(&queue, expires));
     (client.for_each(&address, &["queues"], &query, add).await).ok()?;
-    // This comes last, so that it covers every deletion that the count has seen.
+    // Read the deletion counters last, so that they cover every deletion that affected the count.
     for node in list("nodes", "queue_deleted,uptime").await? {
         count.removals += node["queue_deleted"].as_u64().unwrap_or(0);
         let seconds = node["uptime"].as_u64().unwrap_or(0) / 1000;
@@ -45,7 +46,7 @@ async fn count_at(nodes: &Nodes, ordinal: u32) -> Option<Count> {
     Some(count)
 }
 
-/// The count of the first node that responds.
+/// Counts the durable queues on the first node that responds.
 pub async fn counts(nodes: &Nodes, replicas: u32) -> Vec<Count> {
     for ordinal in 0..replicas {
         if let Some(count) = count_at(nodes, ordinal).await {

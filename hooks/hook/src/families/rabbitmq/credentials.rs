@@ -56,7 +56,7 @@ struct Source {
     object: String,
     key: String,
     file: String,
-    /// The definition that it belongs to, and which part it is.
+    /// The definition that this key belongs to, and the part of it that the key provides.
     owner: Option<(Id, &'static str)>,
 }
 
@@ -249,7 +249,8 @@ pub struct Credentials {
 }
 
 impl Credentials {
-    /// With `is_early`, the objects that are needed only after the apply may be missing.
+    /// Reads and validates the mounted credentials. With `is_early`, the objects that are needed
+    /// only after the apply may be missing.
     pub fn read(file: &Desired, directory: &Path, is_early: bool) -> Result<Self, Problem> {
         let users = file.values.topology.users.iter();
         let mut credentials = Self {

@@ -1,4 +1,5 @@
-//! Reports queues that lost their messages. Helm deletes the log of a successful Job, so that is not enough.
+//! Records the queues that lost their messages. Logging is not enough, because Helm deletes the log
+//! of a successful Job.
 
 use midships_client_kubernetes::{Client, Error, Store};
 use midships_client_rabbitmq::definitions::Id;
@@ -7,7 +8,7 @@ use crate::kubernetes::connection::identity;
 use crate::output::clock::Clock;
 use crate::output::log;
 
-/// The names in one Event, in bytes.
+/// The maximum length of the queue names in one Event, in bytes.
 const LINE_BYTES: usize = 800;
 /// Keeps the records of all pods within one ConfigMap.
 const MOST_LINES: usize = 160;
@@ -60,7 +61,7 @@ pub async fn record(
         .record_loss(&format!("{full_name}-agent"), pod, &text)
         .await
     {
-        // Only the apply can provide the Role or the ConfigMap.
+        // The Role or the ConfigMap is missing, and only the apply can create it.
         Err(Error::Refused {
             code: 403 | 404, ..
         }) => Ok(()),

@@ -25,7 +25,7 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log::{note, told};
 
-/// It yields, because an upgrade may be what it waits for.
+/// The redrive yields the lease to an upgrade, because it may be waiting for that upgrade.
 const TASK: Task = Task {
     name: "redrive",
     yields: true,
@@ -91,7 +91,7 @@ pub struct Queue {
 }
 
 impl Change {
-    /// Previews the change, and makes it once it is approved.
+    /// Previews the change, and applies it once it is approved.
     pub fn run(&self) -> Exit {
         let (Self::CloseConnection { options, .. }
         | Self::Purge { options, .. }

@@ -20,7 +20,7 @@ use crate::output::log::{note, told};
 const SUFFIX: &str = "migrate";
 /// Short, so that a node that hangs does not delay the upgrade that repairs it.
 pub(super) const CLEANUP_TIMEOUT: Duration = Duration::from_secs(10);
-/// It yields, because an upgrade may be what it waits for.
+/// The migration yields the lease to an upgrade, because it may be waiting for that upgrade.
 const TASK: Task = Task {
     name: "migrate",
     yields: true,

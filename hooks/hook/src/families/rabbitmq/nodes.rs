@@ -15,13 +15,15 @@ use super::credentials::Credentials;
 use super::declaration::{declare, without_secrets};
 use super::loss;
 
-/// A node responds slowly while it tries to reach a member that is down.
+/// The read timeout. It is long because a node responds slowly while it tries to reach a member
+/// that is down.
 pub const READ_TIMEOUT: Duration = Duration::from_secs(30);
 /// A node aborts a membership change when its client disconnects, so this exceeds the node's own timeouts.
 const WRITE_TIMEOUT: Duration = Duration::from_mins(3);
 const CONTAINER: &str = "rabbitmq";
 
-/// Reads the output of an expression that counts. A count of 0 has no entry.
+/// Parses the output of an Erlang expression that returns a count. A count of 0 gives an empty
+/// list.
 fn counted(output: &str) -> Result<Answer, Error> {
     if output.trim() == "unknown" {
         return Ok(Answer::Names(vec![UNKNOWN_COUNT.to_owned()]));
@@ -61,7 +63,7 @@ pub async fn report(client: &Client, names: &Names, ordinal: u32) -> Result<Repo
     }
 }
 
-/// The pods of one release.
+/// Reads from and writes to the RabbitMQ nodes of one release.
 #[derive(Debug)]
 pub struct Nodes {
     pub full_name: String,
@@ -197,7 +199,8 @@ impl Nodes {
         }
     }
 
-    /// The agent logs in over loopback, so a setting can admit it and still shut the hook out.
+    /// Reads an agent's report, and checks that the hook can log in too. The agent logs in over
+    /// loopback, so a setting can admit the agent and still reject the hook.
     async fn verified_report(&self, ordinal: u32, address: &str) -> Result<Report, Error> {
         let mut report = report(&self.reader, &self.names, ordinal).await?;
         if report.server.is_some()
@@ -239,7 +242,8 @@ impl Nodes {
         })
     }
 
-    /// Describes what needs attention, although it does not fail an upgrade.
+    /// Returns warnings that do not fail an upgrade: alarms, and a `guest` user with the default
+    /// password.
     pub async fn warnings(&self) -> Vec<String> {
         let address = &self.names.address(0, MANAGEMENT_PORT);
         let server = server(&self.reader, address).await.unwrap_or_default();

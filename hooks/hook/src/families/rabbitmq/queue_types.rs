@@ -35,7 +35,8 @@ fn lasting<'a>(queues: &'a [Queue], vhost: &str, kind: &str) -> Vec<&'a String> 
         .collect()
 }
 
-/// Asks the first node that responds for the virtual hosts that matter and, if there are any, for all queues.
+/// Reads the virtual hosts that `matters` selects from the first node that responds. If there are
+/// any, it also reads all queues.
 async fn survey(
     nodes: &Nodes,
     replicas: u32,
@@ -61,9 +62,9 @@ async fn survey(
     None
 }
 
-/// The default types that the values ask for.
+/// The default queue types that the values specify.
 pub struct Wanted {
-    /// By declared virtual host.
+    /// The default queue type of each declared virtual host.
     declared: BTreeMap<String, &'static str>,
     /// The old and the new default of the other virtual hosts, if the upgrade changes it.
     setting: Option<[String; 2]>,
@@ -72,7 +73,7 @@ pub struct Wanted {
 }
 
 impl Wanted {
-    /// `changes` are those of this upgrade.
+    /// Collects the default queue types from the values and from this upgrade's `changes`.
     pub fn of(values: &Values, changes: &[Change]) -> Self {
         let change_of = |path| changes.iter().find(|it| it.path == path);
         let types = |it: &Change| {
@@ -91,7 +92,7 @@ impl Wanted {
         }
     }
 
-    /// Whether the values ask for none.
+    /// Whether the values declare no virtual host and leave the global default unchanged.
     pub fn is_empty(&self) -> bool {
         self.declared.is_empty() && self.setting.is_none()
     }
@@ -128,7 +129,8 @@ impl Wanted {
         })
     }
 
-    /// An upgrade that changes no default passes without a response, since it may be the repair.
+    /// Refuses a new default type that would reject clients. If no node responds, an upgrade that
+    /// changes no default passes, because it may be the repair.
     pub async fn check(&self, nodes: &Nodes, replicas: u32) -> Result<(), Problem> {
         let matters = |name: &str, vhost: &Value| self.change(name, vhost).is_some();
         if let Some((vhosts, queues)) = survey(nodes, replicas, matters).await {
@@ -156,7 +158,8 @@ pub struct Removed {
 }
 
 impl Removed {
-    /// Only a virtual host that already had queues needed consent for its entry.
+    /// Finds the removed entries of virtual hosts that may have had queues before: the default one,
+    /// or any if the applied revision allowed a type change.
     pub fn of(values: &Values, changes: &[Change], applied: &ManifestValues) -> Self {
         let removed = entries(changes, "topology.vhosts")
             .into_iter()
@@ -188,7 +191,8 @@ impl Removed {
         ))
     }
 
-    /// A rollback passes without a response, since it may be the repair.
+    /// Returns a problem if a kept default type would reject clients. If no node responds, the
+    /// rollback passes, because it may be the repair.
     pub async fn obstacle(&self, nodes: &Nodes, replicas: u32) -> Option<Problem> {
         self.names.first()?;
         let matters = |name: &str, _: &Value| self.names.iter().any(|it| it == name);

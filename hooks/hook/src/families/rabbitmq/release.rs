@@ -1,4 +1,4 @@
-//! What `run`, `plan` and `backup` need to know about a RabbitMQ release.
+//! Implements [`Release`] for RabbitMQ, as used by `run`, `plan` and `backup`.
 
 use std::path::Path;
 use std::rc::Rc;
@@ -88,7 +88,7 @@ impl Release for RabbitmqRelease {
             .or_else(|| late_secrets::missing(access))
     }
 
-    // The Jobs have their own user.
+    // The Jobs log in as the hook's own user, so they need none of the user's Secrets.
     fn needs_secrets(&self) -> bool {
         false
     }

@@ -20,7 +20,7 @@ const VALIDITY: Duration = Duration::from_mins(2);
 pub struct SoleData {
     /// The queues and streams that need the node.
     pub queues: Vec<String>,
-    /// What its plugins store.
+    /// A description of the unreplicated data that the node's plugins store.
     pub unreplicated: Option<String>,
     finished: Instant,
 }
@@ -49,7 +49,8 @@ async fn has_caught_up(read: &impl Reader, peer: u32, stream: &Queue, node: &str
     false
 }
 
-/// Returns `None` if `peer` does not list the queues.
+/// Lists the queues and streams that depend on `node`. Returns `None` if `peer` does not list the
+/// queues.
 async fn dependent_queues(read: &impl Reader, peer: u32, node: &String) -> Option<Vec<String>> {
     let Answer::Queues(placed) = read(peer, Read::Queues).await.ok()? else {
         return None;
@@ -99,7 +100,8 @@ impl SoleData {
                 queues = dependent_queues(read, peer, node).await;
             }
         }
-        // This comes last, to be as close as possible to the deletion of the PVC.
+        // Count the retained messages last, so that the result is as fresh as possible when the PVC
+        // is deleted.
         let retained = if retains_messages(plugins) {
             match read(ordinal, Read::Inspect(Inspection::RetainedMessages)).await {
                 Ok(Answer::Names(mut count)) => count.pop(),
@@ -115,7 +117,7 @@ impl SoleData {
         })
     }
 
-    /// Whether it still describes a node that serves clients.
+    /// Whether the inspection is recent enough for a node that still serves clients.
     pub fn is_recent(&self) -> bool {
         self.finished.elapsed() < VALIDITY
     }

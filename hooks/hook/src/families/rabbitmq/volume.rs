@@ -80,7 +80,7 @@ impl Volume {
         replace(&self.data.join(RECORD), &serde_json::to_string(record)?)
     }
 
-    /// Whether a member's data directory was deleted under its record.
+    /// Whether a member's data directory was deleted although its record remains.
     pub fn is_wiped(&self, record: &Record) -> bool {
         record.role == Role::Member
             && matches!(
@@ -110,7 +110,7 @@ impl Volume {
         replace(&self.data.join(COOKIE), cookie.expose_secret().trim_end())
     }
 
-    /// Stores the Secret's cookie if the volume has none, or only its beginning.
+    /// Stores the Secret's cookie if the volume has none, or a truncated copy of it.
     pub fn complete_cookie(&self, secret: &SecretString) -> io::Result<()> {
         let wanted = secret.expose_secret().trim_end();
         match self.cookie() {
@@ -152,7 +152,8 @@ impl Volume {
             format!("default_user = {INTERNAL_USER}"),
             format!("default_pass = {}", password.expose_secret()),
             "cluster_formation.peer_discovery_backend = classic_config".to_owned(),
-            // After its last retry, a node would start alone.
+            // Retry practically forever, because after its last retry a node would start as a
+            // separate cluster.
             "cluster_formation.discovery_retry_limit = 2000000000".to_owned(),
             "cluster_formation.discovery_retry_interval = 2000".to_owned(),
         ];

@@ -20,16 +20,16 @@ use crate::engine::adapter::{self, Adapter, CallFault as _, Removal};
 use crate::engine::log_saver::pods_removed_by;
 use crate::output::log;
 
-/// How long slots are moved in one go. What is begun then is finished as far as the limit of a command allows, and else by the next
-/// go.
+/// How long one command starts new slot migrations. Those in progress continue until the command's
+/// timeout, and the next command finishes the rest.
 const GO: Duration = Duration::from_secs(2);
-/// Until connected, which with an answer ends within the limit of a command.
+/// The connect timeout. Together with the response timeout, it equals the timeout of a command.
 const CONNECT: Duration = Duration::from_secs(1);
 
-/// How often it is told how slots move.
+/// The interval between two log lines about the progress of a slot migration.
 const TOLD_EVERY: Duration = Duration::from_secs(10);
 
-/// What has moved since this program began to, for people.
+/// The totals of the slot migration since this process began it, for the log.
 #[derive(Debug)]
 struct Progress {
     begun: Instant,
@@ -40,7 +40,7 @@ struct Progress {
 }
 
 impl Progress {
-    /// Adds what one go of some tasks has moved; returns what to tell, from time to time.
+    /// Adds the result of one migration command. Returns a progress line if one is due.
     fn add(&mut self, tasks: &[Task], moved: &Moved) -> Option<String> {
         self.slots += u64::from(moved.slots.len());
         self.keys += moved.keys;
@@ -62,7 +62,7 @@ impl Progress {
     }
 }
 
-/// The way to servers.
+/// The engine adapter for a Redis release.
 #[derive(Debug)]
 pub struct Redis {
     client: client::Client,
@@ -73,17 +73,17 @@ pub struct Redis {
     progress: Mutex<Option<Progress>>,
 }
 
-/// The source of a takeover.
+/// The connection settings for the external Redis that a takeover replicates from.
 #[derive(Debug)]
 struct Source {
     /// An error counts only when the source is queried, because its Secret may be deleted after the cutover.
     client: Result<client::Client, Problem>,
-    /// What follows the pod name in the addresses of the release's own servers and Sentinels.
+    /// The address suffixes, after the pod name, of the release's own servers and Sentinels.
     own_suffixes: Vec<String>,
 }
 
 impl Redis {
-    /// Every call ends within the limit of a command.
+    /// Creates an adapter whose calls end within the timeout of a command.
     pub fn new(
         credentials: Option<client::Credentials>,
         encryption: Option<client::Encryption>,
@@ -106,7 +106,8 @@ impl Redis {
         }
     }
 
-    /// Learns the release's servers, and uses the credentials of the takeover's source, if there is one, for all others.
+    /// Configures the release's own servers. During a takeover, all other addresses use the
+    /// credentials of the source.
     pub fn of_release(mut self, desired: &Desired) -> Self {
         self.persistent = stopping::persistent(desired).cloned().collect();
         self.has_only_snapshots = stopping::has_only_snapshots(desired);
@@ -140,7 +141,7 @@ impl Redis {
         }
     }
 
-    /// Tells how slots move.
+    /// Records the progress of a slot migration, and logs it periodically.
     fn tell(&self, begun: Instant, tasks: &[Task], moved: &Moved) {
         let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
         let progress = progress.get_or_insert(Progress {
@@ -169,18 +170,19 @@ impl Redis {
         }
     }
 
-    /// Moves slots.
+    /// Migrates slots key by key, for the duration of one command.
     async fn carry(&self, tasks: &[Task]) -> Result<(), CommandFault> {
         let (tally, begun) = (Tally::default(), Instant::now());
         let carried = carry(&self.client, tasks, GO, &tally);
-        // Some slots may have been moved when others were not.
+        // The outcome is unknown, because some slots may have been migrated before the error.
         let fault = |why| {
             CommandFault::Unanswered(Unanswered {
                 object: "slots".to_owned(),
                 why,
             })
         };
-        // What was sent to a server goes on there; where it got to is what the next look finds.
+        // After a timeout, requests that were sent continue on the servers. The next observation
+        // shows their result.
         let carried = tokio::time::timeout(TIMEOUT, carried).await;
         let kept = tally.kept.load(Ordering::Relaxed);
         if kept > 0 {
@@ -195,7 +197,7 @@ impl Redis {
                 Ok(())
             }
             Ok(Err(error)) => Err(fault(error.to_string())),
-            // Servers that are slow are no failure.
+            // A timeout is not a failure if the migration has made progress.
             Err(_) if tally.has_moved.load(Ordering::Relaxed) => Ok(()),
             Err(_) => Err(fault(format!(
                 "no slot was migrated within {} s; the migration will be retried",
@@ -322,7 +324,7 @@ impl Redis {
     }
 }
 
-/// A fault that tells which field it is about, too.
+/// Prefixes the message of a fault with the values field that caused it.
 fn about(field: &str, fault: CommandFault) -> CommandFault {
     let tell = |Unanswered { object, why }| Unanswered {
         object,

@@ -19,7 +19,8 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
 
-/// A server is unlocked for at most this long after its link is up.
+/// The poll interval. A server stays unlocked for at most this long after its replication link is
+/// up.
 const TICK: Duration = Duration::from_millis(500);
 /// How long a problem lasts before it is reported.
 const GRACE: Duration = Duration::from_secs(5);
@@ -193,7 +194,8 @@ async fn guard(
     decision.problem.or(failure.map(|error| error.to_string()))
 }
 
-/// A server that the agent has unlocked and that has not connected yet must not sync with whatever answers later.
+/// Locks every standby server before the agent exits. An unlocked server that has not connected yet
+/// could otherwise sync from an unchecked primary.
 async fn lock_all(clients: &Clients, addresses: &[String]) {
     let lock = async |address: &String| {
         let server = status(&clients.own, address)
@@ -211,7 +213,8 @@ async fn lock_all(clients: &Clients, addresses: &[String]) {
     }
 }
 
-/// After a promotion, or a rollback to a chart without an agent, servers have to reconnect by themselves. Disconnected standbys stay protected.
+/// Unlocks the servers when the agent is removed. After a promotion, or a rollback to a chart
+/// without an agent, they have to reconnect by themselves. Disconnected standbys stay locked.
 async fn unlock_linked(clients: &Clients, addresses: &[String]) {
     for address in addresses {
         let Ok(server) = status(&clients.own, address).await else {

@@ -153,7 +153,7 @@ impl Question {
         Ok((release, bytes(key).map_err(|why| format!("KEY: {why}"))?))
     }
 
-    /// Whom it asks.
+    /// The connection options of this query.
     pub fn asked(&self) -> &Asked {
         match self {
             Self::Topology { asked, .. } => asked,
@@ -233,7 +233,8 @@ pub struct Pace {
     pub rate: u32,
 }
 
-/// `backup keys` reads several characters as alternatives, which a sample cannot do.
+/// Parses a single separator. `backup keys` accepts several alternatives, but sampling supports
+/// only one.
 fn one_character(text: &str) -> Result<Bytes, &'static str> {
     match text.as_bytes() {
         [byte] => Ok(Bytes(vec![*byte])),

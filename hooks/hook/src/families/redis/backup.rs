@@ -26,7 +26,8 @@ pub fn servers(
 }
 
 pub(super) fn subject(desired: &Desired, access: &Access) -> Result<Subject, Problem> {
-    // The Job's mounts follow other values than the running servers do: those of an upgrade, or of redis-restore.
+    // The Job's mounts come from the values of an upgrade or of redis-restore, which may differ
+    // from those of the running servers.
     let uses_tls = desired.port == redis::TLS_PORT;
     if uses_tls && access.tls.is_none() {
         return Err(Problem::new(

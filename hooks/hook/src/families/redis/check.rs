@@ -17,7 +17,8 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
 
-/// Covers network policies that have yet to admit the pod, and Sentinels that are still discovering each other.
+/// How long the check retries. It covers network policies that have yet to admit the pod, and
+/// Sentinels that are still discovering each other.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 type Checked<T> = Result<T, Box<dyn std::error::Error>>;
@@ -124,7 +125,7 @@ impl Check<'_> {
     }
 }
 
-/// What is wrong in the output of `INFO replication` and `CLUSTER INFO`.
+/// Returns the problem that the output of `INFO replication` and `CLUSTER INFO` shows, if any.
 fn problem(state: &Information) -> Option<String> {
     if state.text("master_link_status") == Some("down") {
         return Some("is not replicating from its master".to_owned());
@@ -138,7 +139,7 @@ fn problem(state: &Information) -> Option<String> {
         .then(|| format!("reports cluster_state:{status} with {slots} of {SLOTS} slots served"))
 }
 
-/// Tries key names until one is in a slot of this master.
+/// Writes, reads and deletes a test key. It tries key names until one is in a slot of this master.
 async fn round_trip(master: &mut Connection) -> Checked<()> {
     let token = identity(Clock::start());
     for number in 0..SLOTS {

@@ -9,16 +9,17 @@ use midships_model::redis::authentication::PREVIOUS_PASSWORD_KEY;
 use super::tls;
 use crate::input::arguments::Access;
 
-/// The file with the password of a user of Redis and Valkey.
+/// The name of the mounted file with the password.
 const PASSWORD: &str = "password";
 
-/// The file with the user's name.
+/// The name of the mounted file with the ACL user name.
 const USER: &str = "username";
 
-/// The credentials for servers of Redis and Valkey in a directory; none where no directory is named.
+/// Reads the Redis credentials from a directory. Returns `None` if no directory is given.
 ///
 /// # Errors
-/// When there is no password.
+///
+/// Fails if the password file is missing or empty.
 pub fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
     let Some(directory) = directory else {
         return Ok(None);

@@ -68,7 +68,7 @@ pub struct Options {
 }
 
 impl Command {
-    /// Previews the change, and makes it once it is approved.
+    /// Previews the change, and applies it once it is approved.
     pub fn run(self) -> Exit {
         match self {
             Self::KillClient {
@@ -92,7 +92,8 @@ impl Command {
 }
 
 impl Options {
-    /// All connections stay in database 0, because a busy server refuses `SELECT`.
+    /// Runs an intervention. All connections stay in database 0, because a busy server refuses
+    /// `SELECT`.
     fn run(&self, intervention: &Intervention, includes_own: bool) -> Exit {
         let asked = &self.common.asked;
         let protect = |pods: &[Pod]| {

@@ -130,12 +130,13 @@ impl RedisMembers {
             .iter()
             .position(|member| member.role == Role::Master);
         if let Some(master) = master {
-            // It is queried again, so that no replica appears to be ahead of it.
+            // Query the master again, so that no replica appears to be ahead of it.
             reports[master] = self.describe(&mut members[master], kind).await;
         }
         let is_fed = self.desired.is_cluster_standby();
         for (member, report) in members.iter_mut().zip(&reports).filter(|_| is_fed) {
-            // Such a pod is ready before its first sync, but it is no copy until then.
+            // A standby's pod is ready before its first sync, but holds no copy of the data until
+            // then.
             let stream = report
                 .as_ref()
                 .and_then(|it| Stream::parse(it.text("master_replid")?));
@@ -179,7 +180,7 @@ impl RedisMembers {
         self.ask(server, &["CONFIG", "SET", name, value]).await
     }
 
-    /// What each responding Sentinel knows of the master and of the replicas.
+    /// Returns each responding Sentinel with its view of the master and of the replicas.
     async fn views(&self) -> Vec<(&Server, Fields, Vec<Fields>)> {
         let Some(watch) = self.desired.watch() else {
             return Vec::new();
@@ -245,7 +246,9 @@ impl RedisMembers {
         Err("no master lists it as a replica".to_owned())
     }
 
-    /// A `SENTINEL FAILOVER` away from a working master would lose writes, so it is sent only while the named master is a replica.
+    /// Makes the Sentinels announce `target` as the master. `SENTINEL FAILOVER` away from a working
+    /// master would lose writes, so it is sent only if the master that they know is already a
+    /// replica.
     async fn announce(&self, target: &Server) -> Result<(), String> {
         let (views, watch) = (
             self.views().await,
@@ -278,7 +281,7 @@ impl Servers for RedisMembers {
     fn groups(&self) -> Vec<Group> {
         let desired = &self.desired;
         let kind = match desired.watch() {
-            // Every server of a standby copies the other site.
+            // Every server of a standby replicates from the other site.
             _ if desired.is_standby() => Kind::Peers,
             _ if desired.is_cluster() => Kind::Coordinated,
             Some(_) if desired.version.number() >= (6, 2) => Kind::Monitored,

@@ -1,4 +1,4 @@
-//! Pre-upgrade checks of what the running servers and a standby's primary support.
+//! Pre-upgrade checks of the new values against the running servers and a standby's primary.
 
 use midships_client_redis::{Client, Information};
 use midships_engine::step::Problem;
@@ -30,7 +30,8 @@ pub async fn refusal(
     None
 }
 
-/// A replica skips a command that it has disabled, and still advances its offset.
+/// Refuses to disable commands on a standby that its primary replicates. A replica skips a disabled
+/// command, and still advances its offset.
 async fn rejected_writes(client: &Client, primary: &str, disabled: &[String]) -> Option<Problem> {
     if disabled.is_empty() {
         return None;
@@ -54,7 +55,8 @@ async fn rejected_writes(client: &Client, primary: &str, disabled: &[String]) ->
     })
 }
 
-/// Before Redis 8.4, slots move key by key, which does not create search indexes on a new shard.
+/// Refuses a scale-out of a cluster with search indexes before Redis 8.4. Those versions migrate
+/// slots key by key, which creates no indexes on a new shard.
 async fn missing_indexes(client: &Client, address: &str, shards: usize) -> Option<Problem> {
     let mut server = client.connect(address).await.ok()?;
     let indexes = server.ask(&["FT._LIST"]).await.ok()?.as_sequence()?.len();

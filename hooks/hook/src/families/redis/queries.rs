@@ -31,10 +31,10 @@ const TIMEOUTS: Timeouts = Timeouts {
     connect: Duration::from_secs(3),
     answer: Duration::from_secs(5),
 };
-/// How often it is told how far one has come.
+/// The minimum interval between two updates of the progress line.
 const PROGRESS_EVERY: Duration = Duration::from_millis(500);
 
-/// Asks a question and prints the answer.
+/// Runs a query and prints the response.
 pub fn ask(question: &Question) -> Exit {
     let asked = question.asked();
     let (release, key) = match question.subject() {
@@ -68,7 +68,7 @@ pub fn ask(question: &Question) -> Exit {
     run_command(async { Ok(answered(&network, &scope, question, key).await) })
 }
 
-/// How the servers are reached.
+/// Builds the connection settings for servers that are given by address.
 pub(super) fn network(asked: &Asked, timeouts: Timeouts, database: u16) -> Result<Network, Exit> {
     let credentials = |option: &str, directory: Option<&Path>| {
         credentials::read(directory).map_err(|problem| unusable(option, &problem))
@@ -200,7 +200,7 @@ async fn changed(
     print(&Changed::make(network, scope, change).await, output)
 }
 
-/// Tells on a terminal how far a walk over keys has come.
+/// Shows the progress of a key scan on a terminal.
 struct Progress {
     is_shown: bool,
     told: Cell<Option<Instant>>,

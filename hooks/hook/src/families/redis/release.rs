@@ -1,4 +1,4 @@
-//! What `run`, `plan` and `backup` need to know about a Redis release.
+//! Implements [`Release`] for Redis, as used by `run`, `plan` and `backup`.
 
 use std::path::Path;
 use std::rc::Rc;
@@ -49,7 +49,8 @@ pub fn secret(values: &Value) -> Option<SecretReference> {
     )
 }
 
-/// The cluster bus verifies both ends, whatever `tls-auth-clients` says.
+/// Checks that a cluster's certificate also works as a client certificate. The cluster bus uses
+/// mutual TLS regardless of `tls-auth-clients`.
 fn check_bus_usage(desired: &Desired, directory: &Path) -> Result<(), Problem> {
     if desired.is_cluster() {
         check_client_usage(directory, FIELD)?;
@@ -134,7 +135,7 @@ impl Release for Desired {
     }
 
     fn save(&self, access: &Access, pods: Option<&[String]>) {
-        // A standby's data is that of its primary.
+        // A standby needs no save, because its primary has the data.
         let is_meant =
             |it: &&Server| !self.is_standby() && pods.is_none_or(|pods| pods.contains(&it.pod));
         if let Ok(client) = credentials::client(access) {
@@ -237,7 +238,7 @@ impl Release for Desired {
     }
 }
 
-/// Which passwords there are to be shown.
+/// Which passwords the Job can authenticate with: none, the current one, or also the previous one.
 fn shown(credentials: Option<&midships_client_redis::Credentials>) -> Shown {
     match credentials.map(|credentials| &credentials.previous) {
         None => Shown::Nothing,

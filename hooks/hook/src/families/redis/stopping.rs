@@ -46,7 +46,8 @@ fn unverified(server: &Server, error: &CallError) -> StopRisk {
     StopRisk::Unverified(error.after_address(&server.address))
 }
 
-/// Why a server must not stop with all others. With `needs_proof`, a server that cannot be asked must not either.
+/// Returns why stopping a server with the whole release would lose data. With `needs_proof`, a
+/// server that cannot be queried is a risk too.
 pub async fn risk(
     client: &Client,
     server: &Server,
@@ -58,7 +59,8 @@ pub async fn risk(
     }
 }
 
-/// Why a server must not restart. One that is down may, and one whose TLS settings change has been checked before the apply.
+/// Returns why restarting a server would lose data. A server that is down may restart, and one
+/// whose TLS settings change was checked before the apply.
 pub async fn restart_risk(client: &Client, server: &Server, needs_proof: bool) -> Option<StopRisk> {
     match information(client, server, "default").await {
         Err(error @ CallError::NotLetIn { .. }) if needs_proof => Some(unverified(server, &error)),

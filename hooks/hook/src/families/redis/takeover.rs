@@ -1,4 +1,5 @@
-//! Checks the source of a takeover for what replication does not carry over, and for clients that stay behind.
+//! Checks the source of a takeover for state that replication does not copy, and for clients that
+//! still use it.
 
 use std::collections::BTreeSet;
 
@@ -13,14 +14,15 @@ use super::stopping::successful_calls;
 use super::{credentials, source};
 use crate::input::arguments::Access;
 
-/// The least `min-replicas-to-write` of a server whose writes a cutover has stopped.
+/// A `min-replicas-to-write` of at least this value shows that a cutover has stopped a server's
+/// writes.
 const FENCE: u64 = 900_000;
 /// The configuration file of every server that midships runs.
 const CONFIGURATION: &str = "/run/redis/redis.conf";
 /// The ACL user that a midships server has while it waits for a restore.
 const RESTORE_USER: &str = "midships-restore";
 
-/// The source, if the values still describe one.
+/// The external Redis that a takeover replicates from, as the values describe it.
 pub struct Source {
     settings: Takeover,
     address: String,
@@ -30,7 +32,7 @@ pub struct Source {
     own: (Vec<String>, Option<Client>),
 }
 
-/// What a source does after the cutover.
+/// The client activity on a takeover's source after the cutover.
 #[derive(Debug, Default, PartialEq)]
 struct Activity {
     /// The servers that accept writes again.
@@ -42,7 +44,7 @@ struct Activity {
 
 impl Source {
     pub fn of(values: &Value) -> Option<Self> {
-        // The values, because the effective settings of a primary have no host.
+        // Read the raw values, because the effective settings of a primary have no host.
         let replication: Replication =
             serde_json::from_value(values["replication"].clone()).ok()?;
         let settings: Takeover = serde_json::from_value(values["takeover"].clone()).ok()?;
@@ -59,7 +61,8 @@ impl Source {
         })
     }
 
-    /// Names the release that takes over, to which the source's address may lead later.
+    /// Records the servers of the release that takes over, because the source's address may resolve
+    /// to them later.
     pub(crate) fn replaced_by(mut self, release: &Desired, access: &Access) -> Self {
         let addresses = release.servers().map(|server| server.address.clone());
         self.own = (addresses.collect(), credentials::client(access).ok());
@@ -93,7 +96,8 @@ impl Source {
         })
     }
 
-    /// What would break clients of the source. `values` are the release's.
+    /// Warns about ACL users that are not copied, and about clients that still use the source.
+    /// `values` are those of the release.
     pub async fn warnings(&self, values: &Value) -> Vec<String> {
         let mut warnings = Vec::new();
         let declared = values["authentication"]["users"]
@@ -138,7 +142,8 @@ impl Source {
         users
     }
 
-    /// The source's servers that respond. A Service name that has moved to this release leads to none.
+    /// Connects to the source's servers that respond. Returns none if the source's address now
+    /// resolves to this release.
     async fn servers(&self) -> Vec<(String, Connection, Information)> {
         let (mut found, mut pending) = (
             Vec::<(_, _, Information)>::new(),
@@ -163,7 +168,8 @@ impl Source {
         found
     }
 
-    /// Whether a server belongs to this release. The source's client serves while an upgrade changes the release's own credentials.
+    /// Whether a server belongs to this release. The source's credentials are tried too, because an
+    /// upgrade may be changing the release's own.
     async fn is_own(&self, server: &Information) -> bool {
         if server.text("config_file") != Some(CONFIGURATION) {
             return false;
@@ -235,7 +241,8 @@ async fn writes(server: &mut Connection, info: &Information) -> u64 {
     total
 }
 
-/// Without arguments, `PSYNC` has no effect, and its error shows whether the command exists.
+/// Whether `user` may run `PSYNC`. Without arguments the command has no effect, and its error shows
+/// whether it exists.
 async fn allows_replication(server: &mut Connection, user: &str) -> bool {
     let error = server
         .ask(&["PSYNC"])

@@ -8,11 +8,12 @@ use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY, PRI
 
 use crate::input::certificates::{authorities, certificates, private_key, unusable};
 
-/// How to speak to servers of Redis and Valkey that present certificates of the authorities in a directory, and with which
-/// certificate, if there is a private key; nothing where no directory is named.
+/// Builds the TLS settings from a directory: its CAs, and its certificate as the client certificate
+/// if there is a private key. Returns `None` if no directory is given.
 ///
 /// # Errors
-/// When a file is missing or cannot be used.
+///
+/// Fails if a file is missing or invalid.
 pub fn encryption(
     directory: Option<&Path>,
 ) -> Result<Option<midships_client_redis::Encryption>, Problem> {
@@ -20,7 +21,7 @@ pub fn encryption(
         return Ok(None);
     };
     let authorities = authorities(directory)?;
-    // Jobs have the certificate without its key: they show none.
+    // Jobs mount the certificate without its private key, so they present no client certificate.
     let identity = if directory.join(PRIVATE_KEY).exists() {
         Some(Identity {
             chain: certificates(directory, CERTIFICATE_KEY)?,

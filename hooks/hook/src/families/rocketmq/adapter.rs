@@ -24,18 +24,19 @@ pub fn addresses(desired: &Desired) -> Vec<String> {
     brokers.chain(&desired.name_servers).cloned().collect()
 }
 
-/// The way to brokers and name servers.
+/// The engine adapter for RocketMQ brokers and name servers.
 #[derive(Clone, Debug)]
 pub struct Rocketmq {
     client: Arc<client::Client>,
     credentials: Option<client::Credentials>,
     encryption: Option<client::Encryption>,
-    /// The earlier start times that reported ones stand for, by pod. See [`Self::keeping_boot`].
+    /// Maps a pod and its reported start time to its original start time. See
+    /// [`Self::keeping_boot`].
     boots: Arc<Mutex<BTreeMap<(String, u64), u64>>>,
 }
 
 impl Rocketmq {
-    /// Every call ends within the limit of a command.
+    /// Creates an adapter whose calls end within the timeout of a command.
     pub fn new(
         credentials: Option<client::Credentials>,
         encryption: Option<client::Encryption>,
@@ -52,7 +53,7 @@ impl Rocketmq {
         }
     }
 
-    /// The same servers through connections that stay open, for a request per queue.
+    /// Returns a copy that reuses its connections, for work that sends a request per queue.
     pub fn pooled(&self) -> Self {
         let client = client::Client::reusing_connections(client::Timeouts::default())
             .signing_with(self.credentials.clone())
@@ -63,12 +64,13 @@ impl Rocketmq {
         }
     }
 
-    /// A broker, for a comparison.
+    /// Wraps a broker for a comparison of its queues and metadata.
     pub fn peer<'a>(&'a self, broker: &'a Broker) -> Peer<'a> {
         Peer::new(&self.client, &broker.address, &broker.pod)
     }
 
-    /// Compares a replica's queues and metadata with its master's. Pairs take turns, which bounds the Job's memory.
+    /// Compares a replica's queues and metadata with its master's. Only one comparison runs at a
+    /// time, which bounds the Job's memory.
     pub async fn compare(
         &self,
         kubernetes: &kubernetes::Client,
@@ -123,7 +125,7 @@ impl Rocketmq {
         None
     }
 
-    /// With what is signed.
+    /// The credentials with which requests are signed.
     pub fn credentials(&self) -> Option<&client::Credentials> {
         self.credentials.as_ref()
     }
@@ -133,7 +135,7 @@ impl Rocketmq {
         &self.client
     }
 
-    /// A broker's reply to a request.
+    /// Sends a request to a broker, and returns its reply.
     pub async fn call(
         &self,
         broker: &Broker,
@@ -145,7 +147,7 @@ impl Rocketmq {
             .map_err(|error| error.unanswered(&broker.address))
     }
 
-    /// The first offset of a broker's queue, or the offset of its next message.
+    /// Reads the first offset of a broker's queue or, if `is_end`, the offset of its next message.
     pub async fn bound(
         &self,
         address: &str,
@@ -199,7 +201,7 @@ impl Rocketmq {
         })
     }
 
-    /// What a broker reports about its commit log.
+    /// Reads the offsets of a broker's commit log, and the broker's start time.
     pub async fn commit_log(&self, broker: &Broker) -> Result<CommitLog, Unanswered> {
         let log = match self
             .call(broker, client::Request::RuntimeInformation)
@@ -222,7 +224,8 @@ impl Rocketmq {
         Ok(log)
     }
 
-    /// Changes a broker's settings without invalidating comparisons. On IPv6, the time of its last change stands in for its start time.
+    /// Changes a broker's settings without invalidating comparisons. On IPv6, the time of the last
+    /// settings change is used as the start time, so the change would look like a restart.
     pub async fn keeping_boot<T, E>(
         &self,
         broker: &Broker,
@@ -230,7 +233,7 @@ impl Rocketmq {
     ) -> Result<T, E> {
         let before = self.commit_log(broker).await;
         let result = change.await?;
-        // No broker restarts between three consecutive responses.
+        // A broker cannot have restarted between three consecutive responses.
         if let (Ok(before), Ok(after)) = (before, self.commit_log(broker).await) {
             self.boots
                 .lock()

@@ -184,7 +184,7 @@ fn target(text: &str) -> Result<Target, String> {
 }
 
 impl Question {
-    /// What it has in common with all questions.
+    /// The options that all RocketMQ queries share.
     pub fn common(&self) -> &Common {
         match self {
             Self::Cluster { common }

@@ -14,7 +14,7 @@ use super::{credentials, tls};
 use crate::backup::subject::Subject;
 use crate::input::arguments::Access;
 
-/// Longer than in a step, because calls are not retried.
+/// The timeouts are longer than in a step, because these calls are not retried.
 const TIMEOUTS: Timeouts = Timeouts {
     connect: Duration::from_secs(15),
     call: Duration::from_mins(1),
@@ -24,7 +24,7 @@ pub(super) fn subject(file: &Cluster, access: &Access) -> Result<Subject, Proble
     Ok(Subject::Metadata(Box::new(metadata(file, access)?)))
 }
 
-/// A release, for the export and the import of its metadata.
+/// Creates the client that exports and imports a release's metadata.
 pub fn metadata(file: &Cluster, access: &Access) -> Result<Rocketmq, Problem> {
     Ok(Rocketmq {
         client: client(Client::new(TIMEOUTS), file, access)?,
@@ -33,7 +33,8 @@ pub fn metadata(file: &Cluster, access: &Access) -> Result<Rocketmq, Problem> {
     })
 }
 
-/// The brokers of a release, for the backup and the restore of messages. Their calls are repeated, so they end sooner.
+/// Creates the broker clients for the backup and restore of messages. Their calls are retried, so
+/// they have shorter timeouts.
 pub fn brokers(file: &Cluster, access: &Access) -> Result<Brokers, Problem> {
     let desired = file.desired();
     let addresses =

@@ -26,30 +26,32 @@ use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::log::{self, told};
 
-/// The longest name of a topic that brokers of every version take.
+/// The maximum length of a topic name that every broker version accepts.
 const LONGEST_TOPIC: usize = 127;
 
-/// How long name servers may take to learn of a topic, or to forget it, and to learn of a broker that has just started: it takes
-/// connections a moment before it tells them, and tells them again after ten seconds if they did not answer.
+/// How long name servers may take to add or remove a topic's route, or to list a new broker. A
+/// broker accepts connections just before it registers, and retries a failed registration after ten
+/// seconds.
 const ROUTE_LIMIT: Duration = Duration::from_secs(20);
 
-/// How long a broker that has just come may take to count as in sync: its master looks every 5 s.
+/// How long a new broker may take to count as in sync. Its master checks every 5 s.
 const SYNC_LIMIT: Duration = Duration::from_mins(1);
 
-/// How long to pause between two looks at a route, or at who is in sync.
+/// The interval between two polls of a route or of the in-sync brokers.
 const LOOK: Duration = Duration::from_millis(250);
 
-/// How long a broker waits for a message before it says that there is none, in milliseconds: less than a call may take.
+/// How long a broker holds a pull request that finds no message. It is shorter than the call
+/// timeout.
 const PULL_MILLISECONDS: u64 = 2_000;
 
-/// What is wrong with a server that has not taken a new certificate, or got another one.
+/// The failure message for a server that presents an outdated or unexpected certificate.
 const ANOTHER_CERTIFICATE: &str = "its certificate differs from the one in tls.secretName; name servers and brokers \
      reload certificates within two minutes, controllers only on restart";
 
-/// Of a queue's permission: it may be written.
+/// The write bit in a queue's permission.
 const WRITABLE: u32 = 2;
 
-/// Checks a release and says what is not as it should be.
+/// Checks a release, and prints each failure.
 pub fn check(arguments: &Source) -> Exit {
     let (desired, is_required) =
         match File::read(&arguments.desired).and_then(|file| Cluster::read(&file)) {
@@ -106,14 +108,16 @@ pub fn check(arguments: &Source) -> Exit {
     })
 }
 
-/// A topic's name that no other check has: made from what no other process has, of letters that topics may have.
+/// Derives a unique test topic name from the process identity, with only the characters that topic
+/// names allow.
 fn topic(identity: &str) -> String {
     let allowed = |letter: char| letter.is_ascii_alphanumeric() || letter == '-' || letter == '_';
     let name: Vec<char> = identity
         .chars()
         .map(|letter| if allowed(letter) { letter } else { '-' })
         .collect();
-    // The end tells processes apart, the start only hosts.
+    // Keep the end of the identity, which identifies the process. The start only identifies the
+    // host.
     let room = LONGEST_TOPIC - CHECK_PREFIX.len();
     let tail: String = name[name.len().saturating_sub(room)..].iter().collect();
     format!("{CHECK_PREFIX}{tail}")
@@ -123,20 +127,21 @@ fn topic(identity: &str) -> String {
 struct Check {
     topic: String,
     client: Client,
-    /// What servers shall present, where they speak TLS.
+    /// The certificate that the servers must present, if they use TLS.
     presented: Option<Presented>,
     clock: Clock,
     desired: Desired,
-    /// The masters that may have the topic.
+    /// The masters on which the test topic may have been created.
     given: Vec<Broker>,
     faults: Vec<String>,
 }
 
 impl Check {
-    /// Looks at everything, and takes the topic back whatever came of it, also when it is told to stop.
+    /// Runs all checks, and then deletes the test topic, even after a failure or a signal.
     async fn run(&mut self) {
         let stopped = async {
-            // Without notice of signals the check runs as it would, and is only not cut short in order.
+            // If the signal handlers cannot be installed, the check still runs, but a signal skips
+            // the cleanup.
             match (
                 signal(SignalKind::terminate()),
                 signal(SignalKind::interrupt()),
@@ -182,12 +187,12 @@ impl Check {
         }
     }
 
-    /// Whether every server presents the certificate of the Secret.
+    /// Checks that every server presents the certificate in the TLS Secret.
     async fn see_certificates(&mut self) {
         let Some(presented) = self.presented.take() else {
             return;
         };
-        // Name servers of others have certificates of their own.
+        // External name servers have their own certificates.
         let brokers = self.desired.brokers.iter().map(|broker| &broker.address);
         let own = |server: &&String| {
             let mut pods = self.desired.own_name_servers.iter();
@@ -215,7 +220,7 @@ impl Check {
         }
     }
 
-    /// Learns who is elected from the brokers themselves.
+    /// Reads the broker IDs from the brokers, and checks that each group has exactly one master.
     async fn see_masters(&mut self) {
         let mut ids = BTreeMap::new();
         for broker in self.desired.brokers.clone() {
@@ -257,8 +262,8 @@ impl Check {
         }
     }
 
-    /// Whether every controller answers, one leads, and every broker counts as in sync with its master. One that has just come
-    /// does after some seconds.
+    /// Checks that every controller responds, one is the leader, and every broker is in sync with
+    /// its master. It retries, because a new broker needs some seconds.
     async fn ask_controllers(&mut self) {
         let end = Instant::now() + SYNC_LIMIT;
         let faults = settled(
@@ -314,7 +319,7 @@ impl Check {
         brokers.map(|broker| broker.name.clone()).collect()
     }
 
-    /// Whether a name server lists every broker, or does until `end`.
+    /// Checks that a name server lists every broker, retrying until `end`.
     async fn ask_name_server(&mut self, server: &str, end: Instant) {
         let object = format!("name server {server}");
         let is_complete =
@@ -343,7 +348,8 @@ impl Check {
         Ok(lacking.map(|broker| broker.address.clone()).collect())
     }
 
-    /// Gives a master the topic, sees every name server route to it, sends a message and reads it back.
+    /// Creates the test topic on a master, waits for its route on every name server, and sends and
+    /// reads back a message.
     async fn round_trip(&mut self, master: &Broker) -> Result<(), String> {
         let topic = self.topic.clone();
         let put = Request::PutTopic {
@@ -418,7 +424,8 @@ impl Check {
         }
     }
 
-    /// Removes the topic from every master that may have it, and then has every name server forget it.
+    /// Deletes the test topic from every master that may have it, and then its route from every
+    /// name server.
     async fn clean_up(&mut self) {
         let given = std::mem::take(&mut self.given);
         let delete = Request::DeleteTopic {
@@ -443,7 +450,8 @@ impl Check {
         }
     }
 
-    /// Has a name server forget the topic; a report that a broker had under way may bring it back once.
+    /// Deletes the test topic's route from a name server. It retries, because a broker registration
+    /// in flight can restore the route once.
     async fn forget(&self, server: &str, cluster: &str) -> Result<(), String> {
         let forget = Request::ForgetTopic {
             topic: self.topic.clone(),
@@ -482,7 +490,7 @@ impl Check {
     }
 }
 
-/// What a look finds once that `is_enough`, or what the last one before `end` has found.
+/// Polls until `is_enough` accepts the result or `end` has passed, and returns the last result.
 async fn settled<T>(end: Instant, look: impl AsyncFn() -> T, is_enough: impl Fn(&T) -> bool) -> T {
     loop {
         let found = look().await;
@@ -493,13 +501,14 @@ async fn settled<T>(end: Instant, look: impl AsyncFn() -> T, is_enough: impl Fn(
     }
 }
 
-/// Whether a route sends to a group; nothing when the route does not have the group.
+/// Whether a route has writable queues in a broker group. Returns `None` if the route lacks the
+/// group.
 fn writable(route: &TopicRoute, group: &str) -> Option<bool> {
     let range = route.queues.get(group)?;
     Some(range.permission & WRITABLE != 0 && range.write_queues > 0)
 }
 
-/// Whether what was read is the one message that was sent.
+/// Checks that `messages` contains exactly the message that was sent.
 fn same(messages: &[Message], offset: u64, sent: &str) -> Result<(), String> {
     match messages {
         [message] if message.offset == offset && message.body == sent.as_bytes() => Ok(()),

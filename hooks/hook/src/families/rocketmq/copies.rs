@@ -28,7 +28,8 @@ struct Comparison {
 }
 
 impl Comparison {
-    /// Logs diverge only when the master restarts, or writes at offsets that the replica has already.
+    /// The result for later reports. The logs can diverge only if the master restarts, or writes at
+    /// offsets that the replica already has.
     fn lineage(&self, replica: &CommitLog, master: &CommitLog) -> Lineage {
         if (replica.boot, master.boot) != (self.replica.boot, self.master.boot) {
             Lineage::Unknown
@@ -40,7 +41,7 @@ impl Comparison {
     }
 }
 
-/// The comparisons of one Job, by the replica's pod.
+/// The commit log comparisons of one Job, keyed by the replica's pod.
 pub struct Copies {
     servers: Rocketmq,
     retention: Duration,
@@ -48,7 +49,6 @@ pub struct Copies {
 }
 
 impl Copies {
-    /// Nothing has been compared yet.
     pub fn new(servers: Rocketmq, values: &Values) -> Self {
         Self {
             servers,
@@ -65,7 +65,7 @@ impl Copies {
         )
     }
 
-    /// What the comparison of a replica says about these later reports.
+    /// Whether a replica's log is still known to match its master's, given these newer reports.
     pub fn lineage(&self, pod: &str, replica: &CommitLog, master: &CommitLog) -> Lineage {
         self.compared
             .borrow()
@@ -75,7 +75,8 @@ impl Copies {
             })
     }
 
-    /// Compares all that both brokers hold, if both respond.
+    /// Compares the range of the commit log that both brokers hold. Returns `None` if one does not
+    /// respond.
     pub async fn compare(
         &self,
         client: &Client,
@@ -126,7 +127,8 @@ impl Copies {
         Some(checked)
     }
 
-    /// Describes what a replica has and its master lacks. The operation deals with brokers that do not respond.
+    /// Describes the data that a replica has and its master lacks. The operation handles brokers
+    /// that do not respond.
     async fn only_on(&self, client: &Client, replica: &Broker, master: &Broker) -> Option<String> {
         // The Role of a revision without replicas may lack `pods/exec`, and a rollback to it must remain possible.
         if master.is_master()

@@ -8,7 +8,7 @@ use super::backup::groups;
 use crate::families::counts::Count;
 use crate::output::log;
 
-/// Three counts for each group whose master responds.
+/// Counts the topics, consumer groups and messages of each broker group whose master responds.
 pub async fn counts(servers: &Rocketmq, desired: &Desired) -> Vec<Count> {
     let (servers, mut counts) = (servers.pooled(), Vec::new());
     for group in groups(desired) {

@@ -18,19 +18,20 @@ use super::wanted::Wanted;
 
 /// The field that names the Secret, in every chart that has one.
 const FIELD: &str = "accessControl.secretName";
-/// What a broker's configuration has where it signs what it asks others.
+/// The broker setting that is present if the broker signs its requests to other brokers.
 const INNER_CREDENTIALS: &str = "innerClientAuthenticationCredentials";
 
-/// What a broker's configuration has where it started with the accounts of the Secret: a home with these.
+/// The broker setting that equals `ACCOUNTS_HOME` if the broker started with the Secret's accounts.
 const HOME: &str = "rocketmqHome";
-/// How version 4 refuses who does not sign or may not do what is asked, with the code of any failure
-/// (`NettyRemotingAbstract.processRequestCommand`).
+/// The text by which RocketMQ 4 reports an unsigned or unauthorized request. Its response code is
+/// the generic one (`NettyRemotingAbstract.processRequestCommand`).
 const ACL_EXCEPTION: &str = "AclException";
 
-/// The credentials in a directory into which a Secret is mounted; none where no directory is named.
+/// Reads the credentials from a mounted Secret. Returns `None` if no directory is given.
 ///
 /// # Errors
-/// When a key is missing or has other characters than are allowed.
+///
+/// Fails if a key is missing or contains invalid characters.
 pub fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
     let Some(directory) = directory else {
         return Ok(None);
@@ -66,10 +67,13 @@ pub fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
     Ok(Some(Credentials::new(access_key, secret_key.into())))
 }
 
-/// Why brokers that read a file of accounts could not start with that of the Secret; they would say so only after they were stopped.
+/// Checks that brokers which read an accounts file can start with the Secret. Otherwise, they would
+/// fail only after they were stopped.
 ///
 /// # Errors
-/// When names or keys are too short for these versions, or the administrator cannot be put among the accounts as they are written.
+///
+/// Fails if a name or key is too short for these versions, or the administrator cannot be inserted
+/// into the accounts file.
 pub fn judge_accounts(directory: Option<&Path>, values: &Values) -> Result<(), Problem> {
     let Some(directory) = directory.filter(|_| {
         values.brokers.enabled
@@ -109,8 +113,8 @@ pub fn judge_accounts(directory: Option<&Path>, values: &Values) -> Result<(), P
     })
 }
 
-/// What is wrong with accounts among which the administrator shall be put. Not read as YAML, as the script that does so in the pod
-/// cannot either.
+/// Returns why the administrator cannot be inserted into the accounts file. The file is read line
+/// by line, because the pod's script has no YAML parser either.
 fn unfit(accounts: &str, administrator: &str) -> Option<String> {
     let lines: Vec<_> = accounts.lines().map(str::trim_end).collect();
     let mut heads = lines
@@ -151,8 +155,8 @@ fn unfit(accounts: &str, administrator: &str) -> Option<String> {
     None
 }
 
-/// Why the brokers that something is wanted of cannot be asked, if one of them says so. Each keeps its users for itself, so that
-/// each is asked; those that do not answer say nothing.
+/// Returns a problem if a broker rejects the credentials. Each broker stores its own users, so all
+/// are queried. Brokers that do not respond are ignored.
 pub async fn refusal(
     client: &Client,
     credentials: Option<&Credentials>,
@@ -199,7 +203,7 @@ pub async fn masters_of(client: &Client, wish: &Wish) -> Vec<Broker> {
     [of(&wish.source), of(&wish.target)].concat()
 }
 
-/// What a broker's answer says of the credentials.
+/// Returns the credentials problem that a broker's response shows, if any.
 fn judged(
     broker: &Broker,
     answer: Result<Reply, CallError>,

@@ -20,15 +20,16 @@ use crate::output::log;
 
 /// A replica fetches the tables every 63 seconds at most.
 const FETCH: Duration = Duration::from_secs(70);
-/// For how long progress that the replica has just received counts as current. A busy master's never stands still.
+/// How long a replica's newly fetched progress counts as current. A busy master's progress changes
+/// constantly, so the two are never equal.
 const CURRENT: Duration = Duration::from_secs(8);
 const POLL: Duration = Duration::from_secs(3);
 const AT_ONCE: usize = 16;
 
-/// What has been seen of a replica since its master was fenced.
+/// The observations of a replica since its master was fenced.
 struct Fenced {
     since: Instant,
-    /// The master's timer progress at that time.
+    /// The master's timer message progress when it was fenced.
     timers: Option<[i64; 2]>,
     delays: BTreeMap<u32, i64>,
     delays_fetched: Option<Instant>,
@@ -44,7 +45,7 @@ impl Fenced {
         let has_delays = master.delays.iter().all(|(level, next)| replica.delays.get(level).unwrap_or(&0) >= next)
             // Several replicas fetch at different times, so they may never be current together.
             || self.delays_fetched.is_some_and(|time| time.elapsed() < current || self.since.elapsed() > FETCH)
-            // A fence changes that version.
+            // A fence changes the master's version, so a match proves a fetch after the fence.
             || (master.fetched_version.is_some() && master.fetched_version == replica.fetched_version);
         let lacks_timers = self
             .timers
@@ -58,14 +59,15 @@ impl Fenced {
 struct Handover {
     /// The start times of both brokers at their comparison, and its result.
     compared: Option<([u64; 2], Result<Comparison, String>)>,
-    /// An obstacle that has appeared since.
+    /// A difference that was found after the comparison, and that prevents a switchover.
     obstacle: Option<String>,
     fenced: Option<Fenced>,
     waiting_since: Option<Instant>,
 }
 
 impl Handover {
-    /// What two fetches have not brought will not come, so the master must not stay closed for it.
+    /// Turns a backlog into an obstacle after two fetch intervals. The replica will not catch up
+    /// then, so the master must not stay read-only for it.
     fn limit_wait(&mut self, member: &mut Member) {
         if self
             .waiting_since
@@ -78,7 +80,7 @@ impl Handover {
     }
 }
 
-/// The pairs of one Job, by the pods of the replica and the master.
+/// The switchover readiness of each pair of replica and master in one Job, keyed by their pods.
 pub struct Handovers {
     servers: Rocketmq,
     pairs: RefCell<BTreeMap<[String; 2], Handover>>,
@@ -87,7 +89,6 @@ pub struct Handovers {
 }
 
 impl Handovers {
-    /// Nothing has been compared yet.
     pub fn new(servers: Rocketmq) -> Self {
         Self {
             servers,
@@ -101,7 +102,8 @@ impl Handovers {
         self.examined.borrow_mut().insert(pod.to_owned());
     }
 
-    /// A switchover reverses a pair, but the earlier comparison still covers the former master.
+    /// Whether a pair needs a comparison and has none. A switchover reverses a pair, but the
+    /// earlier comparison still covers the former master.
     fn lacks_comparison(&self, [replica, master]: [&Broker; 2]) -> bool {
         let (pairs, examined) = (self.pairs.borrow(), self.examined.borrow());
         let is_compared = |pair: [&Broker; 2]| {
@@ -171,7 +173,8 @@ impl Handovers {
         });
     }
 
-    /// Describes a replica by the comparison, which holds for the start times `boots`. Returns what only the master can have.
+    /// Fills in a replica's member from the comparison, which is valid for the start times `boots`.
+    /// Returns a description of the data that is never replicated from the master.
     pub fn describe(
         &self,
         pair: [&Broker; 2],
@@ -210,7 +213,8 @@ impl Handovers {
         })
     }
 
-    /// Adds what a replica has not received of its master's metadata, if the master `is_fenced`.
+    /// If the master `is_fenced`, records in `member` which of its metadata the replica still
+    /// lacks.
     pub async fn follow(&self, pair: [&Broker; 2], is_fenced: bool, member: &mut Member) {
         if !is_fenced {
             return self.with(pair, |it| (it.fenced, it.waiting_since) = (None, None));
@@ -223,7 +227,7 @@ impl Handovers {
                 return self.with(pair, |it| it.limit_wait(member));
             }
         };
-        // The next command follows within a few readings.
+        // Allow for the few more table reads that precede the next command.
         let (found, current) = (own.compare(&copy), CURRENT + started.elapsed() * 6);
         self.with(pair, |handover| {
             let fenced = handover.fenced.get_or_insert_with(|| Fenced {

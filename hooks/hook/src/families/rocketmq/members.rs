@@ -22,7 +22,8 @@ use super::store::files::Files;
 use crate::engine::members::{Servers, declined};
 
 const FLUSH_SETTING: &str = "flushDiskType";
-/// Without controllers, a replica that lacks less than this counts as in sync. Nothing is discarded before it lacks nothing.
+/// Without controllers, a replica that lags by fewer bytes than this counts as in sync. A volume is
+/// still discarded only at zero lag.
 const SMALL_LAG: u64 = 16 << 20;
 
 /// The servers of a RocketMQ release.
@@ -46,7 +47,7 @@ impl RocketmqMembers {
         self.desired.brokers.iter().find(|broker| broker.pod == pod)
     }
 
-    /// The leading controller, and what it knows of a broker's group.
+    /// The leading controller, and its election record for a broker's group.
     async fn election(&self, broker: &Broker) -> Option<(&String, Election)> {
         let (leader, election) = self
             .servers
@@ -63,9 +64,11 @@ impl RocketmqMembers {
     ) -> Option<CommitLog> {
         let broker = self.broker(&member.pod)?;
         member.is_mirrored = broker.is_master() && self.desired.synchronous;
-        // Controllers have no setting for that.
+        // Controllers have no setting that excludes a replica from elections, so there is nothing
+        // to wait for.
         member.is_excluded = true;
-        // The settings come first, so that an offset is never older than the fence that it is judged with.
+        // Read the settings first, so that the offset is never older than the fence state that it
+        // is evaluated with.
         let Reply::Configuration(settings) = self
             .servers
             .call(broker, Request::BrokerConfiguration)
@@ -290,7 +293,8 @@ impl Servers for RocketmqMembers {
         pod: &'a str,
     ) -> LocalBoxFuture<'a, ()> {
         Box::pin(async move {
-            // With controllers, a replica drops what its master lacks.
+            // With controllers no comparison is needed, because a replica truncates its log to its
+            // master's.
             if !self.desired.is_elected() {
                 for [replica, master] in self.pairs(pod).await {
                     self.copies.compare(client, replica, master).await;

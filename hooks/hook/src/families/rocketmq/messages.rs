@@ -31,7 +31,7 @@ use crate::output::response::print;
 /// The release, unless the name servers are given by address.
 pub type Release<'a> = Option<(&'a Person, &'a Place)>;
 
-/// It yields, because an upgrade may be what repairs the brokers.
+/// The resend yields the lease to an upgrade, because that upgrade may repair the brokers.
 const TASK: Task = Task {
     name: "resend",
     yields: true,

@@ -23,7 +23,7 @@ const TIMEOUTS: Timeouts = Timeouts {
     call: Duration::from_secs(10),
 };
 
-/// Asks a question and prints the answer.
+/// Runs a query and prints the response.
 pub fn ask(arguments: &Rocketmq) -> Exit {
     let Common {
         release,

@@ -1,4 +1,4 @@
-//! What `run`, `plan` and `backup` need to know about a RocketMQ release.
+//! Implements [`Release`] for RocketMQ, as used by `run`, `plan` and `backup`.
 
 use std::cell::RefCell;
 use std::path::Path;
@@ -227,7 +227,7 @@ impl Release for Wanted {
             let is_before = phase != Some(Phase::After);
             let refusal = block_on(async {
                 let client = family.client();
-                // Who cannot be talked to cannot be asked for whom it knows.
+                // Check TLS first, because the credentials cannot be checked without a connection.
                 match tls::refusal(client, &desired, is_before).await {
                     None => {
                         credentials::refusal(client, family.credentials(), &desired, is_before)
@@ -361,7 +361,8 @@ fn work(wanted: &Wanted, phase: Phase, consents_to_loss: bool) -> Work<RocketmqS
     work
 }
 
-/// Helm stops a running transfer before an uninstall only if both Jobs have the same name.
+/// Deletes the running transfer Job before an uninstall. Helm does that itself only if the transfer
+/// and the pre-delete Job have the same name.
 fn stop_transfer((namespace, full_name): (&str, &str)) -> Result<(), Failure> {
     if job_name() != Some(format!("{full_name}-undo")) {
         return Ok(());
@@ -375,7 +376,7 @@ fn stop_transfer((namespace, full_name): (&str, &str)) -> Result<(), Failure> {
     })
 }
 
-/// How brokers and name servers are talked to, once it is seen that the Secrets for it are fit.
+/// Validates the mounted Secrets, and creates the adapter for the brokers and name servers.
 fn of_rocketmq(
     desired: &Wanted,
     access: &Access,
@@ -386,15 +387,16 @@ fn of_rocketmq(
     let read = credentials::read(signed)
         .and_then(|signed| Ok((signed, tls::encryption(tls, desired.requires_tls())?)));
     let (credentials, encryption) = match read {
-        // A release may go whatever has become of its Secrets: what is not signed is refused where it matters, and where TLS cannot
-        // be spoken nothing is signed.
+        // Invalid Secrets must not block an uninstall. Continue in plaintext without credentials:
+        // servers that require authentication reject the requests, and no signature is sent without
+        // TLS.
         Err(_) if is_delete => (None, None),
         read => read?,
     };
     if let (Wanted::Rocketmq { file }, false) = (desired, is_delete) {
         credentials::judge_accounts(signed, &file.values)?;
     }
-    // Who only asks for a plan need not have the private key.
+    // `plan` does not need the private key, so only a run checks it.
     if let (Some(directory), Wanted::Rocketmq { .. }, true) = (tls, desired, is_run) {
         tls::judge(directory)?;
     }

@@ -90,16 +90,16 @@ pub enum Command {
     Elections,
 }
 
-/// How long a command may take: as long as a script's own way gives it.
+/// The timeout of a request. It matches that of the scripts' own plaintext client.
 const LIMIT: Duration = Duration::from_secs(5);
-/// How long brokers may take until a name server that was restarted lists them: they register every 10 s.
+/// How long a restarted name server may take to list all brokers. They register every 10 s.
 const REGISTRATION: Duration = Duration::from_secs(25);
-/// How long to pause between two looks at brokers.
+/// The interval between two polls of the brokers.
 const LOOK: Duration = Duration::from_secs(2);
-/// Where the header of an answer begins: after its length and that of the header.
+/// The offset of the header in a response frame, after the frame length and the header length.
 const HEADER: usize = 8;
 
-/// Sends a command and prints header and body of the answer, whatever its code is.
+/// Sends a request, and prints the header and body of the response regardless of its code.
 pub fn send(arguments: &Send) -> Exit {
     let request = request(arguments);
     within(
@@ -119,7 +119,8 @@ pub fn send(arguments: &Send) -> Exit {
     )
 }
 
-/// Waits until all brokers that name servers list present certificates that are trusted; who cannot be reached is passed over.
+/// Waits until all registered brokers present trusted certificates. Unreachable brokers are
+/// skipped.
 pub fn encrypted(arguments: &Encrypted) -> Exit {
     within(&arguments.access, false, async |client| {
         let end = Instant::now() + Duration::from_secs(arguments.seconds);
@@ -167,7 +168,7 @@ async fn listed(client: &Client, arguments: &Encrypted) -> BTreeSet<String> {
     addresses
 }
 
-/// Why brokers are not trusted, of those that can be reached.
+/// Returns the certificate errors of the reachable brokers that are not trusted.
 async fn untrusted(client: &Client, addresses: &BTreeSet<String>) -> BTreeSet<String> {
     let mut lacking = BTreeSet::new();
     for address in addresses {
@@ -178,7 +179,7 @@ async fn untrusted(client: &Client, addresses: &BTreeSet<String>) -> BTreeSet<St
     lacking
 }
 
-/// Does something with a client.
+/// Creates a client from the mounted Secrets, and runs `work` with it.
 fn within(access: &Access, only_tls: bool, work: impl AsyncFnOnce(&Client) -> Exit) -> Exit {
     let client = match client(access, only_tls) {
         Ok(client) => client,
@@ -190,7 +191,7 @@ fn within(access: &Access, only_tls: bool, work: impl AsyncFnOnce(&Client) -> Ex
     run_command(async { Ok(work(&client).await) })
 }
 
-/// The request of a command.
+/// Builds the RocketMQ request that the arguments describe.
 fn request(arguments: &Send) -> Request {
     let group = arguments.group.clone().unwrap_or_default();
     let mut entry = arguments.entry.as_deref().unwrap_or_default().split(' ');

@@ -20,13 +20,14 @@ use crate::input::certificates::{
     FIELD, Presented, authorities, certificates, private_key, unusable,
 };
 
-/// The field that says whether plain text is refused.
+/// The values field that makes the servers reject plaintext.
 const ENFORCED: &str = "tls.enforced";
 
-/// How to speak to servers that present certificates of the authorities in a directory; nothing where no directory is named.
+/// Builds TLS settings that trust the CAs in a directory. Returns `None` if no directory is given.
 ///
 /// # Errors
-/// When the key of the authorities is missing or has no certificates.
+///
+/// Fails if `ca.crt` is missing or has no certificates.
 pub fn encryption(
     directory: Option<&Path>,
     is_required: bool,
@@ -41,10 +42,11 @@ pub fn encryption(
         .map_err(|error| unusable(AUTHORITIES_KEY, error))
 }
 
-/// Sees that servers can use what is in a directory: the certificate, and the private key that belongs to it.
+/// Checks that RocketMQ servers can use the certificate and the private key in a directory.
 ///
 /// # Errors
-/// When they cannot, with the key of the Secret that is to blame.
+///
+/// Fails with a problem that names the invalid key of the Secret.
 pub fn judge(directory: &Path) -> Result<(), Problem> {
     Presented::read(directory)?;
     let key = private_key(directory)?;
@@ -55,7 +57,7 @@ pub fn judge(directory: &Path) -> Result<(), Problem> {
         ));
     }
     let key = any_supported_type(&key).map_err(|error| unusable(PRIVATE_KEY, error))?;
-    // Java 8 and the Netty of older versions have no others.
+    // Java 8 and the Netty in older RocketMQ versions support no other key types.
     if !matches!(
         key.algorithm(),
         SignatureAlgorithm::RSA | SignatureAlgorithm::ECDSA
@@ -78,18 +80,19 @@ pub fn judge(directory: &Path) -> Result<(), Problem> {
         })
 }
 
-/// What is spoken with servers.
+/// Whether the connections to the servers use TLS.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Mode {
-    /// Plain text: no Secret is named.
+    /// Plaintext, because the values name no TLS Secret.
     Plain,
-    /// TLS, and plain text with whom it cannot be spoken.
+    /// TLS, with a fallback to plaintext for servers that do not support it.
     Permissive,
     /// TLS only.
     Enforcing,
 }
 
-/// Why the servers of a release cannot be talked to, or could not any more, if it is for TLS. Those that do not answer say nothing.
+/// Returns a problem if the TLS settings prevent, or would prevent, connections to a server.
+/// Servers that do not respond are ignored.
 pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Option<Problem> {
     let mode = match (wanted.speaks_tls(), wanted.requires_tls()) {
         (false, _) => Mode::Plain,
@@ -97,7 +100,7 @@ pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Optio
         (true, true) => Mode::Enforcing,
     };
     let servers = match wanted {
-        // What is new after an upgrade may not have begun yet.
+        // After the apply, the servers may not have restarted with the new settings yet.
         Wanted::Rocketmq { .. } if !is_before => return None,
         Wanted::Rocketmq { file } => {
             let desired = file.desired();
@@ -164,7 +167,7 @@ fn each(request: &Request, servers: impl IntoIterator<Item = String>) -> Vec<(St
     servers.map(|address| (address, request.clone())).collect()
 }
 
-/// Why a server cannot be talked to in this mode, if it can be in another.
+/// Returns why a server is unreachable in this TLS mode, if another mode would work.
 async fn asked(client: &Client, mode: Mode, address: &str, request: &Request) -> Option<String> {
     if mode == Mode::Enforcing {
         return match client.certificate(address).await {
@@ -174,7 +177,7 @@ async fn asked(client: &Client, mode: Mode, address: &str, request: &Request) ->
             _ => None,
         };
     }
-    // A server that refuses plain text closes the connection without a word.
+    // A server that rejects plaintext closes the connection without a response.
     let answer = client.call(address, request).await;
     let is_closed = matches!(&answer, Err(CallError::NoAnswer { source, .. }) if source.kind() != ErrorKind::TimedOut);
     if !is_closed || !client.speaks_tls(address).await.unwrap_or_default() {

@@ -17,7 +17,7 @@ use crate::input::arguments::Phase;
 use crate::input::late_secrets;
 use crate::output::log;
 
-/// Has one file for each user, with its secret key.
+/// The directory with one file per user, which holds that user's secret key.
 const MOUNT: &str = "/etc/midships-users";
 /// How long new brokers may take to start before the operations go on without them.
 const START: Duration = Duration::from_mins(5);
@@ -51,12 +51,13 @@ pub struct Users {
     declaration: Declaration,
     servers: Rocketmq,
     brokers: Vec<Broker>,
-    /// Why a declared user is left as it is.
+    /// The problem of the first declared user that cannot be applied, and is left unchanged.
     fault: Option<Problem>,
 }
 
 impl Users {
-    /// Leaves out a user that has no secret key, or whose name has another source. [`Self::check`] and [`Self::apply`] report it.
+    /// Reads the declared users. It skips a user that has no secret key, or that the
+    /// administrator's Secret also defines. [`Self::check`] and [`Self::apply`] report such a user.
     pub fn read(file: &Cluster, servers: &Rocketmq, context: &Context<'_>) -> Option<Self> {
         let (values, declared) = (&file.values, &file.manifest.access_control.users);
         let (Some(administrator), Some(mount)) =
@@ -127,7 +128,7 @@ impl Users {
         Ok(())
     }
 
-    /// Whether the values declare any.
+    /// Whether the values declare any users.
     pub fn are_declared(&self) -> bool {
         !self.declaration.is_empty()
     }
@@ -146,7 +147,8 @@ impl Users {
         Ok(())
     }
 
-    /// Applies them to each broker once it has started. A broker that stores no users yet gets them after its restart.
+    /// Applies the users to each broker once it has started, ignoring failures. A broker that
+    /// stores no users yet gets them after its restart.
     pub async fn offer(&self) {
         let started = Instant::now();
         for broker in &self.brokers {
@@ -161,7 +163,8 @@ impl Users {
         }
     }
 
-    /// Applies them to every broker, and reports the first failure. Self-healing leaves out the brokers that are down.
+    /// Applies the users to every broker, and returns the first failure. Self-healing skips the
+    /// brokers that are down.
     pub async fn apply(&self, is_scheduled: bool) -> Result<(), Problem> {
         let mut result = self.fault.clone().map_or(Ok(()), Err);
         for broker in &self.brokers {

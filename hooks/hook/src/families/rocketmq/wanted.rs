@@ -11,9 +11,9 @@ use crate::input::desired::{Error, File};
 /// The validated values of a release of the chart `rocketmq`.
 #[derive(Clone, Debug)]
 pub struct Cluster {
-    /// `desired.json`.
+    /// The typed contents of `desired.json`.
     pub file: rocketmq::Desired,
-    /// The values that it lacks.
+    /// The values that `desired.json` omits.
     pub manifest: ManifestValues,
     /// Whether the apply may create Secrets that the values name.
     pub creates_secrets: bool,
@@ -46,20 +46,20 @@ impl Deref for Cluster {
     }
 }
 
-/// What is desired of a release of a chart of `RocketMQ`.
+/// The desired state of a release of either RocketMQ chart.
 #[derive(Debug)]
 pub enum Wanted {
-    /// A cluster of `RocketMQ`.
+    /// A RocketMQ cluster.
     Rocketmq {
-        /// The desired state.
+        /// The validated values of the cluster.
         file: Box<Cluster>,
     },
-    /// A topic of `RocketMQ` that goes from some brokers to others.
+    /// A transfer of topics from one set of brokers to another.
     TopicTransfer(Box<rocketmq_topic_transfer::Desired>),
 }
 
 impl Wanted {
-    /// Whether servers are talked to by TLS.
+    /// Whether connections to the servers use TLS.
     pub fn speaks_tls(&self) -> bool {
         let secret = match self {
             Self::Rocketmq { file } => &file.values.tls.secret_name,
@@ -68,16 +68,18 @@ impl Wanted {
         !secret.is_empty()
     }
 
-    /// Whether servers are talked to by TLS only.
+    /// Whether connections to the servers must never fall back to plaintext.
     pub fn requires_tls(&self) -> bool {
         match self {
             Self::Rocketmq { file } => file.values.tls.enforced,
-            // Where the Secret is named, all the servers have certificates of its authorities.
+            // If a transfer names a TLS Secret, all its servers must have certificates from the CAs
+            // in it.
             Self::TopicTransfer(_) => self.speaks_tls(),
         }
     }
 
-    /// The namespace of the release, and the name from which the names of its objects are made.
+    /// The namespace and the full name of the release. The full name is the prefix of its objects'
+    /// names.
     pub fn place(&self) -> (&str, &str) {
         match self {
             Self::Rocketmq { file } => (&file.namespace, &file.full_name),

@@ -75,7 +75,8 @@ fn json<K: Namespaced>(client: &Client) -> Resources<'_, Value> {
     client.resources::<K>().cast()
 }
 
-/// Kubernetes refuses a resize before version 1.33, if it changes the `QoS` class, and if it exceeds a quota.
+/// Resizes a pod in place, or annotates it for a restart if Kubernetes refuses. That happens before
+/// version 1.33, if the `QoS` class changes, or if a quota is exceeded.
 async fn resize(client: &Client, target: &Target) -> Result<(), Error> {
     let containers: Vec<_> = target
         .resources

@@ -27,7 +27,7 @@ use crate::run::environment::Kubernetes;
 
 const EXEC_TIMEOUT: Duration = Duration::from_mins(5);
 
-/// The process of a Job, in the cluster of its release.
+/// The [`Kubernetes`] API access and the environment of a real hook Job.
 pub struct JobRuntime {
     pub(super) clock: Clock,
     pub(super) namespace: String,

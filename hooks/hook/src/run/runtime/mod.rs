@@ -40,7 +40,7 @@ use crate::output::log;
 use crate::{backup, families};
 
 impl JobRuntime {
-    /// Makes no request yet.
+    /// Creates the runtime without contacting the API server.
     pub fn new(clock: Clock, desired: &Desired<Value>, access: &Access) -> Self {
         Self {
             clock,

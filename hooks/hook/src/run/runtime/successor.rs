@@ -13,7 +13,8 @@ const POLL: Duration = Duration::from_secs(1);
 const WITHOUT_POD: Duration = Duration::from_secs(10);
 
 impl JobRuntime {
-    /// Waits for the pre-upgrade Job, and returns when it was created if it has been refused. No other Job finishes the work then.
+    /// Waits for the pre-upgrade Job, and returns its creation time if it was refused. This Job
+    /// must then continue, because no other Job finishes the work.
     pub fn await_refusal(&self) -> Option<u64> {
         let tenure = self.tenure.get()?;
         let own = (tenure.succession()).filter(|job| job.trigger != Trigger::Schedule)?;

@@ -1,6 +1,7 @@
 //! Lets a new release start without the pods that cannot run, if they provably have no data.
 //!
-//! A pod cannot tell a first install from a reinstall whose only kept volume is late. Only Kubernetes knows that a volume is new.
+//! A pod cannot distinguish a first install from a reinstall in which the only kept volume attaches
+//! late. Only Kubernetes knows that a volume is new.
 
 use std::time::Duration;
 
@@ -53,7 +54,8 @@ fn is_blank(pod: &Pod, claims: &[PersistentVolumeClaim]) -> bool {
     is_pending(pod) && (is_ephemeral || data_claim(&name(pod), claims).is_some_and(is_new))
 }
 
-/// Reports the blank servers to one that runs. Without that, the servers wait for them, so an API error only ends the stage.
+/// Reports the servers without data to a running server. This only ends the servers' wait for them,
+/// so an API error skips the stage and does not fail it.
 pub fn report(run: &Run<'_, impl Environment>, cluster: &str) {
     let (env, labels) = (run.env, format!("{CLUSTER_LABEL}={cluster}"));
     while run.release.awaits_all_servers() {

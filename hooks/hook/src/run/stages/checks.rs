@@ -38,7 +38,8 @@ pub fn rendering(env: &impl Environment, installation: &Installation) -> Result<
     Ok(())
 }
 
-/// Says what a return to earlier values undoes, and what stays. A rollback must not seem to cure what it leaves in effect.
+/// Warns about the changes that a return to earlier values undoes, and those that stay in effect.
+/// Refuses a rollback that would only appear to fix rejected clients.
 pub fn leftovers(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     run.warn(it.describe_return().as_slice());
     let applied = it.rollout.applied.as_ref();
@@ -51,7 +52,8 @@ pub fn leftovers(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(
         .leftovers(&changes, &applied.rendering.values, run.access)?;
     run.warn(found.warning().as_slice());
     match found.obstacle {
-        // Nothing may block the way back from a failed upgrade.
+        // Refuse only if the applied revision was reconciled, so that a failed upgrade can always
+        // be rolled back.
         Some(problem) if it.is_rollback() && it.was_reconciled => Err(problem.into()),
         _ => Ok(()),
     }
@@ -68,13 +70,14 @@ pub fn unfinished(env: &impl Kubernetes, own: Option<&str>) -> Result<Option<Pro
     }
 }
 
-/// A retried Job finds its own plan open, which is no reason to refuse.
+/// Refuses an action while a plan is unfinished. A retried restart Job may resume its own plan.
 pub fn no_open_plan(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
     let own = (run.requested.action == Some(Action::Restart)).then_some(RESTARTS);
     unfinished(run.env, own)?.map_or(Ok(()), |problem| Err(problem.into()))
 }
 
-/// Refuses what would restart or stop servers while a PVC is being deleted. An upgrade passes if a rebuild may need it first.
+/// Refuses a restart or stop of servers while a PVC is being deleted. An upgrade passes if a
+/// rebuild may need it first.
 pub fn deleted_claims(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let Some(problem) = it.doomed_volume() else {
         return Ok(());

@@ -19,7 +19,8 @@ const LIMIT: Duration = Duration::from_mins(10);
 /// How long a pod may be unable to start. It allows for several container restarts or image pulls.
 const STALL_LIMIT: Duration = Duration::from_secs(90);
 
-/// The name of a Deployment and what its rollout lacks, if it is not complete.
+/// Returns the name of a Deployment and the progress of its rollout, unless the rollout is
+/// complete.
 fn pending(deployment: Deployment) -> Option<(String, String)> {
     let (spec, status) = (
         deployment.spec.unwrap_or_default(),

@@ -20,7 +20,7 @@ const MARK: &str = "grownClaims";
 const POLL: Duration = Duration::from_secs(2);
 const POLLS: u32 = 150;
 
-/// MiB by pod.
+/// PVC sizes in MiB, by pod name.
 type Sizes = BTreeMap<String, u64>;
 
 fn remembered(env: &impl Environment, pods: &[String]) -> Sizes {
@@ -71,7 +71,8 @@ fn sizes(live: &Snapshot, groups: &[Group], pods: &[String]) -> Sizes {
     pods.iter().filter_map(size).collect()
 }
 
-/// A failure is only logged, because a member with a small volume is better than none.
+/// Expands the PVCs. A failure is only logged, because a member with a small volume is better than
+/// none.
 fn expand(env: &impl Environment, cluster: &str, sizes: &Sizes) -> Result<(), Error> {
     let wanted: Vec<_> = sizes
         .iter()

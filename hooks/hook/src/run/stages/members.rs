@@ -22,17 +22,19 @@ use crate::run::job::Run;
 
 /// The lease key with the [`InSync`] record.
 const IN_SYNC: &str = "inSync";
-/// The longest log that a Job with a short deadline reads for that record.
+/// The largest commit log, in bytes, that a Job with a short deadline compares for the [`InSync`]
+/// record.
 const QUICK_COMPARISON: u64 = 4 << 30;
 
-/// The members of one release, as a Job operates on them.
+/// Runs switchovers, rebuilds and write stops on the members of one release.
 pub struct MemberControl<'a, E> {
     run: &'a Run<'a, E>,
     pub servers: Rc<dyn Servers>,
     execution: Execution<'a>,
 }
 
-/// Reopens fenced masters. A failure is only logged: the next stage reports the same cause more precisely, and may be what removes it.
+/// Makes fenced masters writable again. A failure is only logged: the next stage reports the same
+/// cause more precisely, and may fix it.
 pub fn reopen(run: &Run<'_, impl Environment>, execution: Execution<'_>) {
     let reopened = MemberControl::of(run).and_then(|members| {
         MemberControl {
@@ -49,7 +51,8 @@ pub fn reopen(run: &Run<'_, impl Environment>, execution: Execution<'_>) {
     }
 }
 
-/// A newer Job that is waiting does not prevent this, since it may fail before it gets that far.
+/// Makes fenced masters writable again after a failed stage. It does not yield to a newer Job,
+/// because that Job may fail before it does the same.
 pub fn reopen_after_failure(run: &Run<'_, impl Environment>) {
     if run.env.hold() == Some(Hold::Held) {
         reopen(
@@ -63,7 +66,8 @@ pub fn reopen_after_failure(run: &Run<'_, impl Environment>) {
     }
 }
 
-/// Without the record, a later rebuild only asks for consent, so a failure does not fail the run.
+/// Records the groups that are in sync. A failure does not fail the run, because without the record
+/// a later rebuild only requires consent.
 pub fn record_in_sync(run: &Run<'_, impl Environment>) {
     let is_thorough = run.requested.action.is_some();
     if MemberControl::of(run)
@@ -105,7 +109,8 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         }
     }
 
-    /// One Job replaces several volumes, and must not resume the plan for one as that for another.
+    /// Creates the operation for a request. The fingerprint of a discard includes the PVC, so that
+    /// a Job which replaces several volumes never resumes the plan of the wrong one.
     fn operation(&self, request: &Request) -> MemberOperation {
         let fingerprint = match request {
             Request::Discard(_, claim) => format!("{}/{claim}", self.run.env.job_name()),
@@ -118,7 +123,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         Ok(self.run.env.examine(&*self.servers, all)?)
     }
 
-    /// The pods of the masters whose place a request may give to a replica.
+    /// The pods of the masters that a request may replace with a replica.
     fn leaving(&self, request: &Request) -> Result<Vec<String>, Failure> {
         let is_claimed = |pod: &String| request.claims().iter().any(|(named, _)| *named == pod);
         let is_leaving = |group: &Group, master: &String| match (request, group.kind) {
@@ -126,7 +131,8 @@ impl<'a, E: Environment> MemberControl<'a, E> {
             (Request::Switchover(Some(to)), Kind::Elected) => {
                 to != master && group.member(to).is_some()
             }
-            // In the other kinds, the log holds everything.
+            // In the other kinds of group, the replicated log holds all state, so no extra
+            // comparison is needed.
             (_, kind) => matches!(kind, Kind::Elected | Kind::Fixed) && is_claimed(master),
         };
         let find = |groups: Vec<Group>, role| -> Vec<String> {
@@ -180,7 +186,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         env.run_members(self.adapter(request, false), &operation, &self.execution)
     }
 
-    /// What a request would do now. It takes no lease and writes nothing.
+    /// Plans a request without taking the lease or changing anything.
     pub fn preview(&self, request: &Request) -> Result<Planning<MemberStep>, Failure> {
         for (pod, _) in request.claims() {
             self.examine(&[Examination::SoleData(pod)])?;
@@ -191,8 +197,9 @@ impl<'a, E: Environment> MemberControl<'a, E> {
             .plan_members(self.adapter(request, true), &operation)
     }
 
-    /// Reopens the masters that a request has left fenced, and abandons the plan of an interrupted replacement of volumes, which a
-    /// later upgrade makes again. A release whose journal has no request needs no query.
+    /// Makes the masters that a request has left fenced writable again. It also abandons the plan
+    /// of an interrupted volume replacement, which a later upgrade plans again. If the action
+    /// journal is empty, no server is queried.
     fn reopen(&self) -> Result<(), Failure> {
         let stored = self.run.env.journal(ACTION_JOURNAL).ok();
         let Some(stored) = stored.filter(|stored| !stored.data.is_empty()) else {
@@ -235,7 +242,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         Ok(members.any(|member| matches!(member.role, Role::Replica { .. })))
     }
 
-    /// The groups with only what Kubernetes knows about their members.
+    /// Fills in the members of the groups from Kubernetes only, without querying the servers.
     fn objects(&self, mut groups: Vec<Group>) -> Result<Vec<Group>, Failure> {
         self.run.env.describe_members(&mut groups)?;
         Ok(groups)
@@ -253,7 +260,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
             .collect())
     }
 
-    /// A record that cannot be read is no evidence.
+    /// Reads the in-sync record from the lease. An unreadable record counts as empty.
     fn in_sync(&self) -> InSync {
         let stored = self.run.env.mark(IN_SYNC);
         stored
@@ -292,8 +299,9 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         Ok(())
     }
 
-    /// Records the groups that are in sync. If a replica is lost later, this proves that it had nothing which a restart has taken from
-    /// its master. Only groups with a server that has started since the last record are queried.
+    /// Records the groups that are in sync. If a replica is lost later, the record proves that it
+    /// held no data which its master lost in a restart. Only groups with a server that has started
+    /// since the last record are queried.
     fn record_in_sync(&self, is_thorough: bool) -> Result<(), Failure> {
         let mut groups = self.servers.groups();
         groups.retain(|group| group.members.len() > 1 && group.kind != Kind::Voters);

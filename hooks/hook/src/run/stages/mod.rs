@@ -1,4 +1,4 @@
-//! Performs stages. Each module has those of one subject.
+//! Runs the stages of a hook Job. Each submodule has the stages of one topic.
 
 mod blank_servers;
 mod checks;
@@ -32,7 +32,8 @@ use super::triggers::Stage;
 use crate::output::failure::Failure;
 use crate::output::log::told;
 
-/// Performs the stages until one fails. If one that fences masters has begun by then, every group is reopened.
+/// Runs the stages until one fails. If a stage that fences masters has started by then, every group
+/// is made writable again.
 pub fn perform_all(
     run: &Run<'_, impl Environment>,
     stages: impl IntoIterator<Item = Stage>,

@@ -12,7 +12,8 @@ use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use crate::run::environment::Environment;
 
 const POLL: Duration = Duration::from_millis(250);
-/// A pod that takes longer is left to the operations, which report why it does not start.
+/// How long after its creation a pod is awaited here. The operations report why a slower pod does
+/// not start.
 const YOUNG: SignedDuration = SignedDuration::from_secs(20);
 
 /// Whether a pod is likely to get its IP in a moment.
@@ -25,7 +26,8 @@ fn is_starting(pod: &Pod, now: Timestamp) -> bool {
         && created.is_some_and(|created| now.duration_since(created.0) < YOUNG)
 }
 
-/// Returns when no server pod is about to get its IP. It saves only time, so an API error ends it too.
+/// Waits until no server pod is about to get its IP. This is only an optimization, so an API error
+/// ends the wait too.
 pub fn wait(env: &impl Environment, cluster: &str) {
     let labels = format!("{CLUSTER_LABEL}={cluster},statefulset.kubernetes.io/pod-name");
     let (deadline, mut has_waited) = (env.time() + YOUNG, false);

@@ -15,7 +15,8 @@ use crate::run::environment::Environment;
 use crate::run::installation::Installation;
 use crate::run::job::Run;
 
-/// The servers' memory limit, if it is below that of the values. Pods that wait for a restart say nothing about it.
+/// The servers' memory limit, if it is below that of the values. Outdated pods are ignored, because
+/// they still have the previous limit.
 fn lowered_limit(rollout: &Rollout, live: &Snapshot) -> Option<LoweredLimit> {
     let outdated: BTreeSet<_> = live.outdated().map(|(_, pod, _)| pod.uid()).collect();
     let current = || live.pods.iter().filter(|pod| !outdated.contains(pod.uid()));
@@ -103,7 +104,8 @@ fn scope(run: &Run<'_, impl Environment>) -> Scope {
     }
 }
 
-/// Has the servers that this run may restart save their data, so that the check before each eviction sees whether they can.
+/// Makes the servers that this run may restart save their data, so that the check before each
+/// eviction detects a failed save.
 pub fn save_data(run: &Run<'_, impl Environment>, it: &Installation) {
     let pods = it.pending_restarts();
     if !pods.is_empty() && (!run.is_scheduled() || scope(run) == Scope::HealingRestarts) {
@@ -119,7 +121,8 @@ pub fn load_certificate(run: &Run<'_, impl Environment>) -> Result<(), Failure> 
     Ok(())
 }
 
-/// The Job of a restore that has been turned off still exists if it did not finish.
+/// Admits clients if an unfinished restore was turned off. Such a restore is recognized by its Job,
+/// which still exists.
 pub fn admit_clients(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let restore = it.rollout.object("restore");
     if it.live.jobs.iter().any(|job| job.name() == restore) {

@@ -27,7 +27,8 @@ use crate::run::installation::Installation;
 use crate::run::job::Run;
 
 const POLL: Duration = Duration::from_millis(500);
-/// Autoscalers look for Pending pods about every 10 seconds.
+/// How long a probe pod may be unschedulable. Autoscalers check for Pending pods about every 10
+/// seconds.
 const AUTOSCALER_SECONDS: u64 = 45;
 /// The kubelet retries a failed pull after 10 seconds.
 const PULL_SECONDS: u64 = 25;
@@ -36,10 +37,10 @@ const UNDECIDED_SECONDS: u64 = 60;
 
 /// Nothing creates a Secret or a ConfigMap before the apply, so a stop waits only for the kubelet's report.
 const STOP_SECONDS: u64 = 5;
-/// What a refusal says about the running servers.
+/// The phrase by which a refusal states that the running servers are unaffected.
 pub const NOT_STOPPED: &str = ", so no server was stopped";
 
-/// Checks what the restarted servers will need.
+/// Checks that the pods which replace the restarted servers can be admitted, scheduled and started.
 pub fn check_replacements(
     run: &Run<'_, impl Environment>,
     it: &Installation,
@@ -53,7 +54,8 @@ pub fn check_replacements(
         run.env.set_mark(RECONCILED, "");
     }
     let asks_operations = match run.phase {
-        // Their refusal is more precise: a downgrade is wrong whether or not its image exists.
+        // Prefer a refusal by the operations, which is more precise: a downgrade is wrong whether
+        // or not its image exists.
         Phase::Before => matches!(checked, Err(Failure::Refused(_))) && !it.is_new(),
         // The pre-upgrade Job may have run without this Secret.
         _ => checked.is_ok() && run.file.rendering.creates_secrets && it.live.mounts_new_secret(),
@@ -68,7 +70,8 @@ pub fn check_replacements(
     checked
 }
 
-/// Before a stop, finds why the pods that it changes could not start, and why the present ones could not.
+/// Before a stop, probes whether the pods could start again. Returns the obstacle for the changed
+/// pod templates, and the obstacle for the current ones.
 pub fn check_start(
     env: &impl Environment,
     Installation { rollout, live, .. }: &Installation,
@@ -196,7 +199,7 @@ fn conclude(
     Ok(())
 }
 
-/// The one pod that the Role allows.
+/// Runs probe pods one at a time, under the only pod name that the Job's Role allows.
 struct Probe<'a, E> {
     env: &'a E,
     live: &'a Snapshot,
@@ -242,7 +245,8 @@ impl<E: Environment> Probe<'_, E> {
         patience: impl Fn(&str) -> u64,
     ) -> Result<Evidence, Error> {
         let (mut pod, mut dry_run) = (pod.clone(), self.create(pod, true)?);
-        // The probe asks for as little as possible. A higher minimum can break a ratio, and the reverse.
+        // The probe requests minimal resources, so adjust them to a `LimitRange`. Try twice,
+        // because meeting its minimum can violate its ratio, and the reverse.
         for _ in 0..2 {
             if let Some(raised) = dry_run
                 .as_ref()

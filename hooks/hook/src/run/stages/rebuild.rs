@@ -24,9 +24,10 @@ use crate::run::environment::Environment;
 use crate::run::installation::Installation;
 use crate::run::job::Run;
 
-/// How long the repairs may take to refill the members.
+/// How long the repairs may take to copy the data to the new volumes.
 const LIMIT: Duration = Duration::from_mins(30);
-/// How many times the repairs may run before the copy has begun. After that it depends on the other pods that are down.
+/// How many times the repairs may run without the copy starting. After that, the copy is assumed to
+/// be blocked by the other pods that are down.
 const IDLE_ROUNDS: u32 = 12;
 /// How long a node may need to register again, with the labels of its CSI driver.
 const ABSENCE: SignedDuration = SignedDuration::from_mins(10);
@@ -112,7 +113,7 @@ fn dispensable(
     Ok(claims)
 }
 
-/// Notes the pods whose volumes are discarded, and the sizes that their new PVCs need.
+/// Records the pods whose volumes are discarded, and the sizes that their new PVCs need.
 fn note_rebuilt<E: Environment>(
     run: &Run<'_, E>,
     it: &Installation,
@@ -165,7 +166,8 @@ pub fn discard_stranded(run: &Run<'_, impl Environment>, it: &Installation) -> R
 
 /// Waits until the pods have their data again. The family refills them as after any lost volume.
 ///
-/// Its operations wait for every member. While others are down, its repairs are repeated instead, which do what they can.
+/// The family's operations wait for every member. While other members are down, its repairs are
+/// repeated instead, because they can make partial progress.
 pub fn refill(run: &Run<'_, impl Environment>, pods: &[String]) -> Result<(), Failure> {
     if pods.is_empty() {
         return Ok(());
@@ -201,7 +203,7 @@ pub fn refill(run: &Run<'_, impl Environment>, pods: &[String]) -> Result<(), Fa
                 break;
             }
             if round >= IDLE_ROUNDS && !others.is_empty() && !members.is_replica(pod)? {
-                // The lease must be free for their rebuild.
+                // Fail instead of waiting, because the rebuild of the other pods needs the lease.
                 return Err(Problem::new(
                     format!("pod {pod}"),
                     format!("it has a new volume, but cannot get its data while other pods are down: {}", others.join(", ")),

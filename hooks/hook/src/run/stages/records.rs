@@ -1,4 +1,4 @@
-//! Records what a run has achieved, for later runs, `doctor` and the alerts.
+//! Records the result of a run, for later runs, `doctor` and the alerts.
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use midships_actions::checks::UPGRADE_STARTED;
@@ -20,7 +20,7 @@ pub fn consent_used(run: &Run<'_, impl Environment>) {
     }
 }
 
-/// Tells the Job that has yielded to this upgrade that no apply follows.
+/// Records that this upgrade was refused, so that a Job which has yielded to it can continue.
 pub fn refusal(run: &Run<'_, impl Environment>) {
     let is_pre_upgrade = |it: &Installation| it.trigger() == Some(Trigger::PreUpgrade);
     if run.when(is_pre_upgrade).is_some()
@@ -30,7 +30,8 @@ pub fn refusal(run: &Run<'_, impl Environment>) {
     }
 }
 
-/// The alert `HooksSkipped` compares the `resourceVersion` of a ConfigMap with that of the applied values.
+/// Records a successful run in the ConfigMap `FULLNAME-synced`. The alert `HooksSkipped` compares
+/// its `resourceVersion` with that of the applied values.
 pub fn success(env: &impl Environment, it: &Installation) -> Result<(), Error> {
     let rollout = &it.rollout;
     if !rollout.rendering.has_guards {
@@ -54,7 +55,8 @@ pub fn success(env: &impl Environment, it: &Installation) -> Result<(), Error> {
     Ok(())
 }
 
-/// `doctor` compares this with the applied values to tell that hooks were skipped, also without alerts.
+/// Records the digest of the reconciled values, and the time of a stop. `doctor` compares the
+/// digest with the applied values to detect skipped hooks, even without alerts.
 pub fn reconciled(run: &Run<'_, impl Environment>) {
     let env = run.env;
     env.set_mark(degradation::RECONCILED, &run.file.digest);

@@ -19,7 +19,7 @@ pub fn wait(run: &Run<'_, impl Environment>) {
     }
 }
 
-/// Refuses the changes that cannot be applied before such a Secret exists, or is corrected.
+/// Refuses the changes that cannot be applied until the Job's Secret is created or corrected.
 pub fn check_deferrable(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let obstacle = run.release.missing_secret(run.access).map_or_else(
         || "a Secret is unusable, or the running servers reject it".to_owned(),

@@ -26,9 +26,10 @@ use crate::run::job::Run;
 const CONSENT: &str = "allowDataLossOnStop";
 /// The lease key that is set if the last stop has found that the pods could not start again.
 const OBSTACLE: &str = "startObstacle";
-/// How long the number of pods may stay the same. A large server takes minutes to save its data.
+/// How long a stop waits while the number of pods does not change. A large server takes minutes to
+/// save its data.
 const LIMIT: Duration = Duration::from_mins(30);
-/// The sections whose changes no server needs to be asked about.
+/// The sections of the values whose changes can be applied without querying a server.
 const UNCHECKED: [&str; 12] = [
     "alerts",
     "backup",
@@ -99,7 +100,8 @@ fn loses_data(model: &Model, wanted: &Value, description: &Description) -> bool 
     })
 }
 
-/// All servers start with the new TLS settings at once, but those of another release do not.
+/// Refuses a TLS change that is not possible across a stop. This release's servers all start with
+/// the new settings, but those of a linked release do not.
 fn check_tls(change: &Change, it: &Installation) -> Result<(), Problem> {
     let complete = |desired: &Desired<Value>, rendering: &Rendering| {
         manifest::restore(desired.values.clone(), &json!(rendering.manifest))

@@ -26,19 +26,22 @@ use crate::run::job::{Run, applied_file};
 const COUNTS: &str = "countsAtStop";
 /// The time between the two readings that show how fast clients remove data.
 const INTERVAL: Duration = Duration::from_secs(2);
-/// How often a start reads again before it believes a shortfall. A server's statistics lag by several seconds.
+/// How many times a start counts the data before it reports a shortfall. A server's statistics lag
+/// by several seconds.
 const READINGS: u32 = 8;
-/// After this, an administrator or a server's restart may hide why data is gone.
+/// The maximum pod age for a comparison. Later, an administrator or a restart may hide why data is
+/// gone.
 const LATEST_COMPARISON: SignedDuration = SignedDuration::from_hours(1);
 
-/// The least that a start must find.
+/// The minimum counts that the next start must find, and the time at which they were taken.
 #[derive(Deserialize, Serialize)]
 struct Record {
     seconds: i64,
     floors: BTreeMap<String, u64>,
 }
 
-/// The servers with the applied values. The stop may change TLS, which they do not have yet.
+/// Returns the release with the applied values, and the matching access. The stop may change TLS
+/// settings that the running servers do not have yet.
 fn running(run: &Run<'_, impl Environment>) -> Result<(Box<dyn Release>, Access), Failure> {
     let applied = applied_file(run.env, &run.file.desired.full_name)?;
     let (file, mut access) = (applied.as_ref().unwrap_or(&run.file), run.access.clone());
@@ -46,9 +49,11 @@ fn running(run: &Run<'_, impl Environment>) -> Result<(Box<dyn Release>, Access)
     Ok((run.env.release(file)?, access))
 }
 
-/// Refuses a stop that would lose what only a running server has. A server that is down may be the reason for the stop.
+/// Refuses a stop that would lose data that only a running server has. A server that is down is
+/// skipped, because it may be the reason for the stop.
 ///
-/// It also precedes a change of TLS, after which the Job can no longer ask the servers that it restarts.
+/// This check also precedes a TLS change, after which the Job can no longer query the servers that
+/// it restarts.
 pub fn check_risks(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let changes = it.changes().unwrap_or_default();
     if !run.file.rendering.is_stopped() && !changes.iter().any(|it| it.path.starts_with("tls.")) {
@@ -80,7 +85,8 @@ pub fn check_risks(run: &Run<'_, impl Environment>, it: &Installation) -> Result
     Ok(())
 }
 
-/// Records what the start must find. Servers that do not respond are left out.
+/// Records the minimum counts that the next start must find. Servers that do not respond are
+/// skipped.
 pub fn record_counts(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let (env, (release, access)) = (run.env, running(run)?);
     let mut floors = BTreeMap::new();
@@ -105,7 +111,8 @@ pub fn record_counts(run: &Run<'_, impl Environment>, it: &Installation) -> Resu
     Ok(())
 }
 
-/// Whether a server's statistics cover all that clients have done since the start. `earlier` is its pod when this run began.
+/// Whether a server's statistics cover all client activity since the release started. `earlier` is
+/// its pod when this run began.
 fn has_whole_statistics(earlier: &Pod, now: &[Pod], time: Timestamp) -> bool {
     let created = earlier.metadata.creation_timestamp.as_ref();
     let has_restarted = |pod: &Pod| {
@@ -118,7 +125,8 @@ fn has_whole_statistics(earlier: &Pod, now: &[Pod], time: Timestamp) -> bool {
         && (!has_condition(earlier, "Ready") || now.iter().any(is_unbroken))
 }
 
-/// The floors of the stop that this run ends, unless that stop never happened, or clients may have removed data unseen.
+/// Returns the minimum counts of the last stop. Returns none if that stop never happened, or
+/// clients may have removed data unnoticed.
 fn floors(
     run: &Run<'_, impl Environment>,
     it: &Installation,
@@ -166,7 +174,8 @@ fn shortfalls(run: &Run<'_, impl Environment>, mut floors: BTreeMap<String, u64>
     floors.into_iter().filter_map(describe).collect()
 }
 
-/// Fails the start that finds less than the stop. Later runs only warn, because they may be the repair.
+/// Fails a start that finds less data than the stop recorded. Later runs only warn, because they
+/// may be the repair.
 pub fn compare_counts(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let env = run.env;
     if run.requested.action == Some(Action::Reconcile) && run.requested.accept_data_loss {

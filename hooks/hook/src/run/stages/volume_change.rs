@@ -31,7 +31,7 @@ fn due(Installation { rollout, live, .. }: &Installation) -> Result<Vec<Move>, P
     Ok(moves(rollout, live))
 }
 
-/// Runs every check before the apply.
+/// Before the apply, checks that every volume can be replaced without losing data.
 pub fn check(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let moves = due(it)?;
     if moves.is_empty() {
@@ -111,8 +111,8 @@ pub fn replace(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(),
     }
 }
 
-/// Applies the rule of `rebuild` to each member. A replacement that has begun may have left a member down, so it is not checked again
-/// until each member's turn.
+/// Checks that other members hold each member's data, as `rebuild` does. Volumes whose replacement
+/// has begun are checked only when their turn comes, because a member may be down.
 fn check_copies(
     members: &MemberControl<'_, impl Environment>,
     moves: &[Move],
@@ -198,7 +198,8 @@ fn measure(env: &impl Kubernetes, pod: Option<Pod>) -> Result<u64, String> {
         .ok_or_else(|| output.complaint().unwrap_or_default())
 }
 
-/// A Job may not read a StorageClass, so it asks with a PVC. Its selector matches no volume, and keeps provisioners from creating one.
+/// Checks that a StorageClass exists by creating a probe PVC, because a Job may not read the class.
+/// The PVC's selector matches no volume, and keeps provisioners from creating one.
 fn check_class(
     env: &impl Environment,
     name: &str,

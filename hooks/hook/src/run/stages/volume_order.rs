@@ -9,14 +9,15 @@ use crate::output::failure::Failure;
 use crate::output::log::told;
 use crate::run::environment::Environment;
 
-/// How long the others may need until they can spare the next member, as when queue replicas catch up.
+/// How long to wait until a quorum can spare the next member, for example while queue replicas
+/// catch up.
 const PATIENCE: Duration = Duration::from_mins(30);
 const POLL: Duration = Duration::from_secs(5);
 
 /// A pod and the UID of its PVC.
 pub type Volume = (String, String);
 
-/// The discard of one volume. It never accepts a loss.
+/// The request to discard one volume. It never accepts data loss.
 pub fn discard((pod, claim): &Volume) -> Request {
     Request::Discard(pod.clone(), claim.clone())
 }
@@ -47,7 +48,8 @@ pub fn next<'a>(due: &'a [Volume], groups: &[Group]) -> Option<&'a Volume> {
     })
 }
 
-/// Waits until a ready member of a quorum can be spared. In other groups, waiting changes nothing that the refill has not awaited.
+/// Waits until a quorum can spare a ready member. Other groups need no wait, because the previous
+/// refill has already waited for them.
 pub fn await_quorum(
     env: &impl Environment,
     volume: &Volume,

@@ -43,7 +43,8 @@ pub fn check(env: &impl Kubernetes, it: &Installation) -> Result<(), Failure> {
     })
 }
 
-/// `voters` is the component that elects leaders, with its desired size.
+/// Fails if the loss of one zone would remove a majority or every copy. `voters` is the component
+/// that elects leaders, with its desired size.
 fn evaluate(pods: &[Pod], zones: &PodZones, voters: Option<(&str, usize)>) -> Result<(), String> {
     let size_of = |component: &str| {
         voters

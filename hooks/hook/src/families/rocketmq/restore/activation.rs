@@ -1,4 +1,5 @@
-//! Turns the staged copy of a replica's store into its master's store, in which no queue offset goes back.
+//! Turns the staged copy of a replica's store into the master's store, without letting any queue
+//! offset decrease.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -25,7 +26,8 @@ pub fn stage(source: &Source) -> String {
     format!("restore/{}-{}", source.replica.pod, source.log_end)
 }
 
-/// The members of the topic table in `topics.json`. Topic names consist of characters that mean nothing to `sed` here.
+/// Formats the JSON members of the topic table in `topics.json`. Topic names need no escaping for
+/// `sed`.
 fn topic_members(topics: &BTreeMap<String, u32>) -> String {
     let member = |(name, queues)| {
         format!(
@@ -47,7 +49,8 @@ pub struct Activation {
 }
 
 impl Activation {
-    /// `expired` are the staged parts to drop, and `topics` those to add to the configuration.
+    /// Activates the staged store. `expired` are the staged parts to drop, and `topics` those to
+    /// add to the configuration.
     pub async fn run(self, expired: Vec<String>, topics: BTreeMap<String, u32>) -> Copied {
         self.continue_queues().await?;
         tokio::time::sleep(OFFSET_FLUSH).await;
@@ -136,7 +139,7 @@ impl Activation {
         Ok(())
     }
 
-    /// Also leaves an Event, because Helm deletes a Job that succeeds.
+    /// Logs a warning and creates an Event for it, because Helm deletes a Job that succeeds.
     async fn warn(&self, text: &str) {
         log::note(&format!("WARNING: {text}"));
         let store = Store::new(self.client.clone(), &self.desired.full_name);

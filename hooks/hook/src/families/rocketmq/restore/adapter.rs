@@ -18,7 +18,7 @@ use crate::families::rocketmq::store::files::{Copied, Files, Transfers, fault};
 use crate::families::rocketmq::store::queues::queue_at;
 use crate::output::clock::Clock;
 
-/// The stores of a release's brokers.
+/// The engine adapter that restores the stores of masters from their replicas.
 pub struct Stores {
     servers: Rocketmq,
     desired: Desired,
@@ -35,7 +35,7 @@ async fn copy(client: Client, master: Broker, source: Source, parts: Vec<String>
 }
 
 impl Stores {
-    /// The stores of a release whose brokers keep messages for `retention`.
+    /// Creates the adapter for a release whose brokers keep messages for `retention`.
     pub fn new(servers: Rocketmq, desired: Desired, retention: Duration) -> Self {
         Self {
             servers,
@@ -66,7 +66,9 @@ impl Stores {
         )
     }
 
-    /// A replica fetches the topic table only every few seconds. The queues of a deleted topic are older than the table.
+    /// Finds the topics that have queues on a replica but are not in its topic table, which it
+    /// fetches only every few seconds. The queues of deleted topics are older than the table, and
+    /// are skipped.
     async fn unsynced_topics(
         &self,
         client: &Client,

@@ -12,7 +12,7 @@ use crate::families::rocketmq::store::volume;
 use crate::output::failure::Failure;
 use crate::output::log;
 
-/// What the brokers' volumes show.
+/// The progress of the conversion to controllers, as read from the brokers' volumes.
 #[derive(Default)]
 pub struct Survey {
     /// Whether any volume still has a fixed role.
@@ -27,7 +27,7 @@ pub struct Survey {
     pub fixed_groups: Vec<String>,
 }
 
-/// Reads each volume once.
+/// Reads the conversion state from each broker's volume, without waiting.
 pub async fn survey(client: &Client, desired: &Desired) -> Survey {
     let mut survey = Survey::default();
     for group in groups(desired) {

@@ -35,15 +35,16 @@ const MAX_RESTARTS: usize = 5;
 type Reading<T> = Background<Result<T, Unanswered>>;
 type Pair = [(Broker, u64); 2];
 
-/// The brokers of a release.
+/// The engine adapter for seeding replicas, rewinding offsets and registering broker groups.
 pub struct Brokers {
     servers: Rocketmq,
     desired: Desired,
     retention: Duration,
     transfers: Transfers<Command>,
-    /// Reading the offsets takes two requests per queue, so the result is kept until one of them is changed.
+    /// Cached consumer offsets by pod. Reading them takes two requests per queue, so they are kept
+    /// until one is changed.
     positions: RefCell<BTreeMap<String, Reading<Vec<Position>>>>,
-    /// The comparisons since the last command, which may have outdated them.
+    /// Cached comparisons. Every command clears them, because it may make them outdated.
     comparisons: RefCell<BTreeMap<Pair, Reading<Comparison>>>,
     /// The start times of the processes that were restarted, by pod.
     restarted: RefCell<BTreeMap<String, BTreeSet<u64>>>,

@@ -10,7 +10,7 @@ use midships_operations_rocketmq::{Broker, Desired, Phase};
 use crate::families::rocketmq::adapter::Rocketmq;
 use crate::output::failure::Failure;
 
-/// The masters that leave in this phase, and the brokers that may succeed them.
+/// Returns the masters that this phase restarts or removes, and the brokers that may replace them.
 pub async fn affected(
     client: &Client,
     servers: &Rocketmq,
@@ -20,7 +20,8 @@ pub async fn affected(
     let journal = Store::new(client.clone(), &desired.full_name)
         .read_journal()
         .await;
-    // An unfinished plan was prepared when it began, and may have left a master read-only.
+    // The replicas were already checked when the unfinished plan began, and it may have left a
+    // master read-only.
     if journal.is_ok_and(|stored| open_plan(&stored, None).is_some()) {
         return Ok(Vec::new());
     }
@@ -51,7 +52,8 @@ pub async fn affected(
     Ok(brokers)
 }
 
-/// Refuses a replica that would respond differently, or whose comparison fails. The operations deal with brokers that do not respond.
+/// Refuses the run if a replica differs from its master in a way that clients would see, or cannot
+/// be compared. The operations handle brokers that do not respond.
 pub async fn require_alike(
     client: &Client,
     servers: &Rocketmq,

@@ -38,7 +38,8 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
 
-/// Restricts `brokers.discardUnreadMessages` to the pods that the user has given up, if any.
+/// Creates the operations that restore masters. It restricts `brokers.discardUnreadMessages` to the
+/// pods whose data the user has agreed to lose.
 #[derive(Clone)]
 pub struct Restores {
     desired: Desired,
@@ -94,13 +95,12 @@ pub fn tasks(scope: Scope) -> &'static [Task] {
 /// The operations on the stores of a release's brokers.
 #[derive(Clone)]
 pub struct StoreOperations {
-    /// Its desired state, with the user's consent.
+    /// The release's desired state, with the user's consent to data loss.
     pub restores: Restores,
-    /// Its namespace.
     pub namespace: String,
-    /// The connection to its servers.
+    /// The connection to the release's servers.
     pub servers: Rocketmq,
-    /// How long its brokers keep messages.
+    /// How long the brokers keep messages.
     pub retention: Duration,
 }
 
@@ -118,7 +118,8 @@ fn open_operation<F: Adapter>(world: &mut RealWorld<F>) -> Result<Option<String>
     Ok(journal.open().map(|open| open.plan.operation.clone()))
 }
 
-/// Whether an operation has work or is waiting for some. It takes the lease only then.
+/// Whether an operation has work or is waiting for some. The caller takes the lease only in that
+/// case.
 fn is_needed<F, O>(mut world: RealWorld<F>, operation: &O) -> bool
 where
     F: Adapter,
@@ -145,7 +146,8 @@ where
         + 'static,
 {
     let boxed = || vec![Box::new(operation.clone()) as _];
-    // A waiting broker would count as a server that cannot start.
+    // Disable stall detection, because a broker that waits for its restore would count as unable to
+    // start.
     let execution = Execution {
         ends_on_stall: false,
         ..*execution
@@ -159,7 +161,8 @@ where
 }
 
 impl StoreOperations {
-    /// These operations have their own journals, since an unfinished plan of another one may be waiting for them.
+    /// Connects to a separate journal section, because an unfinished plan in the main journal may
+    /// be waiting for these operations.
     fn world<F: Adapter>(
         &self,
         (section, adapter): (&'static str, NewAdapter<F>),
@@ -193,7 +196,8 @@ impl StoreOperations {
         Ok(is_needed(world, &operation).then_some(operation))
     }
 
-    /// The brokers that an interrupted recovery has stopped start only when it continues, so waiting for them would block it.
+    /// Refuses to run during an interrupted controller recovery. The brokers that it stopped start
+    /// only when it resumes, so waiting for them would block it.
     fn require_no_recovery(&self, execution: &Execution<'_>) -> Result<(), Failure> {
         let recovery = CopyOperation::new(
             Task::RecoverControllers {
@@ -230,7 +234,7 @@ impl StoreOperations {
         Ok(())
     }
 
-    /// Makes the replicas of the masters with these pods equal to them.
+    /// Repairs the replicas of the pods in `masters`, so that they match their masters.
     pub fn align_with(
         &self,
         request: &Request,
@@ -361,14 +365,15 @@ impl StoreOperations {
             fixed.restore_masters(execution)?;
         }
         if converts && found.is_due {
-            // From then on, any replica may be elected.
+            // Repair the replicas first, because the controllers may elect any of them.
             fixed.finish(Task::RepairReplicas, execution)?;
             self.finish(Task::EnableControllers, execution)?;
         }
         Ok(())
     }
 
-    /// Before the apply, refuses to enable or disable controllers unless every broker is fit for that.
+    /// Before the apply, refuses to enable or disable controllers unless every broker is ready for
+    /// the change.
     fn check_mode(&self, execution: &Execution<'_>) -> Result<(), Failure> {
         let desired = &self.restores.desired;
         if with_client(&self.namespace, async |client| {
@@ -376,7 +381,8 @@ impl StoreOperations {
         })? {
             self.finish(Task::CheckMode, execution)?;
             if !desired.is_elected() {
-                // An interrupted conversion may have closed a master, and nothing restarts that pod now.
+                // An interrupted conversion may have left a master read-only, and nothing restarts
+                // that pod now.
                 self.run(release::reopening(desired, Phase::Before), execution)?;
             }
         }
@@ -414,11 +420,11 @@ impl StoreOperations {
     }
 }
 
-/// The session of a release with brokers.
+/// A session that also runs the store operations, before and after the release's other operations.
 pub struct Restoring {
     /// The release's other operations.
     pub session: Box<dyn Session>,
-    /// Those that precede and follow them.
+    /// The restores and seeds that run before and after the other operations.
     pub stores: StoreOperations,
     /// Which operations run.
     pub scope: Scope,
@@ -462,7 +468,8 @@ impl Session for Restoring {
         if execution.phase != arguments::Phase::After {
             return Ok(());
         }
-        // A fault of the users must not keep the data from being repaired.
+        // Report a failure to apply the users only at the end, so that it does not prevent the data
+        // repairs.
         let users = self
             .users
             .as_ref()

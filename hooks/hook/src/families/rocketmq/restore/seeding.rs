@@ -50,7 +50,7 @@ pub async fn copy(
     files.edit(&["stage", &name, &stage], &[]).await.map(drop)
 }
 
-/// Adds what must be as new as possible, and marks the seed as complete.
+/// Copies the state that must be as recent as possible, and marks the seed as complete.
 pub async fn seal(client: Client, seed: Box<Seed>) -> Copied {
     let (files, stage) = (Files(&client, &seed.replica), stage(&seed));
     let name = files
@@ -75,7 +75,8 @@ pub async fn seal(client: Client, seed: Box<Seed>) -> Copied {
         .map(drop)
 }
 
-/// With controllers, a replica indexes a message only after the next heartbeat of its master.
+/// Waits until the replica has indexed the marker message. With controllers, that happens only
+/// after its master's next heartbeat.
 async fn await_marker(servers: &Rocketmq, seed: &Seed) -> Copied {
     let end = |broker| queues::bounds(servers, broker, [(seed.donor.name.clone(), 0)].into(), true);
     for _ in 0..16 {
@@ -99,7 +100,8 @@ pub async fn prune(
     if servers.commit_log(&seed.replica).await?.boot != boot {
         return Ok(());
     }
-    // Each start indexes the log after the last indexed message, so one must follow the deleted ones. Every broker has this topic for probes.
+    // At each start, a broker indexes the log after the last indexed message, so send a marker that
+    // follows the deleted messages. Every broker has this topic for probes.
     let marker = Request::SendMessage {
         topic: seed.donor.name.clone(),
         body: "midships".to_owned(),

@@ -13,7 +13,8 @@ use crate::engine::background::Background;
 
 const SCRIPT: &str = include_str!("store.sh");
 const CONTAINER: &str = "broker";
-/// Moving parts into place includes a `sync`.
+/// The timeout of a slow script command. It is long because moving parts into place includes a
+/// `sync`.
 const EDIT_TIMEOUT: Duration = Duration::from_mins(10);
 /// How often a copy is started before its failure is final. The engine cannot count these, since each outlasts its command.
 const TRIES: u32 = 5;
@@ -45,7 +46,7 @@ impl Files<'_> {
         self.lines(self.0.exec(&self.1.pod, CONTAINER, &command, timeout).await)
     }
 
-    /// Runs a command that reads `input`.
+    /// Runs a `store.sh` command with `input` on its standard input.
     pub async fn feed(self, words: &[&str], input: &[u8]) -> Lines {
         self.lines(
             self.0
@@ -72,8 +73,9 @@ impl Files<'_> {
         self.exec(script(words, rest), EDIT_TIMEOUT).await
     }
 
-    /// Receives the archive that `verb` writes on another broker, and drops what was staged elsewhere than in `stage`. Returns the name
-    /// under which it has arrived, only if all of it was sent.
+    /// Streams the archive that the command `verb` writes on broker `from` to this broker, and
+    /// deletes the staged data outside `stage`. Returns the name of the received data, only if all
+    /// of it was sent.
     pub async fn receive(
         self,
         from: &Broker,
@@ -116,7 +118,8 @@ impl<C: Clone + PartialEq> Transfers<C> {
         Self(RefCell::new(None))
     }
 
-    /// Starts a copy, or waits for it again. It is no failure if the copy is still running when the time of a command is over.
+    /// Starts a copy, or keeps waiting for the running one. Returns `Ok` if the copy is still
+    /// running when the command's timeout expires.
     pub async fn run(
         &self,
         command: &C,

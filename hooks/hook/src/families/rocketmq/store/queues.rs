@@ -1,4 +1,4 @@
-//! Reads where a broker's queues end and where its consumer groups are, and sets the ends of staged queues.
+//! Reads a broker's queue bounds and consumer offsets, and sets the ends of staged queues.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -13,10 +13,10 @@ use super::files::{Copied, Files, fault};
 use crate::families::rocketmq::adapter::Rocketmq;
 
 const AT_ONCE: usize = 8;
-/// The arguments of a command are part of its URL.
+/// Limits the length of an exec request, whose arguments are part of its URL.
 const QUEUES_PER_COMMAND: usize = 200;
 
-/// The queue in a directory of a store.
+/// Parses the topic and the queue ID from a `consumequeue` path.
 pub fn queue_at(path: &str) -> Option<Queue> {
     let (topic, id) = path.strip_prefix("consumequeue/")?.split_once('/')?;
     Some((topic.to_owned(), id.parse().ok()?))

@@ -18,7 +18,7 @@ const FULL_PERCENT: u64 = 90;
 /// The pauses between the attempts of a command, in seconds. A proxy to the kubelets drops its streams when nodes are removed.
 const PAUSES: [u64; 6] = [1, 2, 4, 8, 16, 30];
 
-/// Where a store is filled.
+/// The location of a broker store: a pod's volume or a local directory.
 pub enum Place<'a> {
     Pod(Files<'a>),
     Directory(PathBuf),
@@ -35,7 +35,7 @@ fn run_locally(directory: &Path, words: &[&str], input: &[u8]) -> io::Result<BTr
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()?;
-    // A script that has stopped reading reports why.
+    // Ignore a write error: a script that has stopped reading reports the cause in its output.
     let _ = process.stdin.take().map(|mut stdin| stdin.write_all(input));
     let output = process.wait_with_output()?;
     if !output.status.success() {
