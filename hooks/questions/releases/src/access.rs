@@ -58,7 +58,7 @@ impl Access {
         self.places.clone()
     }
 
-    /// `POD:PORT` for each pod of a component.
+    /// Returns `POD:PORT` for each pod of a component, or an error if it has no pods.
     pub(crate) fn addresses(&self, component: &str, port: u16) -> Result<Vec<String>> {
         let addresses: Vec<_> = self
             .pods
@@ -74,7 +74,8 @@ impl Access {
         Ok(addresses)
     }
 
-    /// One value of a Secret that the family has named.
+    /// Returns the value of key `entry` in a Secret. Only the Secrets that the product family lists
+    /// in `Family::secrets` have been read.
     pub(crate) fn secret(&self, name: &str, entry: &str) -> Result<String> {
         key(
             self.secrets.get(name).unwrap_or(&Secret::default()),
@@ -105,7 +106,7 @@ impl Access {
     }
 }
 
-/// The string at a JSON pointer, or an empty one.
+/// Returns the string at a JSON pointer, or an empty string if there is none.
 pub(crate) fn text<'a>(values: &'a Value, pointer: &str) -> &'a str {
     values
         .pointer(pointer)
@@ -118,12 +119,12 @@ pub(crate) fn count(values: &Value, pointer: &str) -> u64 {
     values.pointer(pointer).and_then(Value::as_u64).unwrap_or(0)
 }
 
-/// The items of a list. Anything else has none.
+/// Iterates over a JSON array. Any other JSON value yields no items.
 pub(crate) fn items(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
-/// The text under a key of a Secret.
+/// Returns the non-empty UTF-8 text under a key of a Secret, without trailing newlines.
 fn key(secret: &Secret, name: &str, key: &str) -> Result<String> {
     let content = secret.data.as_ref().and_then(|data| data.get(key));
     let text = content.and_then(|content| String::from_utf8(content.0.clone()).ok());

@@ -1,4 +1,4 @@
-//! The Kubernetes API as questions meet it: whoever asks brings the rights.
+//! Kubernetes API access for release queries. Every request uses the caller's RBAC permissions.
 
 use http::Request;
 pub use midships_client_kubernetes::Place;
@@ -6,7 +6,7 @@ pub use midships_client_kubernetes::caller::{Api, Refusal, Result};
 pub(crate) use midships_client_kubernetes::caller::{DynApi, resources};
 pub use midships_client_kubernetes::fields::labelled;
 
-/// The path of a kind of objects, in a namespace or in all.
+/// Returns the API path of a resource kind, in one namespace or across all namespaces.
 #[must_use]
 pub fn path(group: &str, namespace: Option<&str>, kind: &str) -> String {
     match namespace {
@@ -15,17 +15,17 @@ pub fn path(group: &str, namespace: Option<&str>, kind: &str) -> String {
     }
 }
 
-/// The request for a list of objects with labels.
+/// Builds the request that lists the objects matching a label selector.
 ///
 /// # Errors
-/// When the library cannot write it: a bug.
+/// If `kube` cannot build the request, which is a bug.
 pub fn list(path: &str, labels: &str) -> Result<Request<Vec<u8>>> {
     let parameters = kube::api::ListParams::default().labels(labels);
     let request = kube::core::Request::new(path).list(&parameters);
     request.map_err(|error| unwritten(&error))
 }
 
-/// The request for one object.
+/// Builds the request that gets one object by name.
 ///
 /// # Errors
 /// As [`list`].
@@ -34,7 +34,7 @@ pub fn get(path: &str, name: &str) -> Result<Request<Vec<u8>>> {
     request.map_err(|error| unwritten(&error))
 }
 
-/// A request that the library cannot write, because of a name in it.
+/// Reports a request that `kube` cannot build, because of an invalid name, as status 400.
 fn unwritten(error: &kube::core::request::Error) -> Refusal {
     let detail = error.to_string();
     Refusal {

@@ -69,7 +69,7 @@ impl BackupAction {
     }
 }
 
-/// The argument after `backup`.
+/// Returns the subcommand that a backup Job runs: the container argument after `backup`.
 #[must_use]
 pub fn subcommand(job: &Job) -> Option<&str> {
     let pod = job.spec.as_ref()?.template.spec.as_ref()?;

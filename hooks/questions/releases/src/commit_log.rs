@@ -20,10 +20,11 @@ const DIRECTORY: &str = "/data/store/commitlog";
 const DIGEST: &str =
     r#"dd if="$1" bs=1048576 skip="$2" 2>/dev/null | head -c "$3" | md5sum && [ -r "$1" ]"#;
 
-/// A broker's pod with its report.
+/// A broker's pod name, and the commit log offsets that the broker reported.
 pub type Broker<'a> = (&'a str, &'a CommitLog);
 
-/// The file, the offset in it and the length of each piece from `from` to `to`. `files` are the offsets at which the files start.
+/// Splits the commit log range `from..to` into chunks, each given as file, offset within the file
+/// and length. `files` holds the offset at which each commit log file starts.
 fn pieces(files: &BTreeSet<u64>, from: u64, to: u64) -> Vec<(u64, u64, u64)> {
     let ends = files.iter().skip(1).copied().chain([u64::MAX]);
     let mut pieces = Vec::new();

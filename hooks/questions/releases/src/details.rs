@@ -1,4 +1,4 @@
-//! A release as it is desired and as it is: workloads, pods, volumes, Jobs, operations.
+//! Reads the desired and current state of a release: workloads, pods, PVCs, Jobs and operations.
 
 use std::collections::BTreeMap;
 
@@ -26,13 +26,15 @@ use crate::api::{Api, DynApi, Place, Refusal, Result, path};
 use crate::operations::{self, Operations};
 use crate::partial::{Unknown, known};
 
-/// The label that names the cluster of an object: the full name from which the names of all its objects are made.
+/// The label that assigns an object to a release. Its value is the release's full name, which
+/// prefixes the names of all the release's objects.
 pub const CLUSTER: &str = CLUSTER_LABEL;
-/// The end of the name of the one that tells of the release that an upgrade brings.
+/// The name suffix of the pre-upgrade ConfigMap, which describes the target revision of an upgrade.
 const COMING: &str = "-before";
-/// What follows the full name of a cluster in the name of what moves its topics when a person asks for it.
+/// The suffix, after the release's full name, of the objects for manually started topic transfers.
 pub const TRANSFER: &str = "-transfer";
-/// What follows the name of an operation's Job in that of the Job that only plans it.
+/// The suffix that is appended to an operation Job's name for the Job that only plans the
+/// operation.
 pub const PLAN: &str = "-plan";
 
 /// Pod counts.
@@ -55,7 +57,7 @@ pub enum JobState {
     Failed,
 }
 
-/// How far a Job is, by its conditions.
+/// Derives the state of a Job from its status conditions.
 #[must_use]
 pub fn state_of(job: &Job) -> JobState {
     let conditions = job
@@ -190,26 +192,26 @@ pub struct JobDetails {
     pub started: Option<String>,
 }
 
-/// What is desired of a release that stands.
+/// Reads the applied values of an installed release.
 ///
 /// # Errors
-/// When there is no such release that the caller may see.
+/// If the release does not exist, or the caller may not read it.
 pub async fn desired(api: &impl Api, place: &Place) -> Result<Desired<Value>> {
     Ok(place.applied(api).await?.desired)
 }
 
-/// The pods of a release.
+/// Lists the pods of a release.
 ///
 /// # Errors
-/// When the caller may not see them.
+/// If the caller may not list pods.
 pub async fn pods_of(api: &impl Api, place: &Place) -> Result<Vec<Pod>> {
     place.objects(api).await
 }
 
-/// A release as it is now.
+/// Reads the desired and current state of a release.
 ///
 /// # Errors
-/// When there is no such release that the caller may see.
+/// If the release does not exist, or the caller may not read it.
 pub async fn details(api: &impl Api, place: &Place) -> Result<Details> {
     read(api, place).await
 }
@@ -249,7 +251,8 @@ fn read<'a>(api: &'a dyn DynApi, place: &'a Place) -> BoxFuture<'a, Result<Detai
                 full_name: format!("{}{TRANSFER}", place.full_name),
             };
             transfers = match operations::read(api, &place).await {
-                // A release without brokers, or of an earlier version of the chart.
+                // The release has no transfer journal: it has no brokers, or uses an older chart
+                // version.
                 Err(refusal) if refusal.status == 404 => None,
                 found => known("topic transfers", found, &mut unknown),
             };
@@ -279,10 +282,10 @@ fn read<'a>(api: &'a dyn DynApi, place: &'a Place) -> BoxFuture<'a, Result<Detai
     })
 }
 
-/// The objects of a kind with labels, such as those of a release, sorted by name.
+/// Lists the objects of one kind that match a label selector, sorted by name.
 ///
 /// # Errors
-/// When whoever asks may not list them.
+/// If the caller may not list the objects.
 pub async fn objects<T: DeserializeOwned + k8s_openapi::Metadata<Ty = ObjectMeta>>(
     api: &impl Api,
     (group, kind): (&str, &str),

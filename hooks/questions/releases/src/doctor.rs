@@ -1,6 +1,8 @@
-//! Diagnoses a release: what is wrong, and what to type. It changes nothing.
+//! Diagnoses a release: reports each problem with a command that fixes or inspects it. The
+//! diagnosis itself changes nothing.
 //!
-//! `observation` and the `query` functions read; the `examine` functions only judge what was read.
+//! `observation` and the `query` functions do the I/O; the `examine` functions only evaluate the
+//! data that was read.
 
 mod absence;
 #[cfg(test)]
@@ -65,7 +67,7 @@ use crate::api::{Api, DynApi, Place, Result};
 use crate::family::Report;
 use crate::{families, long_stop};
 
-/// How much is examined.
+/// How much of a release a diagnosis examines. Each level includes the previous one.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 #[non_exhaustive]
 pub enum Depth {
@@ -85,7 +87,7 @@ pub async fn examine(api: &impl Api, place: &Place) -> Result<Diagnosis> {
     diagnose(api, place, Depth::Everything, &[]).await
 }
 
-/// Examines a release to a depth.
+/// Like [`examine`], but runs only the checks up to `depth`.
 ///
 /// # Errors
 /// As [`examine`].
@@ -131,7 +133,8 @@ fn judged_topology<'a>(
         let problems: Vec<_> = findings
             .map(|it| Problem::new(it.id, format!("({}): {}", it.title, it.evidence.join("; "))))
             .collect();
-        // A diagnosis overlooks what an operation does on purpose.
+        // A diagnosis ignores the disruption that a running operation causes on purpose, so keep
+        // the query's own problems in that case too.
         let keeps_details =
             !problems.is_empty() || !found.has_queried_servers || found.has(Kind::OperationRunning);
         Ok(report.judged(problems, keeps_details))

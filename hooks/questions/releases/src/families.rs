@@ -15,7 +15,7 @@ use crate::details::component_of;
 use crate::family::Family;
 use crate::places::Places;
 
-/// All families.
+/// Every supported product family.
 pub const FAMILIES: &[Family] = &[rocketmq::FAMILY, redis::FAMILY, rabbitmq::FAMILY];
 
 /// The family of a chart that installs servers.
@@ -62,7 +62,7 @@ pub(crate) fn read<'a>(
     })
 }
 
-/// Like [`access`], for a release whose objects have been read.
+/// Like [`access`], for a release whose values and pods have already been read.
 pub(crate) async fn reach(
     api: &dyn DynApi,
     place: &Place,
@@ -87,7 +87,7 @@ pub(crate) async fn reach(
         || outside["nodePorts"] == true
         || outside["loadBalancers"] == true
     {
-        // Without this right, servers are still reached under their pod names.
+        // Without permission to list Services, servers are still reached by their pod names.
         services = place.objects(api).await.unwrap_or_default();
     }
     let mut places = Places::of(&pods, &services);

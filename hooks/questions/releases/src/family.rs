@@ -1,4 +1,4 @@
-//! What a product family provides to the console and to the release queries.
+//! The interface through which a product family plugs into the console and the release queries.
 
 use futures::future::LocalBoxFuture;
 use midships_answers::{Problem, Told, with_problems};
@@ -27,7 +27,8 @@ pub struct Family {
     pub operation_charts: &'static [&'static str],
     /// Names the Secrets that queries need. Empty names are ignored.
     pub secrets: fn(&Desired<Value>) -> Vec<String>,
-    /// The component and port on which the route to the servers is tried.
+    /// The component and port that are probed to choose between direct connections and
+    /// port-forwarding.
     pub(crate) entrance: fn(&Value) -> (&'static str, u16),
     /// Another release whose pods queries need too.
     pub(crate) neighbor: fn(&Desired<Value>) -> Option<Place>,
@@ -35,9 +36,10 @@ pub struct Family {
     pub(crate) workloads: fn(&str, &Value) -> Workloads,
     /// The product and its version in the values.
     pub(crate) version: fn(&Value) -> String,
-    /// Why that version should no longer be used, if there is a reason.
+    /// Returns why the version in the values should no longer be used, if it is unmaintained.
     pub(crate) end_of_support: fn(&Value) -> Option<String>,
-    /// Given a chart and its values, why no other server takes over from one that fails, if none does.
+    /// Given a chart and its values, returns why the release has no automatic failover, if it has
+    /// none.
     pub(crate) lacks_failover: fn(&str, &Value) -> Option<&'static str>,
     /// Whether a running server has all its data in memory, and can write its files again.
     pub(crate) is_in_memory: bool,
@@ -61,16 +63,16 @@ pub struct Listing {
     pub id: &'static str,
     /// The `OpenAPI` summary.
     pub summary: &'static str,
-    /// The query.
+    /// The function that queries the servers.
     pub query: Query,
 }
 
 /// The result of a query in every output format.
 #[derive(Debug)]
 pub struct Report {
-    /// As JSON.
+    /// The result as JSON.
     pub json: Value,
-    /// In the Graphviz language, if the query supports it.
+    /// The result in the Graphviz language, if the query supports it.
     pub graph: Option<String>,
     text: String,
     problems: Vec<Problem>,
@@ -87,7 +89,8 @@ impl Report {
         })
     }
 
-    /// Puts findings in place of the query's own problems. With `keeps_details`, those follow the findings.
+    /// Replaces the query's own problems with `findings`. With `keeps_details`, the query's
+    /// problems are kept after the findings.
     pub(crate) fn judged(mut self, mut findings: Vec<Problem>, keeps_details: bool) -> Self {
         let table = self
             .text

@@ -28,7 +28,7 @@ use crate::families;
 use crate::partial::{Unknown, known};
 use crate::releases::Release;
 
-/// How many requests are sent at a time.
+/// The maximum number of concurrent requests.
 pub(crate) const AT_ONCE: usize = 8;
 
 /// What is known about a release besides its health.
@@ -174,7 +174,8 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
     })
 }
 
-/// A read-only role cannot read Secrets, which is too ordinary to report for each release.
+/// Returns when the certificate or CA in a Secret expires. Read errors are ignored, because a
+/// read-only role usually cannot read Secrets.
 async fn expiry(api: &dyn DynApi, namespace: &str, name: &str) -> Option<Timestamp> {
     if name.is_empty() {
         return None;

@@ -1,6 +1,12 @@
-//! Queries about releases, from their Kubernetes objects and their servers. They change nothing.
+//! Read-only queries about midships releases, from their Kubernetes objects and their servers. The
+//! CLI and the console both use them.
 //!
-//! [`Api`] brings the permissions of the user. A function that is generic over it only calls a private one with a trait object and a
+//! A [`Place`] identifies a release, and an [`Api`] sends requests with the user's RBAC
+//! permissions. Start reading at [`releases()`], which lists releases, and [`details()`], which
+//! describes one. [`doctor`] diagnoses a release and suggests fixes, [`families`] registers the
+//! code for each product, and [`logs`] reads and redacts logs.
+//!
+//! A function that is generic over [`Api`] only calls a private function with a trait object and a
 //! boxed future, so that the query is compiled once, in this crate.
 //!
 //! | To change | Edit |

@@ -1,4 +1,4 @@
-//! What RocketMQ itself drops when it starts after a long stop.
+//! Predicts the messages that RocketMQ itself drops when it starts after a long stop.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use serde_json::Value;
 pub const STOPPED_AT: &str = "stoppedAt";
 /// The lease key with the time of the last stop, which stays after the start.
 pub const LAST_STOP: &str = "lastStop";
-/// The lease key that describes what a start has found missing, until a user accepts that.
+/// The lease key that describes the data found missing at a start, until a user accepts the loss.
 #[doc(hidden)]
 pub const LOST_IN_STOP: &str = "lostInStop";
 /// The default of `fileReservedTime`.

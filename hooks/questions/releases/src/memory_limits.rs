@@ -20,7 +20,8 @@ pub struct LoweredLimit {
 }
 
 impl LoweredLimit {
-    /// That of a pod which has the template of these values.
+    /// Returns the pod's memory limit if it is below the values. The pod must have been created
+    /// from these values.
     pub(crate) fn of(values: &Value, pod: &Pod) -> Option<Self> {
         let section = match component_of(&pod.metadata)?.as_str() {
             "server" => "server",
@@ -41,7 +42,8 @@ impl LoweredLimit {
         })
     }
 
-    /// The lowest among the `server` pods, since each may have to hold the data of any other.
+    /// Returns the lowest lowered limit among the `server` pods, because each may have to hold the
+    /// data of any other.
     pub fn lowest<'a>(values: &Value, pods: impl Iterator<Item = &'a Pod>) -> Option<Self> {
         pods.filter_map(|pod| Self::of(values, pod))
             .filter(|limit| limit.section == "server")

@@ -1,4 +1,5 @@
-//! The operations of a release as its journal tells of them: the plan that is open with each of its steps, and those before it.
+//! Reads the operations of a release from its journal: the open plan with its steps, and the
+//! finished plans.
 
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -110,10 +111,10 @@ pub struct Past {
     pub problem: Option<Obstacle>,
 }
 
-/// The operations of a release.
+/// Reads the current and past operations of a release.
 ///
 /// # Errors
-/// When whoever asks may not read the journal, or there is none.
+/// If the journal does not exist, or the caller may not read it.
 pub async fn of_release(api: &impl Api, place: &Place) -> Result<Operations> {
     read(api, place).await
 }
@@ -135,7 +136,7 @@ pub(crate) fn stored(map: ConfigMap) -> Stored {
     }
 }
 
-/// What a journal tells.
+/// Parses a stored journal. A parse error is returned in the field `unreadable`.
 pub(crate) fn told(stored: &Stored, holder: Option<String>) -> Operations {
     match Journal::verify(stored) {
         Ok(journal) => Operations {

@@ -14,7 +14,7 @@ pub struct Unknown {
     pub why: String,
 }
 
-/// What was asked for, or a note about why it is not known.
+/// Returns the successful result, or records in `unknown` why `part` could not be read.
 pub(crate) fn known<T>(part: &str, answer: Result<T>, unknown: &mut Vec<Unknown>) -> Option<T> {
     match answer {
         Ok(answer) => Some(answer),

@@ -34,7 +34,7 @@ const PROBED: usize = 3;
 /// A pod name and a port.
 type Target = (String, u16);
 
-/// The pods that queries may contact.
+/// The pods that queries may contact, and the route to each: direct or by port-forwarding.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Places {
     /// The namespace and the IP of each pod.
@@ -143,8 +143,8 @@ impl Places {
         Ok(())
     }
 
-    /// The pod and port behind `host:port`. A host is a pod IP, an external address, or a name that begins with that of a pod or of
-    /// its `StatefulSet` of one.
+    /// Returns the pod and port behind `host:port`. The host can be a pod IP, an external address,
+    /// or a DNS name that starts with the name of a pod or of a single-pod StatefulSet.
     fn target(&self, address: &str) -> Option<Target> {
         let (host, port) = address.rsplit_once(':')?;
         let (host, port) = (host.trim_matches(['[', ']']), port.parse().ok()?);

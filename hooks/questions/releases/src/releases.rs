@@ -1,4 +1,4 @@
-//! Which releases of this project's charts there are, and how each is, by its pods and by the Jobs of its operations.
+//! Lists midships releases, with the health that follows from their pods and hook Jobs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +27,8 @@ pub use crate::partial::Unknown;
 use crate::partial::known;
 use crate::scheduled::is_scheduled_job;
 
-/// Asks for the columns that `kubectl get` prints: some hundred bytes for an object of many thousand.
+/// The `Accept` header for the columns that `kubectl get` prints. A row has a few hundred bytes,
+/// where the object has many thousands.
 const AS_TABLE: &str = "application/json;as=Table;v=v1;g=meta.k8s.io";
 
 /// How many journals are read at a time.
@@ -60,7 +61,7 @@ pub struct Releases {
     pub unknown: Vec<Unknown>,
 }
 
-/// An object of which only the metadata matter.
+/// A Kubernetes object of which only the name, namespace, labels and annotations are deserialized.
 #[derive(Deserialize)]
 struct Bare {
     #[serde(deserialize_with = "names_and_labels")]
@@ -86,7 +87,7 @@ fn names_and_labels<'de, D: serde::Deserializer<'de>>(input: D) -> Result<Object
     })
 }
 
-/// What `kubectl get` prints.
+/// The API server's `Table` response, which holds the columns that `kubectl get` prints.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Table {
@@ -108,10 +109,10 @@ struct Row {
 /// A namespace and the full name of a release in it.
 type Key = (String, String);
 
-/// The releases of a namespace, or of all.
+/// Lists the releases of one namespace, or of all namespaces.
 ///
 /// # Errors
-/// When the objects that tell of releases cannot be listed.
+/// If the hook's ConfigMaps, which identify the releases, cannot be listed.
 pub async fn releases(api: &impl Api, namespace: Option<&str>) -> Result<Releases> {
     list(api, namespace).await
 }
@@ -195,7 +196,8 @@ fn list<'a>(api: &'a dyn DynApi, namespace: Option<&'a str>) -> BoxFuture<'a, Re
     })
 }
 
-/// An operation chart serves nothing, and its Job is deleted on success. Its journal has the result.
+/// Sets the health of an operation chart's release from its journal. Such a chart has no servers,
+/// and its Job is deleted on success.
 async fn with_operation_state(api: &dyn DynApi, mut release: Release) -> Release {
     if !is_operation_chart(&release.chart) {
         return release;
@@ -224,10 +226,10 @@ fn operation_state(journal: &Operations) -> Health {
     }
 }
 
-/// The full names of the releases of a namespace.
+/// Lists the full names of the releases in a namespace.
 ///
 /// # Errors
-/// When the objects that tell of releases cannot be listed.
+/// If the hook's ConfigMaps, which identify the releases, cannot be listed.
 pub async fn full_names(api: &impl Api, namespace: &str) -> Result<BTreeSet<String>> {
     let maps = hook_maps(api, Some(namespace)).await?.into_iter();
     Ok(maps
@@ -279,7 +281,8 @@ fn counted(tables: impl Iterator<Item = Table>) -> BTreeMap<Key, Ready> {
     counts
 }
 
-/// What the Jobs of each release tell: one that runs counts more than one that has failed.
+/// Returns the finding that each release's Jobs imply. A running Job takes precedence over a failed
+/// one.
 fn worst(jobs: &[Job]) -> BTreeMap<Key, Kind> {
     let mut by_release: BTreeMap<Key, Vec<&Job>> = BTreeMap::new();
     for job in jobs.iter().filter(|job| !job_name(job).ends_with(PLAN)) {
@@ -311,7 +314,8 @@ pub(crate) fn job_finding(full_name: &str, jobs: &[&Job]) -> Option<Kind> {
             .flat_map(|container| container.args.iter().flatten())
             .find_map(|argument| argument.strip_prefix("--action=").map(str::to_owned))
     };
-    // Any other action that was refused has changed nothing, and an unfinished one shows as an open plan.
+    // Ignore failed actions other than `reconcile` and `restart`: a refused action changed nothing,
+    // and an unfinished one is reported as an open plan.
     let reconciles =
         |job: &Job| action(job).is_none_or(|action| action == "reconcile" || action == "restart");
     let jobs: Vec<_> = jobs

@@ -8,19 +8,21 @@ pub use crate::families::redis::RedisPods;
 pub use crate::families::rocketmq::RocketmqPods;
 use crate::families::{self, redis, rocketmq};
 
-/// The servers of a release, and those of them that are asked for all others.
+/// A client for the servers of a release, with the addresses from which queries discover the
+/// others.
 #[derive(Debug)]
 pub enum Servers {
-    /// Of Redis or Valkey.
+    /// A Redis or Valkey release.
     Redis(RedisPods, of_redis::Scope),
-    /// Of `RocketMQ`.
+    /// A RocketMQ release.
     Rocketmq(RocketmqPods, of_rocketmq::Scope),
 }
 
-/// Finds the servers of a release.
+/// Creates a client for the servers of a Redis or RocketMQ release.
 ///
 /// # Errors
-/// When whoever asks may not see the release or its password, or it has no servers that can be asked.
+/// If the caller may not read the release or its password, or the release has no servers that can
+/// be queried.
 pub async fn of_release(api: &impl Api, place: &Place) -> Result<Servers> {
     let (family, access) = families::access(api, place).await?;
     if family.name == redis::FAMILY.name {

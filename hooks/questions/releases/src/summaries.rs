@@ -22,11 +22,11 @@ const BUDGET: Duration = Duration::from_secs(3);
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Check {
-    /// None.
+    /// No servers are queried.
     Never,
-    /// Those of a short list that respond quickly.
+    /// Servers are queried only if the release list is short, and with a short timeout.
     IfFast,
-    /// All.
+    /// The servers of every release are queried.
     Always,
 }
 
@@ -139,7 +139,8 @@ impl Summary {
     }
 }
 
-/// Completes a list of releases. The future is not `Send`.
+/// Adds the cause of each release's state, and queries the servers as `check` selects. The future
+/// is not `Send`.
 pub async fn summarize(api: &impl Api, listed: Releases, check: Check) -> Summaries {
     complete(api, listed, check).await
 }

@@ -1,4 +1,5 @@
-//! Reports a start that waits for peers which may have newer data, with the command that gives them up.
+//! Reports a pod whose start waits for peers that may have newer data, with the command that starts
+//! it without those peers.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,8 @@ use super::start_wait::{Absence, CONSENT, SCRIPT};
 const ADVICE: &str = "Bring the missing pods back with their volumes, and the start continues by itself. If they are gone for good, this \
                       command starts WITHOUT the data that only they have.";
 
-/// Adds the finding for the waiting pod. The command loses data, so it is no fix that a tool may run.
+/// Adds the finding for a pod that waits for its peers. The command loses data, so it is not marked
+/// as a fix that a tool may run automatically.
 pub(super) fn report(absence: &Absence, seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
     let (name, pods) = (
         pod.name_any(),
@@ -37,7 +39,8 @@ pub(super) fn report(absence: &Absence, seen: &Observation, pod: &Pod, found: &m
     );
 }
 
-/// Reports the Redis Cluster shards in which only replicas respond. One that has restarted never asks for a failover.
+/// Reports the Redis Cluster shards in which only replicas respond. A replica that has restarted
+/// never requests a failover.
 pub(super) fn examine_shards(
     seen: &Observation,
     masters: &[&str],

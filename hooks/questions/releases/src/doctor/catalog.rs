@@ -16,22 +16,23 @@ pub enum Severity {
     Notice,
 }
 
-/// How a finding relates to the others.
+/// How a finding relates to other findings, which affects its severity and rank.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Nature {
-    /// It takes servers away, so it is as severe as the outage that follows.
+    /// The fault makes servers unavailable. It becomes critical if there is also an outage.
     Cause,
-    /// Something differs from the values. It is the likely cause of a critical finding, and then critical too.
+    /// An object or server differs from the values. Drift is the likely cause of any critical
+    /// finding, so it becomes critical if there is one.
     Drift,
-    /// Missing servers can explain it.
+    /// A loss of service that unavailable servers can explain.
     Outage,
     /// Work that has not been carried out yet.
     Pending,
-    /// It stands for itself.
+    /// The finding is independent of other findings.
     Other,
 }
 
-/// What all findings of one kind share.
+/// The ID, default severity and titles that all findings of one kind share.
 pub(crate) struct Definition {
     pub id: &'static str,
     pub severity: Severity,

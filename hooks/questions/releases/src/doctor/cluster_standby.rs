@@ -11,7 +11,7 @@ use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 
 const ROLE: &str = "replication.role";
-/// The same threshold as that of the alert.
+/// The lag above which a standby is reported. The replication lag alert uses the same threshold.
 const MAX_LAG_SECONDS: u64 = 60;
 
 pub(super) fn is_standby(seen: &Observation) -> bool {
@@ -23,7 +23,7 @@ fn record(seen: &Observation) -> Record {
     data.map(Record::read).unwrap_or_default()
 }
 
-/// The status of a running feeder.
+/// Returns the status that the standby's feeder published, if it is still current.
 pub(super) fn status(seen: &Observation) -> Option<Status> {
     record(seen)
         .status
@@ -40,7 +40,8 @@ fn shown(time: Option<i64>) -> String {
     time.map_or("an unknown time".to_owned(), |time| format!("{time:.0}"))
 }
 
-/// Reports the feeder's state. Its reason for not following is in an annotation, like that of any standby.
+/// Reports the state of the standby's feeder. If the feeder is not replicating, the reason is in an
+/// annotation, which `upkeep` reports as for any other standby.
 pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     let log = |advice| seen.read_log(advice, &format!("deployment/{}", seen.object(SUFFIX)));
     if let Some(report) = record(seen)
@@ -107,7 +108,8 @@ pub(super) fn awaits_role(seen: &Observation, server: &Information) -> bool {
         && server.truth("cluster_enabled") == Some(is_standby(seen))
 }
 
-/// Reports the servers whose mode is not that of the site's role. Returns whether the findings about a cluster do not apply.
+/// Reports the servers whose cluster mode does not match the site's role. Returns `true` if the
+/// site is not running as a Redis Cluster, so that the cluster checks must be skipped.
 pub(super) fn examine_roles<'a>(
     seen: &Observation,
     servers: impl Iterator<Item = (&'a str, &'a Information)>,

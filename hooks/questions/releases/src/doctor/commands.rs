@@ -42,7 +42,8 @@ fn cluster_flags(context_flag: &str, named: Option<&str>) -> String {
     file.into_iter().chain(context).collect()
 }
 
-/// How the caller runs the CLI. The console suggests the kubectl plugin.
+/// Returns the command name under which the user runs the CLI. The console suggests the kubectl
+/// plugin.
 fn program() -> &'static str {
     let own = std::env::args_os().next().unwrap_or_default();
     if Path::new(&own)
@@ -56,7 +57,7 @@ fn program() -> &'static str {
 }
 
 impl Observation {
-    /// The release, as the CLI accepts it.
+    /// Returns the release argument for CLI commands.
     pub fn reference(&self) -> String {
         release_reference(
             &self.desired.chart,
@@ -65,7 +66,8 @@ impl Observation {
         )
     }
 
-    /// A command of the CLI for this release. `rest` follows the release.
+    /// Builds a midships CLI command for this release. `rest` is appended after the release
+    /// argument.
     pub fn cli(&self, command: &str, rest: &str) -> String {
         let words = format!("{} {command} {} {rest}", program(), self.reference());
         format!(
@@ -95,12 +97,13 @@ impl Observation {
         )
     }
 
-    /// Runs the post-upgrade Job again, which works with every deployment tool.
+    /// Returns a remedy that runs the post-upgrade Job again, which works with every deployment
+    /// tool.
     pub fn reconcile(&self, advice: &str) -> Remedy {
         Remedy::fix(advice, self.cli("reconcile", ""))
     }
 
-    /// Shows the log of a pod.
+    /// Returns a remedy that shows the log of a pod.
     pub fn read_log(&self, advice: &str, pod: &str) -> Remedy {
         Remedy::inspect(
             advice,
@@ -108,7 +111,7 @@ impl Observation {
         )
     }
 
-    /// Lists the pods with their nodes.
+    /// Returns a remedy that lists the release's pods with their nodes.
     pub fn list_pods(&self, advice: &str) -> Remedy {
         Remedy::inspect(
             advice,
@@ -130,7 +133,7 @@ impl Observation {
                 .all(|set| !set.labels().contains_key("helm.toolkit.fluxcd.io/name"))
     }
 
-    /// Runs a command in a container.
+    /// Builds a `kubectl exec` command that runs `words` in a container.
     pub fn exec(&self, pod: &str, container: &str, words: &str) -> String {
         self.kubectl(&format!(
             "exec {} -c {} -- {words}",
@@ -139,7 +142,8 @@ impl Observation {
         ))
     }
 
-    /// Runs the product's own client in a container, logged in as the release does.
+    /// Builds a command that runs the server's own CLI in a container, with the release's
+    /// credentials.
     pub fn client(&self, pod: &str, container: &str, words: &[&str]) -> String {
         let words: Vec<_> = words.iter().map(|word| quote(word)).collect();
         self.exec(
@@ -158,8 +162,8 @@ impl Observation {
         }
     }
 
-    /// Applies the current manifests again. The hooks follow the apply unless `needs_hooks`, because a pre-upgrade Job may need the
-    /// very object that is broken.
+    /// Returns a remedy that applies the current manifests again. Unless `needs_hooks` is set, the
+    /// hooks run only after the apply, because a pre-upgrade Job may need the broken object.
     pub fn reapply(&self, advice: &str, needs_hooks: bool) -> Remedy {
         let tracked = self
             .maps
@@ -193,7 +197,7 @@ impl Observation {
         }
     }
 
-    /// Applies a revision with its hooks.
+    /// Returns a remedy that rolls back to a Helm revision, with hooks.
     pub fn roll_back(&self, advice: &str, revision: Option<u64>) -> Remedy {
         match revision.filter(|_| self.is_from_helm()) {
             Some(revision) => Remedy::fix(
@@ -226,7 +230,8 @@ impl Observation {
             .map(|(number, _)| *number)
     }
 
-    /// The Helm upgrade with `--set` flags. A parent chart or an offering has other field paths, so it gets no command.
+    /// Builds a `helm upgrade` command with the given `--set` flags. Returns `None` if Helm does
+    /// not deploy the release, or for a parent chart or an offering, whose field paths differ.
     pub fn upgrade(&self, flags: &str) -> Option<String> {
         let (chart, version) = (&self.desired.chart, quote(&self.desired.chart_version));
         (self.is_from_helm() && self.helm.chart == *chart).then(|| {
@@ -239,7 +244,7 @@ impl Observation {
         })
     }
 
-    /// Changes a value.
+    /// Returns a remedy that sets one field of the values.
     pub fn set_value(&self, advice: &str, field: &str, value: &str) -> Remedy {
         if let Some(command) =
             self.upgrade(&format!(" --set {}", quote(&format!("{field}={value}"))))
@@ -256,7 +261,7 @@ impl Observation {
         }
     }
 
-    /// Doubles a quantity in the values.
+    /// Returns a remedy that doubles a quantity in the values.
     pub fn double(&self, advice: &str, field: &str) -> Remedy {
         self.double_from(advice, field, None)
     }
@@ -275,7 +280,8 @@ impl Observation {
         }
     }
 
-    /// Makes room on the data volume of a pod, which a resizer may have grown already.
+    /// Returns a remedy for a full data volume. It starts from the PVC's size, because an
+    /// autoscaler may have expanded the PVC beyond the size in the values.
     pub fn expand(&self, pod: &str) -> Remedy {
         let section = self.section(pod);
         if self.text(&format!("/{section}/storage/mode")) == "StorageClass" {

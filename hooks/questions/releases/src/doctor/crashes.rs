@@ -17,7 +17,8 @@ const MEMORY: SignedDuration = SignedDuration::from_hours(1);
 /// The exit code after SIGTERM, with which a Sentinel restarts itself to load a certificate.
 const TERMINATED: i32 = 143;
 
-/// Returns the pods whose state is explained.
+/// Reports start failures and recent crashes. Returns the pods whose unready state these findings
+/// explain.
 pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> {
     let mut explained = Vec::new();
     for pod in &seen.pods {
@@ -149,9 +150,11 @@ fn permissions(seen: &Observation, pod: &Pod) -> Remedy {
     }
 }
 
-/// The repair of the only copy, which keeps what can still be read.
+/// Returns the remedy for damaged data that no other pod has. It discards only the data from the
+/// damaged file or position on, because the server cannot start otherwise.
 fn salvage(seen: &Observation, pod: &str, line: &str) -> Remedy {
-    // The words come from a log, so they must be harmless in a shell.
+    // The file name comes from a log and ends up in a shell command, so allow only harmless
+    // characters.
     let is_plain = |word: &&str| {
         word.chars()
             .all(|it| it.is_ascii_alphanumeric() || "/.-".contains(it))

@@ -23,12 +23,12 @@ const BOOKKEEPING: [&str; 3] = ["argocd.argoproj.io/", "helm.sh/", "app.kubernet
 /// The longest value that is shown.
 const MAX_SHOWN: usize = 80;
 
-/// A field that is not as it was rendered.
+/// A field whose live value differs from the rendered manifest.
 #[derive(Debug)]
 pub(super) struct Difference {
     /// The field as a JSON pointer into the live object.
     pub pointer: String,
-    /// The field for people, with list items by name.
+    /// The field's path for display, with list items identified by name.
     path: String,
     /// Null if the field was not rendered.
     wanted: Value,
@@ -38,7 +38,7 @@ pub(super) struct Difference {
 }
 
 impl Difference {
-    /// The JSON Patch operation that undoes it.
+    /// Returns the JSON Patch operation that restores the rendered value.
     pub fn undo(&self) -> Value {
         match (&self.wanted, &self.live) {
             (Value::Null, _) => json!({"op": "remove", "path": self.pointer}),
@@ -52,7 +52,8 @@ impl Difference {
         self.wanted.is_null()
     }
 
-    /// Whether applying the manifest leaves it or fails. An apply keeps added fields, and identifies ports and mounts by these keys.
+    /// Whether applying the manifest again would keep this difference, or fail on it. An apply
+    /// keeps added fields, and identifies ports and mounts by the keys listed here.
     pub fn survives_apply(&self) -> bool {
         let key = self.pointer.rsplit('/').next().unwrap_or_default();
         let is_identity = ["port", "containerPort", "protocol", "mountPath"].contains(&key);
@@ -69,7 +70,8 @@ impl Difference {
             .is_some_and(|(live, wanted)| live < wanted)
     }
 
-    /// People put passwords into files, variables and arguments.
+    /// Formats a value for display, unless it is long or may contain a password, as ConfigMap data,
+    /// environment variables, arguments and annotations can.
     fn shown(&self, value: &Value) -> Option<String> {
         let is_private = ["/data", "/env", "/args", "/command", "/annotations"]
             .iter()
@@ -94,7 +96,8 @@ impl fmt::Display for Difference {
     }
 }
 
-/// A field manager, with its fields at the current place. An empty set covers everything below it.
+/// A field manager, with the fields that it owns at the cursor's position. An empty set means that
+/// it owns everything below that position.
 #[derive(Clone, Copy)]
 struct Claim<'a> {
     manager: &'a str,
@@ -102,7 +105,7 @@ struct Claim<'a> {
     fields: &'a Map<String, Value>,
 }
 
-/// A place in both objects.
+/// A position in both the rendered and the live object, with the field managers that own it.
 #[derive(Clone)]
 struct Cursor<'a> {
     pointer: String,
@@ -120,7 +123,8 @@ impl<'a> Cursor<'a> {
             })
         });
         let mut claims: Vec<_> = explicit.collect();
-        // A map whose keys have all been taken over looks like an atomic one, so a claim on the child comes first.
+        // A map whose keys other managers have all taken over looks like an atomic map, so explicit
+        // ownership of the child takes precedence.
         if claims.is_empty() {
             claims.extend(self.claims.iter().filter(|claim| claim.fields.is_empty()));
         }
@@ -187,7 +191,7 @@ impl<'a> Cursor<'a> {
         if wanted.is_null() && !self.counts_additions() {
             return;
         }
-        // Something that a person added as a whole is one difference.
+        // A subtree that a user added by hand is reported as one difference.
         let is_open = !wanted.is_null() || self.is_trusted();
         match (wanted, live) {
             (Value::Object(_) | Value::Null, Value::Object(fields)) if is_open => {
@@ -247,7 +251,7 @@ fn has_names(items: &[Value]) -> bool {
     items.iter().all(|item| item["name"].is_string())
 }
 
-/// The API server omits empty values, and rewrites quantities.
+/// Compares two values, allowing for the API server omitting empty values and rewriting quantities.
 fn is_same(wanted: &Value, live: &Value) -> bool {
     let quantity = |value: &Value| thousandths(value.to_string().trim_matches('"'));
     match (wanted, live) {
@@ -261,9 +265,11 @@ fn is_same(wanted: &Value, live: &Value) -> bool {
     }
 }
 
-/// The fields of `live` that someone has changed. If `wanted` is null, these are the fields that a person has written.
+/// Returns the fields of `live` that were changed after the apply. If `wanted` is null, these are
+/// the fields that a user wrote by hand.
 ///
-/// With `is_from_helm`, kubectl is not the deployment tool even if it has created the object.
+/// With `is_from_helm`, kubectl does not count as the deployment tool, even if it created the
+/// object.
 pub(super) fn differences(wanted: &Value, live: &Value, is_from_helm: bool) -> Vec<Difference> {
     let entries = live["metadata"]["managedFields"].as_array();
     let claims = entries.into_iter().flatten().filter_map(|entry| {

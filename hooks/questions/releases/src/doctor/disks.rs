@@ -1,4 +1,4 @@
-//! Findings about the data volumes, from what only the pods can tell.
+//! Findings about the data volumes, from measurements that run inside the pods.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -38,13 +38,13 @@ const HISTORIES: &str =
 pub(super) struct Disk {
     pub used: u64,
     pub available: u64,
-    /// Times in seconds with the usage, up to the present.
+    /// Samples of Unix time in seconds and used KiB, ending with the current usage.
     pub history: Vec<(u64, u64)>,
     /// The deleted data files that the server has open.
     pub deleted: BTreeSet<String>,
 }
 
-/// A pod and its volume.
+/// A pod's name, and the result of measuring its data volume.
 pub(super) type Usage = (String, Result<Disk>);
 
 /// Reads the volume of each running server and Sentinel.
@@ -86,7 +86,8 @@ async fn read(client: &Client, pod: &Pod, container: &str, path: &str) -> Result
     Ok(disk)
 }
 
-/// The name of the file system may contain blanks, so the columns are counted from the end.
+/// Parses the output of the measuring script. The file system name in `df` may contain spaces, so
+/// the columns are counted from the end.
 fn parse(output: &str, path: &str) -> Option<Disk> {
     let mut lines = output.lines();
     let mut columns = lines.next()?.split_whitespace().rev().skip(2);
@@ -118,7 +119,8 @@ pub(super) fn examine(seen: &Observation, usages: Vec<Usage>, found: &mut Diagno
     for (pod, usage) in usages {
         match usage {
             Ok(disk) => {
-                // A broker reports its own usage, with which it decides.
+                // A broker rejects messages based on the usage that it reports itself, so the
+                // RocketMQ checks use that figure instead.
                 if seen.section(&pod) != "brokers" {
                     usage_now(seen, &pod, &disk, found);
                 }

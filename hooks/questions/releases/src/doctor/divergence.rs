@@ -26,7 +26,7 @@ const INDEXING: Duration = Duration::from_secs(1);
 /// How a replica differs from its master.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Difference {
-    /// The master's log is the same but ends this many bytes earlier.
+    /// The logs match, but the master's log ends this many bytes before the replica's.
     Ahead(u64),
     /// The replica cannot index this many bytes.
     Unindexed(u64),
@@ -35,17 +35,18 @@ pub(super) enum Difference {
     Partial(u64),
 }
 
-/// The pods of a replica and of its master, and the result of their comparison.
+/// The replica's pod name, the master's pod name, and the result of comparing their commit logs.
 pub(super) type Pair = (String, String, Result<Option<Difference>>);
 
-/// Compares each replica with its master. Without a `client`, only their reports are compared.
+/// Compares each replica with its master. Without a `client` to run commands in pods, only the
+/// offsets that the brokers report are compared.
 pub(super) async fn query(
     seen: &Observation,
     access: &Access,
     clusters: &Clusters,
     client: Option<&Client>,
 ) -> Result<Vec<Pair>> {
-    // Controllers make a replica drop what its master lacks.
+    // With controllers, a replica truncates any data that its master lacks, so it cannot diverge.
     if seen.desired.values["controllers"]["enabled"] == true {
         return Ok(Vec::new());
     }

@@ -10,7 +10,7 @@ use super::observation::Observation;
 use super::rendered::Object;
 use super::services;
 
-/// A longer patch is not worth pasting.
+/// The longest JSON patch, in bytes, that is still suggested as a command to paste.
 const MAX_PATCH: usize = 2000;
 
 pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
@@ -33,7 +33,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
         for change in changes {
             let evidence = format!("{} {}: {change}", object.kind, object.name);
             found.add(Kind::ObjectChanged, evidence, remedy.clone());
-            // The restart would roll the change out.
+            // A pending restart would roll out the manual change, so do not recommend it.
             if change.pointer.starts_with("/spec/template") {
                 found.remove(Kind::RestartPending);
             }

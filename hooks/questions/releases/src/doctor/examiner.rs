@@ -1,4 +1,4 @@
-//! What a family provides to `doctor`.
+//! The interface through which a product family adds its checks to `doctor`.
 
 use std::time::Duration;
 
@@ -11,22 +11,23 @@ use crate::access::Access;
 use crate::api::{DynApi, Refusal, Result};
 use crate::family::Family;
 
-/// How long the servers may take. A RabbitMQ node responds only after its calls to a dead peer have timed out.
+/// The time limit for querying the servers. A RabbitMQ node responds only after its calls to a dead
+/// peer have timed out.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(16);
 
 /// The name of the check that compares the servers with the values.
 pub(super) const SETTINGS: &str = "server settings";
 
-/// The findings of one family that need its servers.
+/// The checks of one product family that need to query its servers.
 pub(super) struct Examiner {
     pub family: &'static Family,
     /// Queries the servers, and adds the findings about them.
     pub servers: for<'a> fn(Servers<'a>, &'a mut Diagnosis) -> LocalBoxFuture<'a, Result<()>>,
-    /// Its links to other sites.
+    /// How the family discovers links to other sites.
     pub links: Links,
 }
 
-/// The servers of a release.
+/// The inputs for querying the servers of a release.
 #[derive(Clone, Copy)]
 pub(super) struct Servers<'a> {
     pub api: &'a dyn DynApi,

@@ -1,4 +1,5 @@
-//! The families that `doctor` examines. Each module orders the queries and the findings of one.
+//! The product families that `doctor` examines. Each module runs the queries and checks of one
+//! family in order.
 
 mod rabbitmq;
 mod redis;

@@ -39,12 +39,12 @@ pub struct Finding {
 }
 
 impl Finding {
-    /// What determines its effect on the health.
+    /// Returns the kind and severity, which determine the finding's effect on release health.
     pub(crate) fn classified(&self) -> (Kind, Severity) {
         (self.kind, self.severity)
     }
 
-    /// Whether it is about the servers' roles or their ability to serve, which is what `topology` shows.
+    /// Whether the finding concerns the servers' roles or availability, which `topology` shows.
     pub(crate) fn is_about_servers(&self) -> bool {
         self.severity == Severity::Critical
             || self.kind.definition().nature == Nature::Cause
@@ -58,13 +58,13 @@ impl Finding {
             )
     }
 
-    /// Whether it describes the release's role as one of two sites.
+    /// Whether the finding describes the release's role as one of two sites.
     #[must_use]
     pub fn is_about_site(&self) -> bool {
         self.kind == Kind::SiteRole
     }
 
-    /// Whether it describes work that has not been carried out yet, such as a restart.
+    /// Whether the finding describes pending work, such as a restart.
     #[must_use]
     pub fn is_pending(&self) -> bool {
         self.kind.definition().nature == Nature::Pending
@@ -91,7 +91,7 @@ pub(super) struct Remedy {
 }
 
 impl Remedy {
-    /// The same remedy after another command.
+    /// Prepends `command`, so that it runs before the remedy's own command.
     pub fn after(mut self, command: &str) -> Self {
         self.command = format!("{command} && {}", self.command);
         self
@@ -106,7 +106,7 @@ impl Remedy {
         }
     }
 
-    /// A command that shows more.
+    /// A command that only shows more information, or that is not safe to run automatically.
     pub fn inspect(advice: impl Into<String>, command: String) -> Self {
         Self {
             advice: advice.into(),
@@ -136,7 +136,8 @@ pub struct Diagnosis {
 }
 
 impl Diagnosis {
-    /// Adds evidence. The first remedy for a kind is kept.
+    /// Adds evidence to the finding of this kind, creating the finding if needed. The first remedy
+    /// for a kind is kept.
     pub(super) fn add(
         &mut self,
         kind: Kind,
@@ -162,7 +163,8 @@ impl Diagnosis {
                 });
                 self.findings.len() - 1
             });
-        // Clients choose the names of queues and groups, which must not control the terminal.
+        // Clients choose the names of queues and groups, so remove control characters that a
+        // terminal would interpret.
         let evidence = evidence.to_string().replace(char::is_control, " ");
         let finding = &mut self.findings[index];
         if !finding.evidence.contains(&evidence) {
@@ -214,7 +216,7 @@ impl Diagnosis {
         self.findings.retain(|finding| finding.kind != kind);
     }
 
-    /// The answer, or a note that this check could not be made.
+    /// Returns the successful result, or records that the check `part` could not be made.
     pub(super) fn known<T>(&mut self, part: &str, answer: Result<T>) -> Option<T> {
         known(part, answer, &mut self.unknown)
     }
@@ -224,7 +226,8 @@ impl Diagnosis {
         self.findings.iter().any(|finding| finding.kind == kind)
     }
 
-    /// Whether a server is known to be missing or impaired, which explains what the others report.
+    /// Whether a finding shows a missing or impaired server, which would explain the symptoms that
+    /// other servers report.
     pub(super) fn has_cause(&self) -> bool {
         self.findings.iter().any(|finding| {
             finding.severity == Severity::Critical

@@ -2,9 +2,10 @@
 
 use midships_model::monitoring::forecast::{FROM_PERCENT, Forecast};
 
-/// With a shorter history, in seconds, nothing is predicted.
+/// The minimum length of the usage history, in seconds, that a forecast needs.
 const SHORTEST: u64 = 180;
-/// A history of less than two windows predicts at most so many times its own length, and at most one window.
+/// With a history shorter than two windows, the forecast looks ahead at most this many times the
+/// history's length, and at most one window.
 const REACH: u64 = 20;
 
 /// The seconds until the usage reaches `limit`, if that is near. `history` has times in seconds and usages, and ends with the present.

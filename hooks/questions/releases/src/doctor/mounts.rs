@@ -18,7 +18,7 @@ pub(super) struct Mount {
     pub file: Option<(String, String)>,
 }
 
-/// The required keys in a pod's volumes and variables.
+/// Returns the non-optional Secret keys that a pod's volumes and environment variables refer to.
 pub(super) fn of(pod: &Pod) -> Vec<Mount> {
     let (spec, mut mounts) = (json!(pod.spec), Vec::new());
     let main = &json!(pod.spec.as_ref().and_then(main_container));

@@ -1,4 +1,4 @@
-//! Findings about what an admission webhook has changed in the release's pods.
+//! Findings about changes that an admission webhook made to the release's pods.
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -50,7 +50,8 @@ pub(super) fn examine_jobs(seen: &Observation, found: &mut Diagnosis) {
     }
 }
 
-/// A server has less room for data than the values promise, and is killed if it started before its settings were reduced.
+/// Reports pods whose memory limit is below the values. Such a server has less room for data, and
+/// is killed if it started before its memory settings were reduced.
 pub(super) fn examine_limits(seen: &Observation, found: &mut Diagnosis) {
     for pod in seen.current_pods() {
         if let Some(limit) = LoweredLimit::of(&seen.desired.values, pod) {

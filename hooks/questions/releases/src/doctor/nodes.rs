@@ -1,4 +1,5 @@
-//! Findings about lost nodes and about volumes that are being deleted. They lead from a dead node to `rebuild`.
+//! Findings about lost nodes and about volumes that are being deleted. Their remedies guide the
+//! user from a dead node to the `rebuild` command.
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -10,7 +11,7 @@ use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use crate::details::{component_of, has_condition};
 
-/// Examines the nodes and the PVCs, and returns the pods whose state that explains.
+/// Examines the nodes and PVCs. Returns the pods whose state these findings explain.
 pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> {
     let mut explained = Vec::new();
     for pod in &seen.pods {
@@ -88,7 +89,8 @@ fn rebuild_stranded(seen: &Observation) -> Remedy {
     )
 }
 
-/// A HostPath volume has no PVC, so the values must give it up.
+/// Returns the lost node and the remedy for a pod whose HostPath data is on that node. There is no
+/// PVC to delete, so the user must accept the data loss by listing the node in `lostNodes`.
 fn give_up_host_path(seen: &Observation, pod: &Pod) -> Option<(String, Remedy)> {
     let pinned = nodes::is_unschedulable(pod).then(|| pod.clone().into())?;
     let name = pinning::absent_from(&pinned).filter(|_| !seen.nodes.is_empty())?;

@@ -52,27 +52,27 @@ pub(super) struct Helm {
     pub is_server_side: bool,
 }
 
-/// The Kubernetes objects of a release. What could not be read is empty.
+/// A snapshot of the Kubernetes objects of a release. Parts that could not be read are empty.
 #[derive(Debug)]
 pub(super) struct Observation {
     pub now: Timestamp,
-    /// The cluster, if it is one of several.
+    /// The kubeconfig context, if several Kubernetes clusters are queried.
     pub context: Option<String>,
     pub desired: Desired<Value>,
     /// The hash of `desired.json`.
     pub digest: String,
     pub is_stopped: bool,
-    /// `replication` of a Redis Cluster, which `desired` lacks.
+    /// The `replication` values of a Redis Cluster, which are not part of `desired`.
     pub replication: ClusterReplication,
-    /// `brokers.naming` of RocketMQ, which it lacks too.
+    /// The `brokers.naming` value of RocketMQ, which is not part of `desired`.
     pub naming: Naming,
     /// The Helm revision that rendered the applied manifests.
     pub revision: Option<u64>,
-    /// The release's ConfigMaps of the hook, with its journal and lease.
+    /// The hook's ConfigMaps for this release, including the journal and the lease.
     pub maps: Vec<ConfigMap>,
     /// The pods, without those of Jobs and agents.
     pub pods: Vec<Pod>,
-    /// Those other pods.
+    /// The pods of Jobs and agents, which have the component label `hook`.
     pub hook_pods: Vec<Pod>,
     pub sets: Option<Vec<StatefulSet>>,
     pub claims: Vec<PersistentVolumeClaim>,
@@ -81,23 +81,23 @@ pub(super) struct Observation {
     pub cron_jobs: Vec<CronJob>,
     pub helm: Helm,
     pub tls: Option<Secret>,
-    /// Read only if a pod is not ready.
+    /// The cluster's nodes. They are read only if a pod is missing or not ready.
     pub nodes: Vec<Node>,
     pub stranded: Vec<Stranded>,
     pub blockers: Vec<diagnosis::Finding>,
     pub unready: BTreeMap<String, Unready>,
     /// Whether the values ask for the connection Secret.
     pub has_connection: bool,
-    /// What [`Self::read_rendered`] adds.
+    /// The rendered objects with their live state. Empty until [`Self::read_rendered`] has run.
     pub objects: Vec<Object>,
     pub endpoints: Option<Vec<EndpointSlice>>,
     pub mounts: Vec<Mount>,
-    /// The Secrets that could be read, or that do not exist.
+    /// The referenced Secrets by name, with `None` for a Secret that does not exist.
     pub secrets: BTreeMap<String, Option<Secret>>,
 }
 
 impl Observation {
-    /// Reads a release, and notes in `found` what the caller may not read.
+    /// Reads the objects of a release, and records in `found` the parts that could not be read.
     pub async fn read(api: &dyn DynApi, place: &Place, found: &mut Diagnosis) -> Result<Self> {
         let map = async |suffix| {
             let name = format!("{}-{suffix}", place.full_name);
@@ -187,7 +187,7 @@ impl Observation {
         Ok(seen)
     }
 
-    /// Reads what the release rendered, and the endpoints and Secrets that its objects lead to.
+    /// Reads the release's rendered objects, and the endpoints and Secrets that they refer to.
     pub async fn read_rendered(&mut self, api: &dyn DynApi, place: &Place, found: &mut Diagnosis) {
         let manifests = match (&self.helm.applied, self.list()) {
             (Some((_, manifest)), None) => rendered::of_manifest(manifest, &place.full_name),
@@ -198,7 +198,8 @@ impl Observation {
         };
         let manifests = match found.known("drift", manifests) {
             Some(manifests) => manifests,
-            // The client's path can be followed without a record.
+            // Without rendered manifests, the live Services are enough to check client
+            // connectivity.
             None => rendered::of_live(&place.objects(api).await.unwrap_or_default()),
         };
         self.mounts = self.pods.iter().flat_map(mounts::of).collect();
@@ -239,7 +240,8 @@ impl Observation {
             .unwrap_or_default();
     }
 
-    /// The chart's own list of objects, unless Helm has applied the release last. Either tool may have taken over from the other.
+    /// Returns the ConfigMap in which the chart lists its objects, unless Helm applied the release
+    /// last. Helm and Argo CD can each take a release over from the other.
     pub fn list(&self) -> Option<&ConfigMap> {
         let list = self.map("objects")?;
         let applied = self.map("after").and_then(|map| input_of(map).ok());
@@ -282,7 +284,7 @@ impl Observation {
         Some(std::str::from_utf8(&content.0).ok()?.trim_end_matches('\n'))
     }
 
-    /// The values as the chart's struct.
+    /// Deserializes the values into the chart's typed values struct.
     pub fn typed<V: DeserializeOwned>(&self) -> Result<Desired<V>> {
         serde_json::from_value(json!(self.desired)).map_err(|error| {
             Refusal::unusable(format!(
@@ -318,7 +320,8 @@ impl Observation {
         }
     }
 
-    /// Whether another pod of its group is ready, and so may hold its data.
+    /// Whether another pod of the same broker group or StatefulSet is ready, and so may hold this
+    /// pod's data.
     pub fn has_ready_peer(&self, name: &str) -> bool {
         let group = |pod: &Pod| {
             labelled(&pod.metadata, "midships/group")
@@ -386,7 +389,8 @@ impl Observation {
         .collect()
     }
 
-    /// Reads what is needed to query the servers. A connection to a dead node would only run into its timeout.
+    /// Reads the addresses and credentials for querying the servers. Pods on dead nodes are
+    /// skipped, because connections to them would only time out.
     pub async fn reach(&self, api: &dyn DynApi, place: &Place) -> Result<Access> {
         let pods = self.pods.iter().filter(|pod| self.dead_node(pod).is_none());
         let reached = families::reach(api, place, self.desired.clone(), pods.cloned().collect());
@@ -398,7 +402,7 @@ impl Observation {
         families::of_chart(&self.desired.chart)
     }
 
-    /// The text of the values at a JSON pointer, or an empty one.
+    /// Returns the string in the values at a JSON pointer, or an empty string if there is none.
     pub fn text(&self, pointer: &str) -> &str {
         text(&self.desired.values, pointer)
     }
@@ -426,7 +430,7 @@ impl Observation {
             .find(|map| map.name_any() == self.object(suffix))
     }
 
-    /// A key of the lease.
+    /// Returns the value of a key in the ConfigMap that holds the operations lease.
     pub fn lease(&self, key: &str) -> Option<&str> {
         self.map("operations")?
             .data
@@ -454,7 +458,7 @@ impl Observation {
             .any(|pod| pod.name_any() == name && has_condition(pod, "Ready"))
     }
 
-    /// The node of a pod, if it has stopped reporting.
+    /// Returns the name of the pod's node if that node is down.
     pub fn dead_node<'a>(&self, pod: &'a Pod) -> Option<&'a str> {
         let name = pod.spec.as_ref()?.node_name.as_deref()?;
         let is_dead = match self.nodes.iter().find(|node| node.name_any() == name) {

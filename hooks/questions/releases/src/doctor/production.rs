@@ -31,7 +31,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     }
 }
 
-/// Names the durable classic queues of a cluster.
+/// Reports the durable classic queues of a multi-node cluster, which are not replicated.
 pub(super) fn examine_queues(seen: &Observation, queues: &Queues, found: &mut Diagnosis) {
     if seen.number("/replicas") < Some(2) {
         return;

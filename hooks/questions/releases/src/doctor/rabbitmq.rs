@@ -36,7 +36,7 @@ pub(super) fn examine(seen: &Observation, status: &Status, found: &mut Diagnosis
         match pod {
             Some(_) if problem.kind() == Some(ProblemKind::LoginRejected) => {
                 let remedy = seen.reconcile("Restore the internal user of the hook.");
-                // The applications have users of their own.
+                // This is only a warning, because applications log in with their own users.
                 found
                     .add(Kind::CredentialsRejected, problem, remedy)
                     .severity = Severity::Warning;
@@ -163,7 +163,7 @@ pub(super) fn ready_nodes(
     Ok((client, nodes.collect()))
 }
 
-/// The pod of an Erlang node.
+/// Extracts the pod name from an Erlang node name such as `rabbit@POD.SERVICE`.
 pub(super) fn pod_of(node: &str) -> &str {
     node.split(['@', '.']).nth(1).unwrap_or_default()
 }

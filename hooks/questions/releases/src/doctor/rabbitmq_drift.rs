@@ -17,7 +17,8 @@ use crate::access::{Access, items, text};
 use crate::api::{Refusal, Result};
 use crate::memory_limits::LoweredLimit;
 
-/// Limits that a running node takes: the key in `rabbitmq.conf`, the node's field, and the command.
+/// Limits that can be changed on a running node: the key in `rabbitmq.conf`, the field in the
+/// management API, and the `rabbitmqctl` command.
 const LIMITS: [(&str, &str, &str); 2] = [
     (
         "vm_memory_high_watermark",
@@ -27,11 +28,11 @@ const LIMITS: [(&str, &str, &str); 2] = [
     ("disk_free_limit", "disk_free_limit", "set_disk_free_limit"),
 ];
 
-/// What one node has reported.
+/// The declared definitions, and the live definitions and limits that one node reported.
 #[derive(Debug, Default)]
 pub(super) struct Survey {
     pub declared: Definitions,
-    /// Those of the declared definitions that exist.
+    /// The live state of the declared definitions that exist.
     pub live: Definitions,
     pub nodes: Value,
     /// The limits of virtual hosts and of users.
@@ -175,7 +176,7 @@ fn definition(
 ) {
     let mut add = |evidence: String, remedy: Remedy| {
         found.add_fix(Kind::ServerDrift, evidence, remedy);
-        // Applications depend on these at once.
+        // These differences break applications immediately, so they are critical.
         let is_vital = match id {
             Id::Vhost(_) | Id::Exchange(..) | Id::Queue(..) | Id::Binding(_) => live.is_none(),
             Id::User(_) | Id::Permission(..) => true,
@@ -245,7 +246,7 @@ fn limits(seen: &Observation, node: &Value, found: &mut Diagnosis) {
             .and_then(|bytes| bytes.parse::<u64>().ok())
             .map(|bytes| match lowered {
                 Some(limit) if field == "mem_limit" => {
-                    // The start script's result.
+                    // Compute the watermark as the start script does for a lowered memory limit.
                     let has_floor = limit.real >= small_node::MIN_LIMIT;
                     let floor = bytes.min(u64::from(has_floor) * (small_node::WATERMARK << 20));
                     floor.max(bytes.saturating_mul(limit.real) / limit.declared)

@@ -16,9 +16,10 @@ use crate::access::{Access, items, text};
 use crate::api::{Refusal, Result};
 use crate::families::rabbitmq::MAX_QUEUES;
 
-/// How many queues or exchanges are looked at closely. Each costs a request.
+/// The maximum number of queues or exchanges to inspect in detail. Each costs a request.
 const MAX_SUSPECTS: usize = 8;
-/// As in the alert `ConsumersStuck`: a consumer with a long task holds a few messages.
+/// The number of unacknowledged messages from which consumers may be stuck, as in the alert
+/// `ConsumersStuck`. A consumer with a long task holds only a few.
 const HOARD: u64 = 100;
 const COLUMNS: &str = "vhost,name,type,node,consumers,messages_ready,messages_unacknowledged,message_bytes_ready,arguments,\
     effective_policy_definition,message_stats.publish_details,message_stats.ack_details,message_stats.redeliver_details";
@@ -29,13 +30,13 @@ const LAST_MINUTE: [(&str, &str); 4] = [
     ("lengths_incr", "5"),
 ];
 
-/// A virtual host and a name.
+/// A queue's virtual host and name.
 type Name = (String, String);
 
-/// What the management API has reported.
+/// The queue, rate and shovel statistics from the management API.
 #[derive(Debug, Default)]
 pub(super) struct Flow {
-    /// The queues, without streams, which keep their messages.
+    /// All queues except streams, which keep their messages after delivery.
     pub queues: Vec<Value>,
     /// The queues whose consumers have held messages for a minute and acknowledged none.
     pub stuck: BTreeSet<Name>,
@@ -237,7 +238,7 @@ pub(super) fn examine(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
             );
             found.add_as((Kind::DeadLetters, Severity::Notice), waiting, remedy);
         } else {
-            // Beside working consumers, a queue without one may be polled or parked.
+            // If other queues have consumers, this queue may be polled or parked on purpose.
             let severity = if has_consumers {
                 Severity::Notice
             } else {

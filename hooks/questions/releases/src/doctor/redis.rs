@@ -23,16 +23,17 @@ const AT_ONCE: usize = 16;
 const UNASSIGNED: &str = "All servers run, so let the post-upgrade Job assign the slots. It refuses if the cluster has keys. In that case, \
 restore the server that owned the slots, or give up their keys with shards.discardLostSlots.";
 
-/// What the servers have reported. Addresses of the release's pods are replaced by pod names.
+/// The responses of the Redis servers and Sentinels. Addresses of the release's pods are replaced
+/// by pod names.
 pub(super) struct Reports {
     pub topology: Topology,
-    /// By pod.
+    /// The state of each server, by pod name.
     pub servers: BTreeMap<String, std::result::Result<Inspection, CallError>>,
-    /// What the Sentinels say if none of them could authorize a failover.
+    /// The Sentinels' error message, if none of them could authorize a failover.
     pub without_quorum: Option<String>,
 }
 
-/// Queries the servers, with these settings, and the Sentinels.
+/// Queries the servers and the Sentinels. `settings` names the configuration parameters to read.
 pub(super) async fn query(
     seen: &Observation,
     access: &Access,
@@ -134,7 +135,7 @@ pub(super) fn examine(seen: &Observation, reports: &Reports, found: &mut Diagnos
         && !found.has(Kind::OperationRunning)
         && !found.has(Kind::PersistenceFailing)
     {
-        // Memory is judged above, together with the eviction policy.
+        // Memory was already evaluated above, together with the eviction policy.
         let is_other = |problem: &&Problem| problem.kind() != Some(ProblemKind::MemoryFull);
         for problem in reports.topology.problems.iter().filter(is_other) {
             found.add(

@@ -24,15 +24,15 @@ use crate::memory_limits::LoweredLimit;
 /// Operations also use this setting to stop writes, so no Job resets it without knowing why it is set.
 const MIN_REPLICAS: &str = "min-replicas-to-write";
 const PRIORITY: &str = "replica-priority";
-/// What the cutover of a takeover adds to [`MIN_REPLICAS`] on its source.
+/// The amount that a takeover's cutover adds to [`MIN_REPLICAS`] on the source, to stop its writes.
 const FENCE: u64 = 900_000;
 
 /// The settings that servers should have.
 pub(super) struct Wanted {
     desired: Desired,
-    /// Those that `reconcile` restores.
+    /// The settings that `reconcile` restores.
     enforced: BTreeMap<String, String>,
-    /// Those that only a start or a person sets.
+    /// The settings that are applied only at server start, or by hand.
     others: BTreeMap<String, String>,
 }
 
@@ -47,7 +47,8 @@ impl Wanted {
             desired.reduce_memory(limit.real, limit.declared);
         }
         let configured = &seen.desired.values["tuning"]["configuration"];
-        // Servers rewrite other kinds of values, and the recorder sizes the backlog.
+        // Compare only sizes and booleans, because servers rewrite other values. The recorder sets
+        // `repl-backlog-size` itself.
         let named = desired
             .named
             .iter()
@@ -122,7 +123,7 @@ pub(super) fn examine(
         .filter(|(pod, _)| seen.is_current(pod))
     {
         let Ok(inspection) = inspection else { continue };
-        // Its settings are those of its old role, and another finding reports that.
+        // The server still has the settings of its old role, which another finding reports.
         if cluster_standby::awaits_role(seen, &inspection.information) {
             continue;
         }
@@ -158,7 +159,7 @@ fn command(seen: &Observation, pod: &str, words: &[&str]) -> Remedy {
     )
 }
 
-/// Reports a server whose writes a takeover has stopped. Returns whether it is one.
+/// Reports a server whose writes a takeover has stopped. Returns `true` for such a server.
 fn fence(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Diagnosis) -> bool {
     let live = inspection.settings.get(MIN_REPLICAS);
     let original = live.and_then(|live| live.parse::<u64>().ok()?.checked_sub(FENCE));
@@ -174,7 +175,8 @@ fn fence(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Dia
     true
 }
 
-/// Sentinels and clusters correct a role themselves.
+/// Reports a standalone server that was made a replica. Sentinel and Redis Cluster correct a wrong
+/// role themselves.
 fn role(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Diagnosis) {
     if let Some(master) = inspection.information.text("master_host")
         && seen.desired.chart == redis::CHART
@@ -226,7 +228,7 @@ fn users(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Dia
             continue;
         };
         if let Some(lack) = lack(rules, own) {
-            // Neither word resets the passwords.
+            // `resetkeys` and `-@all` keep the user's passwords.
             let words = ["ACL", "SETUSER", name, "on", "resetkeys", "-@all"];
             let words: Vec<_> = words.into_iter().chain(rules.split_whitespace()).collect();
             found.add_fix(
@@ -265,7 +267,8 @@ fn password(seen: &Observation, pod: &str, user: &Value, live: &str, found: &mut
     }
 }
 
-/// What a user has lost of the declared rules. Servers rewrite the rules for commands, so only clear cases count.
+/// Describes the declared permissions that a live ACL user has lost. Servers rewrite command rules,
+/// so only clear cases are reported.
 fn lack(declared: &str, live: &str) -> Option<String> {
     let [declared, live] =
         [declared, live].map(|rules| rules.split_whitespace().collect::<Vec<_>>());

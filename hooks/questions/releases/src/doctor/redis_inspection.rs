@@ -11,28 +11,29 @@ use tokio::time::timeout;
 
 use crate::families::redis::RedisPods;
 
-/// How long a write may wait. A switchover pauses writes for less.
+/// How long a test write may block before writes count as paused. A switchover pauses writes for
+/// less than this.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// What a server has reported.
+/// The state that one Redis server reported, and the result of a test write.
 #[derive(Debug, Default)]
 pub(super) struct Inspection {
     pub information: Information,
-    /// The settings that were asked for and that it knows.
+    /// The requested configuration parameters that the server supports.
     pub settings: BTreeMap<String, String>,
     /// The rules of each ACL user; `None` before version 6.
     pub users: Option<BTreeMap<String, String>>,
     pub write: Write,
 }
 
-/// What happens to a write.
+/// The result of a test write.
 #[derive(Debug, Default)]
 pub(super) enum Write {
-    /// It is accepted, or the server is not meant to accept one.
+    /// The write is accepted, or the server is not meant to accept writes.
     #[default]
     Fine,
     Refused(Refusal),
-    /// It waits, although the server answers other commands.
+    /// The write blocks, although the server responds to other commands.
     Paused,
 }
 
@@ -96,7 +97,7 @@ fn texts(answer: Answer) -> Vec<String> {
     }
 }
 
-/// A key that this server would hold. A master without slots has none.
+/// Returns a test key in a slot that this server owns, or `None` for a master without slots.
 fn own_key(nodes: Option<&Nodes>) -> Option<String> {
     if nodes.is_some_and(|nodes| nodes.myself.slots.is_empty()) {
         return None;
@@ -128,7 +129,7 @@ async fn try_write(
     let answers = if let Ok(answers) = timeout(PATIENCE, &mut pending).await {
         answers?
     } else {
-        // A slow command of another client holds up both connections.
+        // Rule out a slow command of another client, which would block this second connection too.
         pods.ask(address, &[Query::Keys]).await?;
         match timeout(PATIENCE / 4, pending).await {
             Ok(answers) => answers?,

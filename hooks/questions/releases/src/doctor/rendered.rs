@@ -26,21 +26,21 @@ const SKIPPED: [&str; 6] = [
     "PersistentVolume",
 ];
 
-/// An object of the release.
+/// An object of the release, as rendered and as it exists in the cluster.
 #[derive(Debug)]
 pub(super) struct Object {
     pub kind: String,
     pub name: String,
-    /// Its manifest, or null if only its name is known.
+    /// The rendered manifest, or null if only the object's name is known.
     pub wanted: Value,
-    /// Null if it does not exist.
+    /// The live object, or null if it does not exist.
     pub live: Value,
 }
 
 /// The objects of one cluster in the manifest of a Helm revision.
 pub(super) fn of_manifest(manifest: &str, full_name: &str) -> Result<Vec<Value>> {
     let mut objects = Vec::new();
-    // Most documents of an umbrella chart belong to others, and need not be parsed.
+    // Most documents of an umbrella chart belong to other subcharts, and need not be parsed.
     for document in manifest
         .split("\n---")
         .filter(|it| it.contains(CLUSTER) && it.contains(full_name))
@@ -73,7 +73,8 @@ pub(super) fn of_list(list: &ConfigMap) -> Vec<Value> {
     objects.collect()
 }
 
-/// The Services that exist, for a release without a record. They have only their names.
+/// Returns name-only manifests of the live Services, for a release whose rendered manifests are not
+/// available.
 pub(super) fn of_live(services: &[Service]) -> Vec<Value> {
     let named = |service: &Service| json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": service.metadata.name}});
     services.iter().map(named).collect()
@@ -124,7 +125,7 @@ async fn read_kind(
         }
         let live = match listed.remove(&name) {
             Some(live) => live,
-            // It may only have lost its label.
+            // The object may still exist and only have lost its label.
             None => resources().find(&name).await?.unwrap_or_default(),
         };
         let wanted = if manifest["metadata"]["labels"].is_null() {

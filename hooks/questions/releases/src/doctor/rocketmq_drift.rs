@@ -16,7 +16,7 @@ use crate::inventory::certificates;
 
 /// A broker that was stopped for long starts with a longer retention, so that unread messages survive.
 const RETENTION: &str = "fileReservedTime";
-/// Controllers and operations set these.
+/// Broker settings that controllers and operations change at run time, so they are not drift.
 const ASSIGNED: [&str; 5] = [
     "brokerId",
     "brokerRole",
@@ -38,7 +38,7 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
             settings(seen, survey, broker, live, found);
         }
     }
-    // If a master is missing, other findings say so.
+    // This comparison fails if a master is missing, which other findings report.
     for difference in survey
         .declaration()
         .differences(&survey.answers)
@@ -124,7 +124,8 @@ fn settings(
     }
 }
 
-/// A broker reports a setting as Java prints it.
+/// Compares a broker setting with its wanted value. Brokers report values as Java prints them, so
+/// numbers are compared numerically and text ignoring case.
 fn is_same(key: &str, wanted: &str, live: &str) -> bool {
     match (wanted.parse::<f64>(), live.parse::<f64>()) {
         (Ok(wanted), Ok(live)) => {

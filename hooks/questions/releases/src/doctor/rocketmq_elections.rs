@@ -6,7 +6,9 @@ use super::observation::Observation;
 use super::rocketmq::no_master;
 use super::rocketmq_survey::Survey;
 
-/// How to register a group. Unlike `recover-controllers`, `reconcile` repairs the replicas of a fixed master before they can be elected.
+/// Returns the remedy that registers a broker group with the controllers. Unlike
+/// `recover-controllers`, `reconcile` repairs the replicas of a fixed master before they can be
+/// elected.
 fn registration(seen: &Observation, survey: &Survey) -> Remedy {
     let has_fixed_role = survey.desired.brokers.iter().any(|broker| {
         let settings = survey.view().settings(&broker.address);

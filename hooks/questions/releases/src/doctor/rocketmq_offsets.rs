@@ -9,9 +9,9 @@ use crate::access::Access;
 use crate::api::Result;
 use crate::families::rocketmq::{cluster_name, connect};
 
-/// A group, a topic, a broker group and a queue ID.
+/// Identifies a consumer offset by consumer group, topic, broker group and queue ID.
 type Place = (String, String, String, u32);
-/// A place with its committed offset and the end of its queue.
+/// A consumer offset that is too high: its key, the committed offset and the end of the queue.
 pub(super) type Overrun = (Place, i64, i64);
 
 fn overruns(progress: Progress) -> Vec<Overrun> {

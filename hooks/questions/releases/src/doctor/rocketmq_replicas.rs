@@ -16,7 +16,7 @@ use crate::replicas::{self, Losses, Peer};
 
 pub(super) const SUBJECT: &str = "queues and replicas";
 
-/// What was read of one group.
+/// The result of comparing the master of one broker group with its volume and its replicas.
 pub(super) struct Copies {
     master: String,
     address: String,
@@ -96,7 +96,8 @@ fn lost_topics(
     }
 }
 
-/// `explained` are the replicas whose commit logs differ, which has a finding and a repair of its own.
+/// Reports lost queues and inconsistent replicas. The replicas in `explained` are skipped: their
+/// commit logs differ, which has its own finding and repair.
 pub(super) fn examine(
     seen: &Observation,
     Copies {

@@ -1,4 +1,5 @@
-//! Findings about what RocketMQ clients meet: routes, topic permissions, paused groups, slow flushes and dead letters.
+//! Findings that affect RocketMQ clients: routes, topic permissions, paused groups, slow flushes
+//! and dead letters.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +18,7 @@ use super::rocketmq_survey::Survey;
 
 const READ: u32 = 4;
 const WRITE: u32 = TopicConfiguration::WRITE;
-/// As in the alert `DeadLetters`.
+/// How long a dead letter counts as recent. The alert `DeadLetters` uses the same window.
 const DEAD_LETTER_MILLISECONDS: i64 = 15 * 60 * 1000;
 
 pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
@@ -51,7 +52,7 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
     }
 }
 
-/// The permission bits that a topic's queues really offer.
+/// Returns a topic's effective permission bits: reading or writing also needs at least one queue.
 fn usable(permission: u32, read_queues: u32, write_queues: u32) -> u32 {
     permission & ((READ * read_queues.min(1)) | (WRITE * write_queues.min(1)))
 }
@@ -64,7 +65,7 @@ fn lack(bits: u32) -> &'static str {
     }
 }
 
-/// Finds the topics that no master lets clients write, or that one does not let them read.
+/// Finds the topics that are not writable on any master, or not readable on some master.
 fn topics(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
     let view = survey.view();
     let mut copies: BTreeMap<&str, Vec<(&Broker, &TopicConfiguration)>> = BTreeMap::new();
@@ -100,7 +101,8 @@ fn topics(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
         let bits = |topic: &TopicConfiguration| {
             usable(topic.permission, topic.read_queues, topic.write_queues)
         };
-        // Producers turn to the other masters, for example during a transfer.
+        // One writable master is enough: producers use the other masters, for example during a
+        // transfer.
         let anywhere = copies
             .iter()
             .fold(0, |all, (_, topic)| all | (bits(topic) & WRITE));
@@ -185,7 +187,7 @@ fn update(
     seen.client(&master.pod, "broker", &words)
 }
 
-/// Finds the name servers whose routes offer less than the masters do.
+/// Finds the name servers whose routes lack a permission that the master grants.
 fn routes(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
     let view = survey.view();
     for server in &survey.desired.name_servers {
@@ -259,7 +261,7 @@ fn paused_groups(seen: &Observation, survey: &Survey, master: &Broker, found: &m
             .iter()
             .find(|it| it.name == group.name)
         {
-            // That is intended, or drift.
+            // The values declare the pause, so it is either intended or reported as drift.
             Some(declared) if declared.paused.is_some() => continue,
             Some(_) => Severity::Warning,
             None => Severity::Notice,
@@ -276,7 +278,8 @@ fn paused_groups(seen: &Observation, survey: &Survey, master: &Broker, found: &m
     }
 }
 
-/// The command resets the settings that it does not name.
+/// Returns the remedy that resumes a paused consumer group. It repeats the group's settings,
+/// because `updateSubGroup` resets those that it is not given.
 fn resume(seen: &Observation, master: &Broker, group: &SubscriptionGroup) -> Remedy {
     let mut words = [
         "updateSubGroup",

@@ -22,10 +22,11 @@ use crate::api::Result;
 use crate::families::rocketmq::{RocketmqPods, connect};
 
 const AT_ONCE: usize = 16;
-/// For how many topics the routes, and for how many groups the dead letters, are read. Each costs a request for each server.
+/// The maximum number of topics whose routes are read, and of groups whose dead letters are read.
+/// Each costs one request per server.
 const MAX_TOPICS: usize = 32;
 
-/// What the name servers and brokers have reported.
+/// The desired state of a RocketMQ release, and the responses of its name servers and brokers.
 pub(super) struct Survey {
     pub desired: Desired,
     pub answers: Seen<Query, Answer>,
@@ -43,7 +44,7 @@ impl Survey {
         DeclareTopics::new(self.desired.clone(), Phase::After)
     }
 
-    /// The brokers that say that they are masters.
+    /// The brokers that report themselves as masters (broker ID 0).
     pub fn masters(&self) -> impl Iterator<Item = &Broker> {
         self.desired.brokers.iter().filter(|broker| {
             self.view()
@@ -52,7 +53,8 @@ impl Survey {
         })
     }
 
-    /// The next queries. Each round depends on the answers before it.
+    /// Returns the queries that have not been sent yet. Each round depends on the earlier
+    /// responses.
     fn queries(&self) -> Vec<Query> {
         let mut queries = self.declaration().observe(&self.answers);
         queries.extend(self.desired.brokers.iter().map(settings_query));

@@ -15,7 +15,7 @@ use crate::families;
 use crate::operations::{self, Operations};
 use crate::releases::job_finding;
 
-/// The guards leave this on a pod whose restart a chart update has skipped.
+/// The annotation that the hook's guards put on a pod whose restart was skipped in a chart update.
 const SKIPPED_TEMPLATE: &str = "midships/skipped-template";
 
 /// Examines the deployment of the release, and returns whether an operation is running.
@@ -45,7 +45,8 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
             remedy,
         );
     }
-    // A repair on a schedule does not count as an operation, but its plan is not abandoned.
+    // A scheduled self-healing Job does not count as an operation, but while it runs, its open plan
+    // must not be reported as abandoned.
     if let Some(job) = newest(JobState::Running)
         .filter(|_| implied == Some(Kind::OperationRunning) || journal.open.is_some())
     {
@@ -166,7 +167,8 @@ fn plan(seen: &Observation, journal: &Operations, found: &mut Diagnosis) {
     );
 }
 
-/// A switchover or rebuild has its own journal section, so that older hooks ignore its steps.
+/// Reports an unfinished switchover or rebuild. These actions have their own journal section, so
+/// that older hooks ignore their steps.
 fn action(seen: &Observation, found: &mut Diagnosis) {
     let mut stored = operations::stored(seen.map("journal").cloned().unwrap_or_default());
     let section = stored
@@ -213,7 +215,7 @@ fn helm(seen: &Observation, found: &mut Diagnosis) {
             remedy,
         );
     } else if status == "failed" {
-        // If only Helm timed out, going back would undo a change that has succeeded.
+        // If only Helm timed out, a rollback would undo a change that succeeded.
         let has_worked = is_reconciled(seen) == Some(true);
         let retry = seen
             .upgrade("")

@@ -86,7 +86,8 @@ fn create(seen: &Observation, name: &str) -> Remedy {
     }
 }
 
-/// Copies the keys back from running pods. A new password would lock the clients out.
+/// Returns a remedy that restores a Secret's keys from the files in running pods. A new password
+/// would lock the clients out.
 fn restore(
     seen: &Observation,
     name: &str,

@@ -1,4 +1,4 @@
-//! Findings about the way from a client to the pods: Services, their endpoints, and network policies.
+//! Findings about client connectivity: Services, their endpoints, and network policies.
 
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use serde_json::{Value, json};
@@ -49,7 +49,8 @@ pub(super) fn examine(seen: &Observation, undo: Option<&Remedy>, found: &mut Dia
         let mut own = slices
             .iter()
             .filter(|slice| labelled(&slice.metadata, "kubernetes.io/service-name") == Some(name));
-        // The slices have the labels of their Service, and are listed by them.
+        // Endpoint slices inherit their Service's labels and are listed by label, so those of a
+        // Service that lost the release label were not read.
         if own.any(has_ready_endpoint)
             || live["metadata"]["labels"]["midships/cluster"] != seen.desired.full_name
         {
@@ -74,7 +75,7 @@ fn has_ready_endpoint(slice: &EndpointSlice) -> bool {
     items(&endpoints).any(|endpoint| endpoint["conditions"]["ready"] != false)
 }
 
-/// How the changes to an object keep clients out, if they do.
+/// Describes how the changes to a Service or NetworkPolicy block clients, if they do.
 pub(super) fn obstacle(object: &Object, changes: &[Difference]) -> Option<String> {
     let name = &object.name;
     if object.kind == "NetworkPolicy" {

@@ -21,7 +21,7 @@ pub use self::read::{Survey, survey};
 pub use self::site::{LinkKind, Role, Site};
 pub use self::switchover::{Step, Switchover};
 
-/// Groups the sites that belong together, and judges each group.
+/// Groups the sites that are linked, and adds findings and switchover plans to each group.
 #[must_use]
 pub fn connect(sites: &[Site]) -> Vec<Group> {
     let groups = graph::groups(sites).into_iter();

@@ -1,6 +1,7 @@
-//! Tells from a container's log why its server cannot use its volume.
+//! Determines from a container's log why its server cannot use its volume.
 
-/// The cause. A server that cannot write may call its files damaged, so an earlier cause overrides a later one.
+/// Why a server cannot use its volume. A server that cannot write may report its files as damaged,
+/// so earlier variants take precedence over later ones.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(super) enum Cause {
     Full,
@@ -14,7 +15,7 @@ pub(super) enum Cause {
 /// The command that a start script names when it waits for an operator to accept the remaining files.
 pub(super) const SALVAGE: &str = "sh /scripts/salvage.sh";
 
-/// What the start scripts, Redis, Erlang and Java log for each cause, in lower case.
+/// The lowercase log phrases of the start scripts, Redis, Erlang and Java that indicate each cause.
 const PHRASES: [(Cause, &[&str]); 5] = [
     (
         Cause::Full,
@@ -70,7 +71,7 @@ const PHRASES: [(Cause, &[&str]); 5] = [
 ];
 
 const DATA_DIRECTORIES: [&str; 2] = ["/data", "/var/lib/rabbitmq"];
-/// An error about a file in these is not about the data volume.
+/// An error about a file in these directories does not concern the data volume.
 const OTHER_DIRECTORIES: [&str; 11] = [
     "/config/",
     "/etc/",
@@ -84,7 +85,7 @@ const OTHER_DIRECTORIES: [&str; 11] = [
     "/usr/",
     "/var/",
 ];
-/// After these, earlier lines no longer apply.
+/// Log phrases that show a successful start or repair. Errors logged before them no longer apply.
 const STARTED: [&str; 4] = [
     " is valid now",
     "ready to accept connections",
@@ -109,7 +110,8 @@ pub(super) fn of_log<'a>(lines: impl Iterator<Item = &'a str>) -> Option<(Cause,
         if STARTED.iter().any(|phrase| text.contains(phrase)) {
             found.clear();
         } else if text.ends_with(WRITABLE) {
-            // A script that logs this also checks the files again.
+            // The volume is writable again, so keep only the findings of damage. A script that logs
+            // this line also checks the files again.
             found.retain(|(cause, _)| *cause >= Cause::Metadata);
         } else {
             found.extend(cause_of(&text).map(|cause| (cause, line)));

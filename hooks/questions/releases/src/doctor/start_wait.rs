@@ -2,10 +2,10 @@
 
 pub(super) const SCRIPT: &str = "sh /scripts/start-without.sh";
 pub(super) const CONSENT: &str = "--accept-data-loss";
-/// What `absence.sh` logs when the wait has ended.
+/// The line that `absence.sh` logs when it stops waiting for peers.
 const ENDED: &str = "no longer waiting for other pods";
 
-/// The wait that a start script has logged.
+/// The peers that a start script waits for, and the reason that it logged.
 #[derive(Debug, Eq, PartialEq)]
 pub(super) struct Absence {
     pub pods: Vec<String>,
@@ -13,7 +13,7 @@ pub(super) struct Absence {
 }
 
 impl Absence {
-    /// The wait that still applies after these lines, oldest first.
+    /// Parses log lines, oldest first. Returns `None` unless the pod is still waiting for peers.
     pub fn of_log<'a>(lines: impl DoubleEndedIterator<Item = &'a str>) -> Option<Self> {
         let mut current = lines.rev().take_while(|line| !line.ends_with(ENDED));
         let line = current.find(|line| line.contains(SCRIPT) && line.ends_with(CONSENT))?;

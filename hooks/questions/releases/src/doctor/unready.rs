@@ -14,7 +14,7 @@ use super::start_wait::Absence;
 use crate::details::{component_of, running_containers};
 
 const PROBE_TIMEOUT: Duration = Duration::from_secs(6);
-/// What a pod's probe or log says while it waits for a hook to replace its lost data.
+/// Phrases in a pod's probe output or log while it waits for a hook to replace its lost data.
 const LOST_VOLUME: [&str; 3] = [
     "has not joined the cluster yet",
     "waiting for a restore",
@@ -24,15 +24,15 @@ const LOST_VOLUME: [&str; 3] = [
 /// Why a pod that has started is not ready.
 #[derive(Debug, Default)]
 pub(super) struct Unready {
-    /// The output of its failing probe.
+    /// The output of the pod's failing probe.
     pub probe: Option<String>,
-    /// Whether it waits for a hook to replace its lost data.
+    /// Whether the pod waits for a hook to replace its lost data.
     pub has_lost_volume: bool,
-    /// Whether it is a RocketMQ broker that waits for `recover-controllers`.
+    /// Whether the pod is a RocketMQ broker that waits for `recover-controllers`.
     pub is_held: bool,
-    /// Why it cannot use its volume, and the line of its log that says so.
+    /// Why the pod cannot use its volume, and the log line that shows the cause.
     pub failure: Option<(Cause, String)>,
-    /// The peers that its start waits for.
+    /// The peers that the pod's start script waits for.
     pub absence: Option<Absence>,
 }
 

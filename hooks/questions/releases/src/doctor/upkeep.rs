@@ -18,10 +18,10 @@ use crate::details::{JobState, state_of};
 use crate::inventory::{self, last_backup, validities};
 use crate::{long_stop, recorder};
 
-/// Three missed updates of the recorder's status.
+/// The lag at which the recorder is reported as behind: three missed status updates.
 const RECORDER_LAG: SignedDuration = SignedDuration::from_secs(100);
 const GAP_NOTICE: SignedDuration = SignedDuration::from_hours(24);
-/// How long before the end of a stop its recorder may have ended.
+/// A recording gap that starts within this time of a release's stop is attributed to the stop.
 const STOPPING: SignedDuration = SignedDuration::from_mins(15);
 
 pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
@@ -220,7 +220,8 @@ fn certificates(seen: &Observation, found: &mut Diagnosis) {
     authority(seen, secret, found);
 }
 
-/// Finds a CA that breaks TLS although the certificate is renewed in time. A renewed CA does not reach the Secret before that.
+/// Finds a CA that will break TLS even if the certificate is renewed in time. A renewed CA reaches
+/// the Secret only with the next certificate renewal.
 fn authority(seen: &Observation, secret: &Secret, found: &mut Diagnosis) {
     let [(_, Some(own)), (_, Some(authority))] = validities(secret) else {
         return;

@@ -102,7 +102,8 @@ fn unready(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
                 seen.reconcile("Refill it from its peers."),
             );
         }
-        // The blockers give one example for each reason.
+        // `pod-not-starting` lists one example pod for each reason, so it probably covers this pod
+        // too.
         _ if found.has(Kind::PodNotStarting) => {}
         unready => {
             let state = if pod.metadata.deletion_timestamp.is_some() {

@@ -1,4 +1,4 @@
-//! Registers RabbitMQ.
+//! The registry entry of the RabbitMQ family, and the connection to its nodes.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use crate::family::{Family, Listing, Report};
 
 /// Time limit of one request. During a partition, a node responds only after its calls to the other side have timed out.
 pub const TIMEOUT: Duration = Duration::from_secs(15);
-/// Bounds the console's memory use.
+/// The maximum number of items in one listing, which bounds the console's memory use.
 pub(crate) const MAX_QUEUES: usize = 10_000;
 
 pub(crate) const FAMILY: Family = Family {

@@ -1,4 +1,4 @@
-//! Registers Redis and Valkey.
+//! The registry entry of the Redis and Valkey family, and the connection to its servers.
 
 use std::time::Duration;
 
@@ -18,7 +18,8 @@ use crate::api::{Refusal, Result};
 use crate::family::{Family, Report, Workloads};
 use crate::places::Places;
 
-/// How many bytes a connection to Redis or Valkey may bring. Whoever may make pods may have one answer in a server's place.
+/// The maximum number of bytes to read from one Redis or Valkey connection. Any user who may create
+/// pods could have a pod respond in place of a server.
 const MOST_BYTES: u64 = 16 << 20;
 
 /// Connecting includes setting up a port-forward.
@@ -71,7 +72,7 @@ fn workloads(chart: &str, values: &Value) -> Workloads {
     }
 }
 
-/// Servers of Redis and Valkey that are pods of the release.
+/// A Redis and Valkey client that connects only to the pods of one release.
 #[derive(Debug)]
 pub struct RedisPods {
     network: of_redis::Network,
@@ -80,7 +81,7 @@ pub struct RedisPods {
 }
 
 impl RedisPods {
-    /// Runs a call on a connection of its own, which may be left with a command that has not returned.
+    /// Runs a call on a dedicated connection, because the call may leave a blocked command behind.
     pub(crate) async fn on_connection<T>(
         &self,
         address: &str,
@@ -155,7 +156,7 @@ impl of_redis::Changing for RedisPods {
     }
 }
 
-/// The port of the servers.
+/// Returns the client port of the servers, which depends on whether TLS is enabled.
 fn port(values: &Value) -> u16 {
     if text(values, TLS_SECRET).is_empty() {
         PORT
@@ -177,7 +178,7 @@ fn password(desired: &Desired<Value>) -> Option<(String, &str)> {
     }
 }
 
-/// The release's servers, as the console queries them.
+/// Creates a client for the release's servers, with the console's timeouts and response size limit.
 pub(crate) fn connect(access: &Access) -> Result<(RedisPods, of_redis::Scope)> {
     let client = redis::Client {
         most_bytes: Some(MOST_BYTES),
@@ -224,7 +225,8 @@ pub fn connect_with(
     Ok((pods, scope))
 }
 
-/// `POD:PORT` of each Sentinel. Those of a standby monitor nothing, and are left out.
+/// Returns `POD:PORT` for each Sentinel. A standby's Sentinels monitor nothing, so none is
+/// returned.
 pub(crate) fn sentinels(access: &Access) -> Vec<String> {
     let values = &access.desired.values;
     let port = if text(values, TLS_SECRET).is_empty() {
@@ -238,13 +240,14 @@ pub(crate) fn sentinels(access: &Access) -> Vec<String> {
         .unwrap_or_default()
 }
 
-/// The topology of the servers and the Sentinels, which no server lists.
+/// Queries the topology of the servers and the Sentinels. The Sentinels are added explicitly,
+/// because no server lists them.
 pub(crate) async fn with_sentinels(
     access: &Access,
     pods: &RedisPods,
     mut scope: of_redis::Scope,
 ) -> of_redis::Topology {
-    // Sentinels list the closed address that a standby announces as a replica.
+    // A standby announces this unreachable address, which Sentinels then list as a replica.
     const STANDBY: &str = "127.0.0.1:1";
     scope.servers.extend(sentinels(access));
     let mut topology = of_redis::Topology::ask(pods, &scope).await;

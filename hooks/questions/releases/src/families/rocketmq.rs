@@ -1,4 +1,4 @@
-//! Registers RocketMQ.
+//! The registry entry of the RocketMQ family, and the connection to its servers.
 
 use futures::future::LocalBoxFuture;
 use midships_client_rocketmq as rocketmq;
@@ -71,7 +71,7 @@ fn end_of_support(values: &Value) -> Option<String> {
     is_affected.then(|| format!("RocketMQ {tag} lacks the security fixes of 4.9.7 and 5.1.2"))
 }
 
-/// Servers of `RocketMQ` that are pods of the release.
+/// A RocketMQ client that connects only to the pods of one release and to its name servers.
 #[derive(Debug)]
 pub struct RocketmqPods {
     client: rocketmq::Client,
@@ -181,7 +181,7 @@ pub(crate) fn cluster_name(desired: &Desired<Value>) -> &str {
     }
 }
 
-/// The release's servers.
+/// Creates a client for the release's servers, and the scope that names its name servers.
 ///
 /// # Errors
 /// When its name servers are not pods of a midships release, or its Secrets are unusable.

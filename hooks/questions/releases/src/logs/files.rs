@@ -30,9 +30,9 @@ const ROCKETMQ: &str = "/var/rocketmq/logs/rocketmqlogs";
 /// RocketMQ rotates into a subdirectory. `ls` fails for a pattern that matches nothing.
 const LIST: &str =
     r#"cd "$1" 2>/dev/null || exit 0; LC_ALL=C ls -lnd -- *.log* */*.log* 2>/dev/null; exit 0"#;
-/// How long the pod may send nothing.
+/// How long the pod may send no data before the read fails.
 const STALL: Duration = Duration::from_secs(30);
-/// The rest of a longer line is dropped.
+/// The maximum length of a log line. The rest is dropped, to bound memory use.
 const MAX_LINE_BYTES: usize = 64 << 10;
 
 // The first byte of each message in the Kubernetes remote command protocol.
@@ -61,7 +61,7 @@ pub struct Directory<'a> {
 }
 
 impl<'a> Directory<'a> {
-    /// `None` if this kind of pod writes no log files.
+    /// Returns the log directory of a pod, or `None` if this kind of pod writes no log files.
     #[must_use]
     pub fn of(pod: &'a Pod) -> Option<Self> {
         let main = &main_container(pod.spec.as_ref()?)?.name;
@@ -73,7 +73,7 @@ impl<'a> Directory<'a> {
         })
     }
 
-    /// The files that are not empty.
+    /// Lists the log files that are not empty.
     ///
     /// # Errors
     /// When the container is not running, or the caller may not run commands in it.
@@ -108,7 +108,7 @@ impl<'a> Directory<'a> {
         lines: Option<u32>,
         redactor: Redactor,
     ) -> Result<BoxStream<'static, Result<String>>> {
-        // This also keeps a name from reaching any other file of the pod.
+        // Accepting only listed names also prevents reading any other file of the pod.
         let files = self.list(api).await?;
         if !files.iter().any(|file| file.name == name) {
             let names: Vec<_> = files.iter().map(|file| file.name.as_str()).collect();
@@ -134,7 +134,8 @@ impl<'a> Directory<'a> {
         let mut decoder = Decoder {
             redactor,
             gzip: is_compressed.then(|| MultiGzDecoder::new(Vec::new())),
-            // Rotation and `tail` can both cut a record.
+            // Rotation and `tail` can both cut a record, so mask lines until the first record
+            // starts.
             position: Position::InData,
             line: Vec::new(),
         };

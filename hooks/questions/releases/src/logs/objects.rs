@@ -5,7 +5,7 @@ use serde_json::{Map, Value};
 use super::patterns::is_credential;
 use super::redactor::{MASK, Redactor};
 
-/// Bookkeeping that repeats the object.
+/// Fields that are removed, because they only repeat the object's content.
 const DROPPED: [&str; 2] = [
     "managedFields",
     "kubectl.kubernetes.io/last-applied-configuration",
@@ -70,7 +70,7 @@ impl Redactor {
     }
 }
 
-/// Empty values stay, since they show that a field is not set.
+/// Masks every string and number. Empty strings stay, because they show that a field is not set.
 fn mask_all(value: &mut Value) {
     match value {
         Value::Array(items) => items.iter_mut().for_each(mask_all),

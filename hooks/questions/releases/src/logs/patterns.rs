@@ -1,10 +1,11 @@
-//! What credentials and user data look like in the logs and settings of Redis, RabbitMQ, RocketMQ and the hook.
+//! Regular expressions for credentials and user data in the logs and settings of Redis, RabbitMQ,
+//! RocketMQ and the hook.
 
 use std::sync::LazyLock;
 
 use regex::bytes::{Regex, RegexBuilder};
 
-/// How the name of a credential ends.
+/// The pattern for the suffixes of names that denote a credential.
 macro_rules! credential_name {
     () => {
         r"(?i:password|passwd|passphrase|[_.-]pass|[_.-]pwd|secret|token|signature|credentials?|cookie|authorization|(?:secret|access|api|private)[_.-]?key)"
@@ -28,7 +29,7 @@ pub(super) enum Scope {
     Erlang,
 }
 
-/// A group `keep` exempts a match.
+/// The masking rules. Capture group `x` is masked, and a match of group `keep` is left unchanged.
 const RULES: &[(Scope, &str)] = &[
     // Redis crash reports: the current command, its key, and raw memory.
     (Scope::Record, r"argv\[[1-9]\d*\](?::| =) (?<x>.*)"),
@@ -93,7 +94,8 @@ const RULES: &[(Scope, &str)] = &[
     (Scope::Record, r"-----BEGIN [A-Z ]*PRIVATE KEY-----(?<x>.*)"),
 ];
 
-/// Messages about a Secret begin with its name, which often ends with `password`.
+/// Matches an assignment to a credential. Messages about a Secret are exempt: they begin with the
+/// Secret's name, which often ends with `password`.
 const ASSIGNMENT: &str = concat!(
     r"(?<keep>Secret [a-z0-9.-]+: |\bSecret: )|",
     credential_name!(),

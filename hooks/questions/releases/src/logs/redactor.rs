@@ -8,9 +8,9 @@ use regex::bytes::Regex;
 
 use super::patterns::{PATTERNS, Patterns, Scope};
 
-/// What replaces masked text.
+/// The text that replaces a masked value.
 pub(super) const MASK: &str = "[masked]";
-/// A shorter value would match all over a log.
+/// The minimum length of a secret to mask. A shorter value would match all over a log.
 const MIN_SECRET_BYTES: usize = 4;
 /// The characters that URLs encode.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
@@ -32,12 +32,12 @@ impl std::fmt::Debug for Redactor {
     }
 }
 
-/// What the lines so far mean for the next one.
+/// The state that carries over from one log line to the next.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Position {
-    /// Nothing.
+    /// The next line is not part of masked data.
     Outside,
-    /// It may continue data that has line breaks.
+    /// The next line may continue masked data that contains line breaks.
     InData,
 }
 

@@ -18,9 +18,9 @@ use serde::Serialize;
 use super::redactor::Redactor;
 use crate::api::{Api, Place, Refusal, Result};
 
-/// The text that is saved of one pod, over all its containers.
+/// The maximum bytes of log text saved for one pod, over all its containers.
 const POD_BYTES: usize = 64 << 10;
-/// The keys and compressed logs of one release.
+/// The maximum size of one release's saved logs, counting keys and compressed content.
 const RELEASE_BYTES: usize = 256 << 10;
 /// A compressed log is not shortened below about this size.
 const MIN_BYTES: usize = 512;
@@ -46,7 +46,8 @@ pub struct SavedLog {
 }
 
 impl SavedLog {
-    /// Names of pods and containers have no underscores. Other keys are ignored.
+    /// Parses a ConfigMap key, or returns `None` if it is not that of a saved log. Underscores can
+    /// separate the parts, because pod and container names have none.
     fn of_key(key: &str) -> Option<Self> {
         let parts: Vec<_> = key.strip_suffix(".gz")?.split('_').collect();
         let (&[pod, time, container], rest) = parts.split_first_chunk()?;
@@ -66,7 +67,7 @@ impl SavedLog {
 pub struct SavedLogs(ConfigMap);
 
 impl SavedLogs {
-    /// Reads them.
+    /// Reads the release's ConfigMap of saved logs.
     ///
     /// # Errors
     /// When the caller may not read the ConfigMap, or it does not exist.
@@ -142,7 +143,8 @@ impl SavedLogs {
     }
 }
 
-/// Makes room in this order: older pods of the same name, the first half of the longest log, the oldest pod.
+/// Discards logs until the ConfigMap is within its size limit, in this order: older pods of the
+/// same name, the first half of the longest log, the oldest pod. The newest lines are kept longest.
 fn shrink(files: &mut BTreeMap<String, ByteString>) -> io::Result<()> {
     let mut pods: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for key in files.keys() {

@@ -21,7 +21,8 @@ pub fn is_secret_key(key: &str) -> bool {
     !PUBLIC_KEYS.contains(&key)
 }
 
-/// A redactor that knows the Secrets that a release's values and pods refer to, and what the caller could not read of them.
+/// Builds a redactor for the Secrets that a release's values and pods refer to. Also returns the
+/// resources that the caller could not read.
 pub async fn redactor(api: &impl Api, place: &Place) -> (Redactor, Vec<Unknown>) {
     read(api, place).await
 }

@@ -30,7 +30,8 @@ pub(super) async fn is_verified(
         || is_on_cluster_network(api, desired).await == Some(true)
 }
 
-/// The certificate itself is compared, because one CA often issues those of several clusters.
+/// Whether a server at `addresses` presents the release's TLS certificate. The certificate itself
+/// is compared, because one CA often issues the certificates of several clusters.
 async fn presents_release_certificate(
     api: &dyn DynApi,
     desired: &Desired<Value>,
@@ -51,8 +52,8 @@ async fn presents_release_certificate(
     Some(join_all(handshakes).await.contains(&Some(expected)))
 }
 
-/// A Service IP is routed only within its cluster's network. If that of `kubernetes` leads to this cluster's API server, this host is
-/// on that network.
+/// Whether this host is on the cluster's network. Service IPs are routed only there, so it is if
+/// the IP of the `kubernetes` Service leads to this cluster's API server.
 async fn is_on_cluster_network(api: &dyn DynApi, desired: &Desired<Value>) -> Option<bool> {
     // The kubeconfig's CA may be that of a proxy in front of several clusters.
     let root: ConfigMap = resources(api, Some(&desired.namespace))

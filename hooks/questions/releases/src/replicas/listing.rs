@@ -10,10 +10,11 @@ use crate::api::Result;
 use crate::commit_log::run;
 
 const SCRIPT: &str = include_str!("listing.sh");
-/// The arguments of a command are part of its URL.
+/// The maximum number of users passed to the script, because the arguments of `pods/exec` are part
+/// of the request URL.
 const MAX_USERS: usize = 200;
 
-/// What the script has found.
+/// The consume queues and related state that `listing.sh` found on a broker's volume.
 #[derive(Debug, Default)]
 pub(super) struct Listing {
     /// The IDs of each topic's queues that have a file.

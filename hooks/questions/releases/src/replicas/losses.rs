@@ -15,12 +15,12 @@ use crate::api::Result;
 #[derive(Debug)]
 pub(crate) struct LostTopic {
     pub name: String,
-    /// How many queues it needs to show them all.
+    /// The number of queues that the topic needs to expose all its messages.
     pub queues: u32,
     pub unread: i64,
 }
 
-/// What a broker has in only one of the two places.
+/// The data that a broker has in only one of its topic table and its volume.
 #[derive(Debug, Default)]
 pub(crate) struct Losses {
     /// The topics that have lost a consume queue. The broker serves a deleted file until it restarts.
@@ -64,7 +64,7 @@ async fn lost_topics(
         }
     }
     if !lost.is_empty() {
-        // A topic may have been created after the first reading.
+        // Read the table again, because a topic may have been created since the first read.
         let later = Tables::read(broker).await?;
         lost.retain(|topic| !later.queues.contains_key(&topic.name));
     }

@@ -1,7 +1,9 @@
-//! Compares a RocketMQ replica with its master, by all that a client can see besides the bytes of the commit log.
+//! Compares a RocketMQ replica with its master in everything that a client can see, except the
+//! bytes of the commit log.
 //!
-//! A replica builds its queues from the log, so it misses the deletion of a topic and the end of a queue that has expired. It fetches
-//! some tables periodically, and others never. `doctor` and the hook share this comparison.
+//! A replica builds its queues from the log, so it misses the deletion of a topic and the end of a
+//! queue that has expired. It fetches some tables periodically, and others never. `doctor` and the
+//! hook share this comparison.
 
 mod listing;
 mod losses;
@@ -44,7 +46,7 @@ struct Suspect {
     ends: [Ends; 2],
 }
 
-/// The two brokers, with the master's metadata.
+/// A replica and its master, with the master's metadata.
 struct Pair<'a> {
     replica: Peer<'a>,
     master: Peer<'a>,
@@ -69,7 +71,8 @@ fn oldest<'a>(queues: impl IntoIterator<Item = &'a Ends>) -> i64 {
 }
 
 impl Pair<'_> {
-    /// Reads the replica between two readings of the master, so that concurrent writes are no difference.
+    /// Reads the replica's queues between two reads of the master's, so that concurrent writes do
+    /// not show up as differences.
     async fn survey(&self, topics: &[String], pause: Duration, survey: &mut Survey) -> Result<()> {
         let before = queues::read(self.master, topics, &self.tables).await?;
         let source = self.master.log().await?;
@@ -123,7 +126,8 @@ impl Pair<'_> {
         Ok(())
     }
 
-    /// Tells a queue that the master has lost from one of a topic that was deleted and created again.
+    /// Distinguishes a queue that the master has lost from a queue of a topic that was deleted and
+    /// recreated.
     fn classify(&self, suspect: &Suspect, survey: &Survey, has_lost: bool) -> &'static [Mismatch] {
         let (topic, [own, copy]) = (&suspect.topic, suspect.ends);
         let first = match (suspect.deviation, copy.first.or(copy.last)) {
@@ -296,7 +300,7 @@ pub async fn compare(
         let text = format!(
             "has user {user} or its ACL, unlike the master; create or delete that on all brokers"
         );
-        // A former master may be the only broker on which it was created.
+        // The replica may be a former master, and the only broker on which the user was created.
         if is_elected {
             found.add(Mismatch::Surplus, text.clone());
         }

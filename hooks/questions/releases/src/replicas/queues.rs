@@ -12,7 +12,7 @@ use crate::api::Result;
 
 pub(super) const AT_ONCE: usize = 8;
 
-/// The ends of a queue.
+/// The start and end offsets of a queue, with the store times of its first and last message.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub(super) struct Ends {
     pub start: i64,
@@ -93,13 +93,14 @@ pub(super) async fn read(peer: Peer<'_>, topics: &[String], master: &Tables) -> 
 /// How a replica's queue differs.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Deviation {
-    /// It ends earlier.
+    /// The replica's queue ends before the master's.
     Short,
-    /// It starts later, and expiry does not explain that.
+    /// The replica's queue starts later than the master's, and expiry does not explain that.
     Headless,
-    /// It has messages from before the master's queue was reset, by a deletion of the topic or by a loss.
+    /// The replica has messages from before the master's queue was reset by a topic deletion or by
+    /// data loss.
     Older,
-    /// It has messages that the master's queue should have too.
+    /// The replica has messages that the master's queue should have too.
     Fuller,
 }
 

@@ -1,4 +1,5 @@
-//! Reads and compares what a broker keeps outside its commit log and its queues.
+//! Reads and compares a broker's metadata: everything that it stores outside its commit log and
+//! queues.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
@@ -45,7 +46,8 @@ fn differing<'a>(one: &'a Table, other: &'a Table) -> BTreeSet<&'a String> {
 pub struct Tables {
     /// The next message of each delay level. A 4.x replica reports them as of its start.
     pub delays: BTreeMap<u32, i64>,
-    /// If it retains timer messages: up to which time they are delivered, and how many are in the timer wheel.
+    /// Set if the broker retains timer messages: the time up to which they are delivered, and the
+    /// number that have entered the timer wheel.
     pub timers: Option<[i64; 2]>,
     /// On 4.x, the version of the topic table, which a replica adopts when it fetches the tables.
     pub fetched_version: Option<DataVersion>,
@@ -65,7 +67,7 @@ pub struct Tables {
 }
 
 impl Tables {
-    /// Reads one table at a time.
+    /// Reads a broker's metadata, one table at a time.
     ///
     /// # Errors
     /// When a request fails.
@@ -281,7 +283,8 @@ impl Tables {
             ("group", &self.groups, &replica.groups),
         ] {
             for name in differing(own, copy) {
-                // Versions differ in their fields.
+                // Broker versions store different fields, so across versions compare only whether
+                // the entry exists.
                 if self.version == replica.version
                     || own.contains_key(name) != copy.contains_key(name)
                 {

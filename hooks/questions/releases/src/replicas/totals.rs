@@ -1,4 +1,4 @@
-//! Sums up what users have stored on one broker.
+//! Counts the topics, consumer groups and messages that users have stored on one broker.
 
 use futures::future::try_join_all;
 use midships_client_rocketmq::system::RETRY_PREFIX;

@@ -1,4 +1,4 @@
-//! The addresses under which a release accepts connections, and those in its values.
+//! The addresses at which a release accepts connections, and the remote addresses in its values.
 
 use k8s_openapi::api::core::v1::Service;
 use kube::ResourceExt;

@@ -108,7 +108,8 @@ impl fmt::Display for Group {
     }
 }
 
-/// The index of the site behind an address. A DNS name says nothing, but a linked standby has its primary's replication ID.
+/// Returns the index of the site that a peer address leads to. A DNS name does not identify a site,
+/// but a linked standby has its primary's replication ID.
 fn target(sites: &[&Site], from: &Site, peer: &Peer) -> Option<usize> {
     let others = || {
         sites
@@ -116,7 +117,8 @@ fn target(sites: &[&Site], from: &Site, peer: &Peer) -> Option<usize> {
             .enumerate()
             .filter(|(_, site)| !std::ptr::eq(**site, from))
     };
-    // Private addresses can repeat between data centers, so the data decides first.
+    // Private addresses can repeat between data centers, so a shared replication ID takes
+    // precedence.
     let by_both =
         others().find(|(_, site)| site.listens_at(peer, from) && site.shares_history(from));
     let by_history = || {

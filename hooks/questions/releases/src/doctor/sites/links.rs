@@ -1,4 +1,4 @@
-//! What a family provides to find its links to other sites.
+//! The interface through which a product family discovers its links to other sites.
 
 use futures::future::LocalBoxFuture;
 use midships_model::desired::Desired;
@@ -10,18 +10,18 @@ use crate::api::{DynApi, Place, Result};
 use crate::doctor::finding::Diagnosis;
 use crate::doctor::observation::Observation;
 
-/// The name of a Service, and that of a port.
+/// A Service name and port name through which a standby connects.
 pub(super) type Entrance = (String, &'static str);
 
-/// The links of one family.
+/// The functions that discover the links of one product family.
 pub(in crate::doctor) struct Links {
     /// Whether the values suggest a link. Only then are the servers queried.
     pub(super) is_active: fn(&Value) -> bool,
-    /// Adds what the values say.
+    /// Adds the role, identity and peers that follow from the values.
     pub(super) describe: fn(&Desired<Value>, &mut Site),
-    /// Where a standby reaches the release.
+    /// Returns the Services and ports through which a standby reaches the release.
     pub(super) entrances: fn(&Desired<Value>) -> Vec<Entrance>,
-    /// Adds what the servers report.
+    /// Queries the servers, and adds the link state that they report.
     pub(super) query: for<'a> fn(Linked<'a>, &'a mut Site) -> LocalBoxFuture<'a, Result<()>>,
 }
 
@@ -30,7 +30,7 @@ pub(super) struct Linked<'a> {
     pub api: &'a dyn DynApi,
     pub place: Place,
     pub observed: Observation,
-    /// What could not be read so far.
+    /// The diagnosis so far, which lists the objects that could not be read.
     pub found: Diagnosis,
 }
 

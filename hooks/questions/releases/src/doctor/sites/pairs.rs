@@ -30,7 +30,8 @@ pub(super) fn judge(members: &[&Site], group: &mut Group) {
         .iter()
         .filter(|site| families::of_chart(&site.chart).is_some_and(|family| family.has_standbys))
         .partition(|site| site.role == Role::Standby);
-    // Advice that goes by the values alone could give up the only site with all the data.
+    // Ignore primaries whose servers contradict the values. Advice based on the values alone could
+    // discard the only site that has all the data.
     let writing: Vec<_> = primaries
         .iter()
         .copied()

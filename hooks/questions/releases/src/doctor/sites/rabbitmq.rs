@@ -28,7 +28,8 @@ fn items<'a>(values: &'a Value, pointer: &str) -> &'a [Value] {
         .map_or(&[], Vec::as_slice)
 }
 
-/// An upstream's backlog matters most while the downstream is down and cannot report its cluster name.
+/// Derives the cluster name from the values. An upstream's backlog matters most while the
+/// downstream is down and cannot report that name itself.
 fn describe(desired: &Desired<Value>, site: &mut Site) {
     site.identity = match text(&desired.values, "/tuning/configuration/cluster_name") {
         "" => format!("{}.{}", site.full_name, site.namespace),

@@ -24,7 +24,7 @@ use crate::inventory::{AT_ONCE, objects_of, own, with_values};
 use crate::partial::{Unknown, known};
 use crate::releases::Release;
 
-/// How long one release may take, so that it does not hide the others.
+/// The time limit for querying one release, so that a slow release does not block the others.
 const PATIENCE: Duration = Duration::from_secs(12);
 
 /// The sites in one cluster.
@@ -99,7 +99,8 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
     })
 }
 
-/// Most callers may not list nodes. The nodes of a release's own pods are added later.
+/// Returns the IP addresses of all nodes, or none if the caller may not list nodes, as is usual.
+/// The nodes of a release's own pods are added later.
 async fn node_addresses(api: &dyn DynApi) -> Vec<String> {
     let nodes = resources::<Node>(api, None)
         .list("")
@@ -115,7 +116,7 @@ async fn node_addresses(api: &dyn DynApi) -> Vec<String> {
         .collect()
 }
 
-/// What the values say.
+/// Builds a site from the release's values alone.
 fn describe(
     cluster: Option<&str>,
     links: &Links,
@@ -136,7 +137,7 @@ fn describe(
     site
 }
 
-/// Adds what the release's objects and servers say.
+/// Adds the information from the release's Kubernetes objects and servers to a site.
 async fn query(
     api: &dyn DynApi,
     links: &Links,

@@ -12,7 +12,7 @@ use crate::access::{items, text};
 use crate::doctor::cluster_standby;
 use crate::doctor::observation::Observation;
 
-/// The fields of a location that say where it is, and those that say how a site logs in.
+/// The fields of a backup location that address the storage. [`LOGIN`] has the credential fields.
 const PLACE: [&str; 7] = [
     "type",
     "prefix",
@@ -32,7 +32,8 @@ const LOGIN: [&str; 7] = [
     "s3.proxyUrl",
 ];
 
-/// The endpoint is left out, because each site may reach the storage under another name.
+/// Returns the URL that identifies a release's recording. The endpoint is left out, because each
+/// site may reach the storage under another name.
 fn place(location: &Location, release: &str) -> String {
     let root = match location.kind {
         StoreType::S3 => format!("s3://{}", location.s3.bucket),
@@ -58,7 +59,7 @@ fn assignments(fields: &[&str], location: &Location, keeps_default: bool) -> Vec
     fields.iter().filter_map(assign).collect()
 }
 
-/// Adds what the values of a Redis Cluster say.
+/// Adds the recording locations and the peer that follow from a Redis Cluster's values.
 pub(super) fn describe(desired: &Desired<Value>, site: &mut Site) {
     let backup = &desired.values["backup"];
     let replication =
@@ -112,7 +113,7 @@ pub(super) fn describe(desired: &Desired<Value>, site: &mut Site) {
     site.recordings = Some(recordings);
 }
 
-/// Replaces what the servers say about their links, which only lead to the feeder.
+/// Takes the link state from the feeder's status. The servers' own links only lead to the feeder.
 pub(super) fn add_status(seen: &Observation, site: &mut Site) {
     let (Some(recordings), Some(replication)) = (&mut site.recordings, &mut site.replication)
     else {
@@ -145,7 +146,7 @@ pub(super) fn add_status(seen: &Observation, site: &mut Site) {
     }
 }
 
-/// The values that make a site follow another.
+/// Returns the values that make `site` a standby of `primary`.
 pub(super) fn follow(site: &Recordings, primary: &Recordings) -> Vec<String> {
     let mut values = vec!["replication.role=Standby".to_owned()];
     if site.source != primary.own {

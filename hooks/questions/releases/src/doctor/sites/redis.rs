@@ -97,7 +97,7 @@ async fn query(linked: Linked<'_>, site: &mut Site) -> Result<()> {
 fn add_obstacles(found: &Diagnosis, site: &mut Site) {
     let findings = found.findings.iter().filter(|finding| match finding.kind {
         Kind::OperationRunning => true,
-        // Moving to the other site does not make these worse, and may be the remedy.
+        // A switchover does not make these problems worse, and may fix them.
         Kind::SingleNode | Kind::MemoryHigh | Kind::ConnectionsHigh | Kind::PodCrashed => false,
         _ => finding.severity != Severity::Notice,
     });

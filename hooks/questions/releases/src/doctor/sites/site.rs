@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::doctor::commands::quote;
 
-/// Stands for the `--set` flags in [`Site::upgrade`].
+/// The placeholder for the `--set` flags in [`Site::upgrade`].
 pub(super) const FLAGS: &str = " {flags}";
 
 /// A release's part in a Redis pair.
@@ -179,7 +179,7 @@ impl Site {
         (all, command)
     }
 
-    /// The primary in a standby's values.
+    /// Returns the primary that a standby's values name.
     pub(super) fn upstream(&self) -> Option<&Peer> {
         self.peers
             .iter()
@@ -217,7 +217,7 @@ impl Site {
 
 impl Peer {
     pub fn address(&self) -> String {
-        // A recording has no port.
+        // Port 0 marks a Redis Cluster recording, whose host is a storage location.
         if self.port == 0 {
             self.host.clone()
         } else if self.host.contains(':') {

@@ -8,9 +8,11 @@ use serde::Serialize;
 use super::recordings;
 use super::site::{Address, Reach, Role, Site};
 
-/// The Job stops writes for at most 30 seconds, in which the standby must catch up.
+/// The largest replication lag that allows a switchover. The Job stops writes for at most 30
+/// seconds, in which the standby must catch up.
 const MOST_BYTES: u64 = 64 << 20;
-/// A standby acknowledges every second.
+/// The longest silence of a standby that allows a switchover. A healthy standby acknowledges every
+/// second.
 const MOST_SILENT_SECONDS: u64 = 5;
 
 /// One upgrade of a switchover.
@@ -90,7 +92,8 @@ fn step(site: &Site, values: &[String]) -> Step {
     }
 }
 
-/// The step that makes a site follow another.
+/// Returns the upgrade that makes `site` a standby of `primary`, or `None` if it cannot reach
+/// `primary`.
 fn follow(site: &Site, primary: &Site) -> Option<Step> {
     if let Some((own, theirs)) = site.recordings.as_ref().zip(primary.recordings.as_ref()) {
         return Some(step(site, &recordings::follow(own, theirs)));
