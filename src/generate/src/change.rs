@@ -1,4 +1,4 @@
-//! What a change of values takes, for the command and for those who show a form for an upgrade.
+//! Previews the effects of a values change, for `midships change` and for upgrade forms.
 
 use midships_model::change::{Change, Effect};
 use midships_model::risk::{Assessment, Risk};
@@ -10,24 +10,24 @@ use snafu::{ResultExt, Snafu};
 
 use crate::validate::{self, Target, ValidateError};
 
-/// Why a change could not be told at all.
+/// An error that prevented a change from being previewed.
 #[derive(Debug, Snafu)]
 pub enum ChangeError {
-    /// Values cannot be checked.
+    /// The values could not be validated.
     #[snafu(display("{source}"))]
     Validate {
-        /// Why.
+        /// The underlying error.
         source: ValidateError,
     },
 }
 
-/// Which of the two sets of values.
+/// Identifies the old or the new values of an upgrade.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Side {
-    /// The values of the release as it stands.
+    /// The release's current values.
     Old,
-    /// The values that it shall have.
+    /// The values to upgrade to.
     New,
 }
 
@@ -56,16 +56,16 @@ impl Changes {
     }
 }
 
-/// What became of the question.
+/// The result of previewing a change of values.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Answer {
-    /// The values make sense.
+    /// Both sets of values are valid, and these are the effects of the upgrade.
     Changes(Changes),
-    /// Values of one side are refused, whatever changes.
+    /// The old or the new values are invalid, so the change was not assessed.
     Refused(Side, Vec<Finding>),
 }
 
-/// Tells what it takes to go from old values of a chart to new ones, both as in a values file.
+/// Previews the upgrade of a chart from `old` to `new`. Both are the text of a values file.
 ///
 /// # Errors
 /// When no chart has that name.
@@ -74,10 +74,11 @@ pub fn change(chart: &str, old: &str, new: &str) -> Result<Answer, ChangeError> 
     between(&target, old, new)
 }
 
-/// Tells what it takes to go from old values to new ones. Fields that an offering sets are told of as those of its base chart.
+/// Previews the upgrade from `old` to `new` values. Fields that an offering sets are reported under
+/// their paths in the base chart.
 ///
 /// # Errors
-/// When the model is at fault.
+/// If the model has a bug.
 pub(crate) fn between(target: &Target<'_>, old: &str, new: &str) -> Result<Answer, ChangeError> {
     let mut sides = Vec::new();
     for (side, text) in [(Side::Old, old), (Side::New, new)] {
@@ -117,7 +118,7 @@ pub(crate) fn between(target: &Target<'_>, old: &str, new: &str) -> Result<Answe
     }))
 }
 
-/// A value on one line for people.
+/// Formats a value as one line of YAML, for display.
 #[must_use]
 pub fn shown(value: &Value) -> String {
     crate::yaml::scalar(value)

@@ -1,4 +1,4 @@
-//! The charts: every file of each, as bytes.
+//! Renders every file of each chart in memory.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -27,90 +27,88 @@ use crate::rendered::Chart;
 use crate::template::{Context, Renderer, tidy};
 use crate::{definitions, normalize, readme, rule_files, schema, values_file, versions};
 
-/// The chart's version: that of the program which makes it.
+/// The version of the built-in charts, which is the generator's own version.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Why a chart could not be made. Each is a fault of this program, not of a user.
+/// An error that prevented a chart from being generated. Each variant is a bug, not a user error.
 #[derive(Debug, Snafu)]
 pub enum Error {
-    /// A template source does not render.
+    /// A template source failed to render.
     #[snafu(display("failed to render the template source `{name}`: {source:#}"))]
     Render {
-        /// The template source.
+        /// The name of the template source.
         name: String,
-        /// Why.
+        /// The underlying error.
         source: minijinja::Error,
     },
     /// The fields of a model cannot be described.
     #[snafu(display("failed to describe the fields: {source}"))]
     Describe {
-        /// Why.
+        /// The underlying error.
         source: DescriptionError,
     },
-    /// The model does not become JSON.
+    /// The model could not be serialized as JSON.
     #[snafu(display("failed to write the model as JSON: {source}"))]
     Json {
-        /// Why.
+        /// The underlying error.
         source: serde_json::Error,
     },
-    /// The templates of a chart cannot be held against the model.
+    /// A chart's templates could not be checked against the model.
     #[snafu(display("failed to lint chart `{chart}`: {source}"))]
     Lint {
-        /// The chart.
+        /// The name of the chart.
         chart: String,
-        /// Why.
+        /// The underlying error.
         source: LintError,
     },
-    /// The templates of a chart and the model do not name the same fields.
+    /// A chart's templates and its model do not use the same fields.
     #[snafu(display(
         "the templates of chart `{chart}` do not match its model:\n  {}",
         wrong.join("\n  ")
     ))]
     Disagreement {
-        /// The chart.
+        /// The name of the chart.
         chart: String,
-        /// What is wrong, a line each.
+        /// One message for each mismatch.
         wrong: Vec<String>,
     },
 }
 
-/// The versions of Kubernetes that charts run on.
+/// The Kubernetes versions that the charts support, as the `kubeVersion` of `Chart.yaml`.
 const KUBERNETES: &str = ">=1.29.0-0";
 
-/// What a chart is made from: the model as it is, or what an offering leaves of it.
+/// The inputs for generating one chart: a built-in chart, or an offering that narrows one.
 pub(crate) struct Plan<'a> {
-    /// The chart of this project that it is or is made from.
+    /// The built-in chart, or the base chart of an offering.
     pub entry: &'static Entry,
-    /// The chart's name.
     pub name: String,
-    /// Its version.
     pub version: String,
-    /// What people read as its name.
+    /// The chart's display name.
     pub title: String,
-    /// What it is for, in a sentence.
+    /// The chart's one-sentence description.
     pub about: String,
-    /// Words by which it is found.
+    /// The search keywords for `Chart.yaml`.
     pub keywords: Vec<String>,
-    /// Its picture as an address; that of the base chart unless given.
+    /// The icon as a URL, or `None` to use the base chart's icon.
     pub icon: Option<String>,
-    /// The fields of the model.
+    /// All fields of the base chart.
     pub base: &'a Description,
     /// The fields that can be set.
     pub described: &'a Description,
     /// The fields that forms show.
     pub forms: &'a Description,
-    /// The defaults, complete.
+    /// The base chart's values that result from the defaults.
     pub values: Value,
-    /// What an offering sets.
+    /// The values that an offering sets itself; `None` for a built-in chart.
     pub completion: Option<&'a Completion>,
-    /// The portal whose form it carries.
+    /// The portal whose install form the chart includes.
     pub portal: Option<PortalForm>,
     /// Whether another chart can have the same name and version, but other templates.
     pub is_variant: bool,
 }
 
 impl<'a> Plan<'a> {
-    /// The chart as the model has it.
+    /// Returns the inputs for a built-in chart.
     fn of_model(
         entry: &'static Entry,
         description: &'a Description,
@@ -136,18 +134,19 @@ impl<'a> Plan<'a> {
     }
 }
 
-/// All charts.
+/// Renders all built-in charts in memory.
 ///
 /// # Errors
-/// When a template source does not render: a fault of this program.
+/// If a template source fails to render, which is a bug.
 pub fn charts() -> Result<Vec<Chart>, Error> {
     of_model(&[], None, None)
 }
 
-/// All charts, with images as their defaults: so that a published chart needs no further values.
+/// Renders all built-in charts with `images` as their default images, so that a published chart
+/// needs no further values.
 ///
 /// # Errors
-/// When a template source does not render: a fault of this program.
+/// If a template source fails to render, which is a bug.
 pub fn charts_with(images: &[OwnImage]) -> Result<Vec<Chart>, Error> {
     of_model(images, None, None)
 }
@@ -196,11 +195,11 @@ fn of_model(
     charts.collect()
 }
 
-/// Every generated file of a checkout by its path below the root.
+/// Generates every file below `charts/` and `schemas/`, keyed by its path in the repository.
 ///
 /// # Errors
-/// When a template source does not render, or the templates and the model do not name the same fields: a fault of this
-/// program.
+/// If a template source fails to render, or the templates and the model use different fields. Both
+/// are bugs.
 pub fn outputs() -> Result<BTreeMap<String, Vec<u8>>, Error> {
     outputs_for(None)
 }
@@ -223,7 +222,7 @@ pub(crate) fn outputs_for(portal: Option<PortalForm>) -> Result<BTreeMap<String,
     Ok(files)
 }
 
-/// The generated files of a chart of this project.
+/// Generates the chart and schema files of one built-in chart.
 ///
 /// # Errors
 /// As [`outputs`].
@@ -235,15 +234,15 @@ pub(crate) fn outputs_of(
     files_of(&Plan::of_model(entry, &description, portal))
 }
 
-/// Every generated file of one chart by its path below the root.
+/// Generates the chart and schema files of one chart, keyed by their paths in the output directory.
 ///
 /// # Errors
-/// When a template source does not render, or the templates and the model do not name the same fields: a fault of this
-/// program.
+/// If a template source fails to render, or the templates and the model use different fields. Both
+/// are bugs.
 pub(crate) fn files_of(plan: &Plan<'_>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
     let mut files = BTreeMap::new();
     let name = &plan.name;
-    // Forms take as long as all the rest.
+    // Generating the forms takes as long as all the rest, so it runs on a second thread.
     let (chart, forms) = thread::scope(|scope| {
         let forms = scope.spawn(|| files_of_forms(plan));
         (make(plan), forms.join())
@@ -263,7 +262,7 @@ pub(crate) fn files_of(plan: &Plan<'_>) -> Result<BTreeMap<String, Vec<u8>>, Err
     Ok(files)
 }
 
-/// The files from which forms are shown, but for those in the chart.
+/// Generates the form definitions that go into `schemas/` rather than into the chart.
 fn files_of_forms(plan: &Plan<'_>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
     let mut files = BTreeMap::new();
     let name = &plan.name;
@@ -302,10 +301,10 @@ fn published_fields(plan: &Plan<'_>) -> Vec<String> {
         .collect()
 }
 
-/// Makes a chart.
+/// Renders all files of one chart.
 ///
 /// # Errors
-/// When a template source does not render: a fault of this program.
+/// If a template source fails to render, which is a bug.
 pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
     let (name, model) = (&plan.name, &plan.entry.model);
     let renderer = Renderer::new(model.chart, plan.entry.all_sources())
@@ -382,7 +381,8 @@ pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
     })
 }
 
-/// The files that come from template sources, and the helper files with their shared blocks, with their named templates.
+/// Renders the template sources and the helper files with their shared blocks. Also returns the
+/// namespace of their named templates.
 fn rendered_sources(
     plan: &Plan<'_>,
     renderer: &Renderer,
@@ -443,7 +443,8 @@ fn object_templates(entry: &Entry) -> Vec<&'static str> {
         .collect()
 }
 
-/// What template sources may read: what stands in every chart, and what the entry of this one says.
+/// Builds the variables for template sources: those common to all charts, and the facts from this
+/// chart's registry entry.
 fn context(plan: &Plan<'_>, rules: &[Value]) -> Result<Value, Error> {
     let paths = |description: &Description| -> Vec<String> {
         let fields = description.fields().into_iter();
@@ -501,7 +502,7 @@ fn context(plan: &Plan<'_>, rules: &[Value]) -> Result<Value, Error> {
     Ok(context)
 }
 
-/// In a portal's chart, each own image that values can set, with the group that it is in.
+/// For a portal's chart, returns each midships image that values can set, with its values group.
 fn portal_images(plan: &Plan<'_>) -> Vec<Value> {
     let groups = plan.portal.map(|_| plan.entry.own_image_groups(plan.base));
     let settable = groups.into_iter().flatten().filter(|group| {
@@ -531,7 +532,7 @@ fn host_path_conditions(description: &Description) -> Vec<Value> {
         .collect()
 }
 
-/// The defaults that differ between charts of a checkout and published ones, in JSON as a string of YAML.
+/// Returns the defaults that publishing replaces, as JSON inside a quoted YAML string.
 fn published_defaults(plan: &Plan<'_>) -> String {
     let defaults = plan.described.defaults();
     let images = [HOOK_IMAGE, CONSOLE_IMAGE].into_iter().filter_map(|field| {
@@ -548,7 +549,7 @@ fn published_defaults(plan: &Plan<'_>) -> String {
     json!(Value::Object(published).to_string()).to_string()
 }
 
-/// Text as a string of Helm's templates: a JSON string is one.
+/// Quotes text as a string literal for Helm templates, which accept JSON string syntax.
 fn in_quotes(text: &str) -> String {
     let mut quoted = String::new();
     for character in Value::from(text).to_string().chars() {

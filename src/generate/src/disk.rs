@@ -1,4 +1,4 @@
-//! The generated files of a checkout: compared with the model, or written.
+//! Compares the generated files with an output directory, or writes them there.
 
 mod inventory;
 mod tree;
@@ -22,30 +22,30 @@ pub enum DiskError {
     /// The files could not be generated.
     #[snafu(display("failed to generate: {source}"))]
     Generate {
-        /// Why.
+        /// The underlying error.
         source: chart::Error,
     },
-    /// There is no chart of that name.
+    /// No built-in chart has the requested name.
     #[snafu(display("unknown chart `{name}`; available charts: {}", registry::names()))]
     UnknownChart {
-        /// The name that was asked for.
+        /// The requested chart name.
         name: String,
     },
     /// A file could not be read, written or removed.
     #[snafu(display("failed to access `{}`: {source}", path.display()))]
     Access {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
-    /// Files that midships did not write are in the way.
+    /// The output would overwrite files that midships did not write.
     #[snafu(display(
         "refusing to overwrite files that this command did not generate:\n  {}\nNothing was changed. Move them, choose another directory with --out, or pass --force to overwrite them.",
         paths.iter().map(|path| path.display().to_string()).collect::<Vec<_>>().join("\n  ")
     ))]
     Foreign {
-        /// The files.
+        /// The paths of the files that would be overwritten.
         paths: Vec<PathBuf>,
     },
 }
@@ -56,14 +56,14 @@ impl From<tree::Failure> for DiskError {
     }
 }
 
-/// A file of a checkout that is not as the model makes it.
+/// A file on disk that differs from the generated output.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum Difference {
-    /// It does not exist.
+    /// The generated file does not exist on disk.
     Missing(String),
-    /// Its content differs.
+    /// The file on disk has different content.
     Changed(String),
-    /// Nothing makes it.
+    /// The file exists on disk but is not generated.
     Stray(String),
 }
 
@@ -85,7 +85,7 @@ pub fn check(root: &Path, chart: Option<&str>) -> Result<Vec<Difference>, DiskEr
     Ok(OutputPlan::for_charts(root, chart)?.differences())
 }
 
-/// Compares `charts/NAME` and `schemas/NAME.*` below a root with what they shall be.
+/// Compares `charts/NAME` and `schemas/NAME.*` below `root` with the `wanted` files.
 ///
 /// # Errors
 /// When the files cannot be read.
@@ -133,7 +133,8 @@ pub struct OutputPlan {
     pub edited: Vec<String>,
     /// Unedited generated files that are no longer generated.
     pub removed: Vec<String>,
-    /// Other people's files that Helm renders as part of a generated chart. They count as drift but are never removed.
+    /// Files that midships did not generate, but that Helm renders as part of a generated chart.
+    /// They count as drift but are never removed.
     pub kept: Vec<String>,
     /// The updated files that midships did not write.
     conflicts: Vec<String>,
@@ -248,7 +249,7 @@ impl OutputPlan {
         self.conflicts.clear();
     }
 
-    /// Makes the changes.
+    /// Writes and removes files as planned, and updates the inventories.
     ///
     /// # Errors
     /// Before any change, when a file that midships did not write is in the way; or when a file cannot be written.
@@ -347,7 +348,8 @@ impl OutputPlan {
                 intact.insert(path.clone());
             }
         }
-        // With no generated template left, this is somebody else's chart rather than an edited copy of ours.
+        // If no generated template is intact, this is an unrelated chart rather than an edited copy
+        // of the generated one.
         if !intact.iter().any(|path| path.contains("/templates/")) {
             inventory.files.retain(|path, _| intact.contains(path));
         }

@@ -1,9 +1,14 @@
-//! Turns the model into charts and schemas: the same input gives the same bytes.
+//! Generates Helm charts, JSON Schemas and forms from the model, and validates users' values. The
+//! output is deterministic: the same input gives the same bytes.
 //!
-//! [`charts`] and [`outputs`] are pure; [`check`] and [`write`](write()) compare with and write to a checkout; [`validate`]
-//! checks a user's values with the same schema and the same rules that a chart carries. It hands out findings as data;
-//! [`render`] shows them to people and [`Report`] to programs. [`change`](change()) tells what it takes to go from some values
-//! to others.
+//! [`charts`] and [`outputs`] render in memory, and [`check`] and [`write`](write()) compare the
+//! result with a directory or write it there. [`validate`] checks values with the same schema and
+//! rules that a [`Chart`] contains, and returns a list of [`Finding`]s, which [`render`] formats
+//! for a terminal and [`Report`] as JSON. [`change`](change()) previews the effects of an upgrade.
+//! An [`Offering`] is a chart that exposes a subset of a built-in chart's fields.
+//!
+//! Start reading at `chart.rs`, which assembles a chart from its entry in `registry` and the
+//! sources in `templates`. For validation, start at `validate/mod.rs`.
 //!
 //! | To change | Edit |
 //! | --- | --- |

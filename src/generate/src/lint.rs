@@ -1,4 +1,4 @@
-//! Proves that the model and a chart's templates name the same fields.
+//! Checks that a chart's templates and its model use the same fields.
 
 use std::collections::BTreeSet;
 
@@ -8,10 +8,10 @@ use snafu::{OptionExt, ResultExt, Snafu};
 use crate::registry::{self, Entry};
 use crate::rendered::Chart;
 
-/// Why a chart could not be looked at.
+/// An error that prevented a chart from being linted.
 #[derive(Debug, Snafu)]
 pub enum LintError {
-    /// There is no chart of that name.
+    /// No built-in chart has the requested name.
     #[snafu(display("unknown chart `{name}`; available charts: {}", registry::names()))]
     NoChart {
         /// The name of the chart.
@@ -20,31 +20,31 @@ pub enum LintError {
     /// The fields cannot be described.
     #[snafu(display("failed to describe the fields: {source}"))]
     Model {
-        /// Why.
+        /// The underlying error.
         source: DescriptionError,
     },
-    /// A template is not text.
+    /// A template is not valid UTF-8.
     #[snafu(display("the template `{path}` is not UTF-8: {source}"))]
     Text {
         /// The template's path in the chart.
         path: String,
-        /// Why.
+        /// The underlying error.
         source: std::str::Utf8Error,
     },
 }
 
-/// What is wrong between a chart's templates and the model, a line each: values that are read and do not exist, and fields
-/// that nothing reads.
+/// Returns one message for each mismatch between a chart's templates and its model: values that a
+/// template reads but the model lacks, and fields that nothing reads.
 ///
 /// # Errors
-/// When no chart of this project has that name, or the model or a template cannot be read.
+/// If no built-in chart has that name, or the model or a template cannot be read.
 pub fn lint(chart: &Chart) -> Result<Vec<String>, LintError> {
     let entry = registry::named(&chart.name).context(NoChartSnafu { name: &chart.name })?;
     let description = entry.description(&[]).context(ModelSnafu)?;
     between(entry, chart, &description)
 }
 
-/// What is wrong between a chart's templates and the fields of its model.
+/// Returns the mismatches between a chart's templates and the fields in `description`.
 ///
 /// # Errors
 /// When a template cannot be read.
@@ -64,7 +64,8 @@ pub(crate) fn between(
     for (path, bytes) in chart
         .files
         .iter()
-        // An offering only sets values there, and its author's manifests have their own check.
+        // `_offering.tpl` only sets values, and the offering author's manifests are checked
+        // separately.
         .filter(|(path, _)| path.starts_with("templates/") && *path != "templates/_offering.tpl")
     {
         let text = std::str::from_utf8(bytes).context(TextSnafu { path })?;
@@ -74,7 +75,7 @@ pub(crate) fn between(
                     "{path} reads .Values.{value}, which is not in the model"
                 ));
             }
-            // A rule that looks at a field does not make it have an effect.
+            // A field that only validation rules read still counts as unused.
             if path != "templates/_rules.tpl" {
                 read.insert(value);
             }

@@ -1,7 +1,8 @@
-//! Keeps the named templates of different charts apart.
+//! Gives each chart's named templates a unique prefix.
 //!
-//! Helm has one namespace for the named templates of an umbrella and all its subcharts, and silently picks one definition of each name.
-//! So a name includes everything in which two charts can differ: `redis@1.2.3.labels`, or `plan@2.0.0-5f3a9c1e.labels` with a digest.
+//! Helm has one namespace for the named templates of an umbrella chart and all its subcharts, and
+//! silently picks one definition of each name. So a name includes everything in which two charts
+//! can differ: `redis@1.2.3.labels`, or `plan@2.0.0-5f3a9c1e.labels` with a digest.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -59,7 +60,7 @@ impl<'a> Namespace<'a> {
         let mut renamed = parts.next().unwrap_or_default().to_owned();
         for part in parts {
             let name = part.split_once('"').map_or("", |(name, _)| name);
-            // A locked value can have such a string too.
+            // Rename only template references, because a locked value can contain the same string.
             let is_reference = ["include", "define", "template", "print"]
                 .iter()
                 .any(|word| renamed.trim_end().ends_with(word));

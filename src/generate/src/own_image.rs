@@ -1,9 +1,10 @@
 //! The images of this project's programs, as defaults of a published chart.
 
-/// An image of one of this project's programs that charts name by default.
+/// A midships container image that published charts use by default.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct OwnImage {
-    /// The field whose default it becomes, in charts that have it: [`HOOK_IMAGE`] or [`CONSOLE_IMAGE`].
+    /// The field whose default this image becomes, in charts that have the field: [`HOOK_IMAGE`] or
+    /// [`CONSOLE_IMAGE`].
     pub field: &'static str,
     /// The repository, with its registry: `registry.example/midships/hook`.
     pub repository: String,

@@ -25,7 +25,7 @@ pub enum Portal {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct PortalForm {
-    /// The portal.
+    /// The portal that renders the form.
     pub portal: Portal,
     /// Whether the texts are in Chinese instead of English.
     pub is_chinese: bool,
@@ -33,7 +33,7 @@ pub struct PortalForm {
     pub is_full: bool,
 }
 
-/// What a portal's files are made from.
+/// The inputs for generating a portal's form files.
 pub(crate) struct Source<'a> {
     /// The fields of the full form.
     pub full: &'a Description,

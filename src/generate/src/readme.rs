@@ -1,4 +1,4 @@
-//! The file `README.md` of a chart: how it is installed, and the table of its fields.
+//! Generates a chart's `README.md`, with its install instructions and the table of its fields.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -8,7 +8,7 @@ use midships_model::change::words;
 use midships_model::description::Description;
 use serde_json::Value;
 
-/// Writes the page: what the chart is about, and its fields.
+/// Returns the README: the introduction `about`, followed by the table of fields.
 pub(crate) fn write(about: &str, description: &Description) -> String {
     let fields = description.fields();
     let mut text = format!(
@@ -44,7 +44,7 @@ pub(crate) fn write(about: &str, description: &Description) -> String {
     text
 }
 
-/// What a change of a field takes, in a word or two.
+/// Summarizes the effect of changing a field, for the README's "On change" column.
 fn mutability(schema: &Value) -> String {
     let usual = schema["x-mutability"].as_str().unwrap_or_default();
     let other = &schema["x-mutability-while"];
@@ -54,7 +54,7 @@ fn mutability(schema: &Value) -> String {
     }
 }
 
-/// Text in a cell of a table: bars are escaped, and patterns stand as code.
+/// Formats text for a Markdown table cell: escapes `|`, and formats a regular expression as code.
 fn cell(text: &str) -> String {
     let words: Vec<&str> = text.split_whitespace().collect();
     let text = words.join(" ").replace('|', "\\|");

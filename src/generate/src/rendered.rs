@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-/// A chart: what Helm installs.
+/// A rendered Helm chart, held in memory.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Chart {
-    /// Its name.
+    /// The chart's name in `Chart.yaml`.
     pub name: String,
-    /// Its version.
+    /// The chart's version in `Chart.yaml`.
     pub version: String,
-    /// Its files by their paths in the chart, such as `templates/brokers.yaml`.
+    /// The content of each file by its path in the chart, such as `templates/brokers.yaml`.
     pub files: BTreeMap<String, Vec<u8>>,
 }

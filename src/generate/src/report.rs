@@ -1,4 +1,4 @@
-//! Findings for people, as a compiler shows them, and for programs, as JSON.
+//! Formats findings as compiler-style diagnostics, or as JSON.
 
 use annotate_snippets::{AnnotationKind, Group, Level, Origin, Patch, Renderer, Snippet};
 use midships_model::rules::{Finding, Place, Severity};
@@ -11,11 +11,11 @@ use crate::redact;
 /// The version of [`Report`]: it changes when a field goes away or changes its meaning, not when one is added.
 const VERSION: u32 = 1;
 
-/// The longest note that stands beside the marked text and not below it.
+/// The longest note that is printed next to the marked source text instead of below it.
 const LONGEST_LABEL: usize = 60;
 
-/// Findings as a compiler shows its errors: with the lines of the text, what is allowed and what is likely to be meant.
-/// The text is the one that was checked; `file` is how it is called. Credentials in quoted lines are masked.
+/// Formats findings like compiler errors, with source lines, allowed values and suggestions. `text`
+/// is the validated text, and `file` is its display name. Credentials in quoted lines are masked.
 #[must_use]
 pub fn render(findings: &[Finding], text: &str, file: &str, is_coloured: bool) -> String {
     let text = &redact::source(text.strip_prefix('\u{feff}').unwrap_or(text));
@@ -167,7 +167,7 @@ pub struct Other<'a> {
 }
 
 impl<'a> Report<'a> {
-    /// The report about a file that was checked for a chart.
+    /// Builds the report for a values file that was validated against a chart.
     #[must_use]
     pub fn new(file: &'a str, chart: &'a str, findings: &'a [Finding]) -> Self {
         let reported = |finding: &'a Finding| Reported {

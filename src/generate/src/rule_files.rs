@@ -12,7 +12,7 @@ use serde_json::{Map, Value, json};
 use crate::template::Renderer;
 use crate::template::actions::{self, Piece, Term};
 
-/// Stands for the section while a rule with several sections is rendered.
+/// The placeholder for the section name while a rule with several sections is rendered.
 const SECTION: &str = "SECTION";
 /// The most values that a comparison lists in a template. A longer list is a table.
 const MAX_INLINE: usize = 8;
@@ -25,7 +25,8 @@ pub(crate) struct RuleFiles {
     pub data: Value,
 }
 
-/// `settable` has the fields that values can set, which for an offering are a subset of `base`.
+/// Generates a chart's validation files. `settable` has the fields that values can set, which for
+/// an offering are a subset of `base`.
 pub(crate) fn of(
     renderer: &Renderer,
     model: &Model,
@@ -58,7 +59,7 @@ pub(crate) fn of(
         };
         rules.iter().map(entry).collect()
     };
-    // What an offering sets must not be empty either.
+    // Required fields that an offering locks must not be empty either.
     let locked = base
         .fields()
         .into_iter()

@@ -1,5 +1,6 @@
-//! The JSON Schemas of a chart's values, from the description of its fields: draft-07, everything inlined, every property
-//! declared flat; and what a schema allows, in words.
+//! Generates the JSON Schemas of a chart's values from its field descriptions, and describes in
+//! words the values that a schema allows. The schemas are draft-07, fully inlined, and declare
+//! every property unconditionally.
 
 use midships_model::condition::Condition;
 use midships_model::description::{Description, Field};
@@ -18,8 +19,9 @@ use midships_model::{
 };
 use serde_json::{Value, json};
 
-/// The schema that Helm checks values with, and that platforms show a form from which read nothing else: the description of
-/// the fields, the keys that Kubeapps and `KubeGems` read, and the conditions under which a field must not be empty.
+/// Returns `values.schema.json`, which Helm validates against and from which some portals build
+/// their form. It has the field descriptions, the keys that Kubeapps and `KubeGems` read, and the
+/// conditions under which a field must not be empty.
 pub(crate) fn values(description: &Description) -> Value {
     let mut schema = description.schema().clone();
     if let Some(properties) = schema.get_mut("properties").and_then(Value::as_object_mut) {
@@ -32,14 +34,15 @@ pub(crate) fn values(description: &Description) -> Value {
     schema
 }
 
-/// Adds schemas that must hold too; `allOf` may not be empty.
+/// Sets `allOf` to `schemas`, unless there are none: JSON Schema forbids an empty `allOf`.
 pub(crate) fn all_of(schema: &mut Value, schemas: Vec<Value>) {
     if !schemas.is_empty() {
         schema["allOf"] = Value::Array(schemas);
     }
 }
 
-/// A condition for each required field: while it matters, it must not be empty.
+/// Returns one conditional schema for each required field, which must not be empty while it
+/// applies.
 pub(crate) fn requirements(description: &Description) -> Vec<Value> {
     let fields = description.fields().into_iter();
     let required = fields.filter(Field::is_required);
@@ -51,7 +54,7 @@ pub(crate) fn requirements(description: &Description) -> Vec<Value> {
         .collect()
 }
 
-/// What a schema of the same type must say beside so that a value is not empty.
+/// Returns the constraint that forbids an empty value of the schema's type.
 pub(crate) fn filled(schema: &Value) -> Value {
     match schema["type"].as_str() {
         Some("array") => json!({ "minItems": 1 }),
@@ -60,7 +63,7 @@ pub(crate) fn filled(schema: &Value) -> Value {
     }
 }
 
-/// A schema of all values for which a condition holds.
+/// Returns a schema that matches the chart values for which a condition holds.
 pub(crate) fn holds(condition: &Condition) -> Value {
     let mut whole = json!({});
     for term in &condition.terms {
@@ -74,7 +77,7 @@ pub(crate) fn holds(condition: &Condition) -> Value {
     whole
 }
 
-/// A list of names with one more, each once.
+/// Returns the JSON array `names` with `name` appended, unless it is already present.
 pub(crate) fn with(names: &Value, name: &str) -> Value {
     let mut names = names.as_array().cloned().unwrap_or_default();
     if names.iter().all(|known| known != name) {
@@ -83,14 +86,15 @@ pub(crate) fn with(names: &Value, name: &str) -> Value {
     Value::Array(names)
 }
 
-/// The schema of a field as one of all values.
+/// Wraps a field's schema in `properties` objects, so that it applies at `path` in the chart
+/// values.
 pub(crate) fn nested(path: &str, schema: Value) -> Value {
     path.rsplit('.').fold(schema, |schema, step| {
         object([("properties", object([(step, schema)]))])
     })
 }
 
-/// An object of values, which `json!` would copy.
+/// Builds a JSON object by moving its members, which `json!` would copy.
 pub(crate) fn object<const N: usize>(members: [(&str, Value); N]) -> Value {
     let members = members
         .into_iter()
@@ -98,7 +102,7 @@ pub(crate) fn object<const N: usize>(members: [(&str, Value); N]) -> Value {
     Value::Object(members.collect())
 }
 
-/// A schema as the bytes of a file.
+/// Serializes JSON as an indented file with a final newline.
 pub(crate) fn file(schema: &Value) -> Result<Vec<u8>, serde_json::Error> {
     let mut bytes = serde_json::to_vec_pretty(schema)?;
     bytes.push(b'\n');
@@ -151,10 +155,10 @@ pub(crate) fn hidden_unless(condition: &Condition) -> Value {
     json!({ "conditions": failures.collect::<Vec<_>>(), "operator": "or" })
 }
 
-/// The longest range of whole numbers that a slider shows.
+/// The widest integer range that is shown as a slider.
 const MOST_OF_A_SLIDER: i64 = 64;
 
-/// What a field's schema allows, in words; empty where any value of its type is allowed.
+/// Describes the values that a field's schema allows. Empty if it allows any value of its type.
 pub(crate) fn allowed(schema: &Value) -> String {
     if let Some(choices) = schema["enum"].as_array() {
         let choices = choices.iter().filter_map(Value::as_str);
@@ -183,7 +187,7 @@ pub(crate) fn allowed(schema: &Value) -> String {
 /// An email address that `helm lint` accepts.
 pub(crate) const EMAIL_PATTERN: &str = r"^[^@. ]+(\.[^@. ]+)*@[^@. ]+(\.[^@. ]+)+$";
 
-/// A pattern of the model in words; the pattern itself where it has none.
+/// Describes a regular expression of the model in words. An unknown pattern is returned unchanged.
 pub(crate) fn in_words(pattern: &str) -> &str {
     match pattern {
         quantity::CPU_PATTERN => "cores such as 0.5, millicores such as 500m, or empty",

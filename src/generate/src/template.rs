@@ -1,4 +1,5 @@
-//! Renders template sources: minijinja with the delimiters `<% %>`, `<< >>` and `<# #>`, so that Helm's pass through.
+//! Renders template sources with minijinja. The delimiters are `<% %>`, `<< >>` and `<# #>`, so
+//! that Helm's `{{ }}` passes through.
 
 pub(crate) mod actions;
 mod fold;
@@ -15,11 +16,11 @@ use serde::Serialize;
 pub(crate) use fold::tidy;
 use helpers::{Helpers, Use};
 
-/// What named sources read: made once, and shared by all of them.
+/// The variables of a chart's template sources, converted once and shared by all sources.
 pub(crate) struct Context(minijinja::Value);
 
 impl Context {
-    /// Makes it of anything with members.
+    /// Converts a struct or map, whose members become the variables.
     pub(crate) fn of(members: impl Serialize) -> Self {
         Self(minijinja::Value::from(Serde(members)))
     }
@@ -112,7 +113,7 @@ impl Renderer {
             .render(context.0.clone())
     }
 
-    /// Renders a source that has no name.
+    /// Renders template text that is not registered as a named source.
     pub(crate) fn text(
         &self,
         source: &str,

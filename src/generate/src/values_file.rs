@@ -1,4 +1,4 @@
-//! The file `values.yaml` of a chart: every field with its default, and what it means above it.
+//! Generates a chart's `values.yaml`: every field with its default, below a comment with its help.
 
 use std::fmt::Write;
 

@@ -5,10 +5,10 @@ use serde_json::{Map, Value};
 
 use super::prose;
 
-/// The levels of fields in the order of forms: who needs them.
+/// The field levels in the order that forms show them, from common to specialized.
 pub(super) const LEVELS: [&str; 3] = ["basic", "advanced", "expert"];
 
-/// The groups at the root in the order of their fields.
+/// Returns the top-level groups, in the order in which their fields appear.
 pub(super) fn groups(description: &Description) -> Vec<&str> {
     let mut groups: Vec<&str> = Vec::new();
     for field in description.fields() {
@@ -20,7 +20,7 @@ pub(super) fn groups(description: &Description) -> Vec<&str> {
     groups
 }
 
-/// What a form is told of a field beside its text: its level, what a change takes, its picker and its unit.
+/// Returns a field's UI options: its level, mutability, picker widget and unit.
 pub(super) fn options(schema: &Value) -> Map<String, Value> {
     let keys = [
         ("x-level", "level"),
@@ -34,13 +34,14 @@ pub(super) fn options(schema: &Value) -> Map<String, Value> {
     known.collect()
 }
 
-/// The schema of a group or field as form libraries want it: without what only other readers know, and without `required`
-/// and closed groups. What is not given has its default, and what is hidden may stay; Helm still refuses unknown fields.
+/// Returns the schema of a group or field for form libraries, without `x-` keys, `required` and
+/// `additionalProperties`. An omitted field then takes its default, and a hidden field may keep its
+/// value. Helm still refuses unknown fields.
 pub(super) fn plain(schema: &Value) -> Value {
     let Some(object) = schema.as_object() else {
         return schema.clone();
     };
-    // The entries of lists are none of the groups that defaults complete.
+    // List items keep `required`, because no defaults are merged into them.
     let is_completed = object.contains_key("$schema")
         || object.contains_key("properties") && object.contains_key("x-group");
     let is_left_out = |key: &str| {

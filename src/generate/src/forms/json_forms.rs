@@ -1,7 +1,7 @@
-//! The schema, the `uischema` and the catalogues of texts of JSON Forms.
+//! Generates the schema, the `uischema` and the translation catalogs for JSON Forms.
 //!
-//! Every group at the root is a category, and in it the advanced and the expert fields stand in groups of their own. A field
-//! is shown by a rule on the whole of the data. Texts are found by `i18n` keys, which are the fields' paths.
+//! Each top-level group is a category, with separate subgroups for its advanced and expert fields.
+//! A rule on the whole form data decides whether a field is shown. The `i18n` keys are field paths.
 
 use midships_model::condition::{Condition, word};
 use midships_model::description::Description;
@@ -12,7 +12,7 @@ use super::prose::plain_text;
 use super::texts::Language;
 use crate::schema::{all_of, allowed, holds, nested, object, requirements};
 
-/// The schema: all fields, and the conditions under which they must not be empty.
+/// Returns the data schema: all fields, and the conditions under which they must not be empty.
 pub(super) fn schema(description: &Description) -> Value {
     let mut schema = plain(description.schema());
     let mut conditions = requirements(description);
@@ -63,7 +63,7 @@ pub(super) fn flat_ui(description: &Description) -> Value {
     json!({ "type": "VerticalLayout", "elements": rows.collect::<Value>() })
 }
 
-/// What is shown, in which order and when.
+/// Returns the `uischema`, which defines the order and visibility of the fields.
 pub(super) fn ui(description: &Description) -> Value {
     let groups = groups(description).into_iter();
     let categories: Vec<Value> = groups.map(|group| category(description, group)).collect();
@@ -89,8 +89,8 @@ fn category(description: &Description, group: &str) -> Value {
     ])
 }
 
-/// The elements for the fields of a level directly in a group, each with the conditions under which it is shown: one of them
-/// must hold.
+/// Returns the UI elements for a group's fields of one level. Each comes with its visibility
+/// conditions, of which at least one must hold.
 fn elements_of(
     description: &Description,
     group: &str,
@@ -114,7 +114,7 @@ fn elements_of(
             format!("{above}.{name}")
         };
         if schema["properties"].is_object() {
-            // At the root the groups are categories of their own.
+            // Top-level groups are separate categories, so they are not nested here.
             if !above.is_empty() {
                 let inner = elements_of(description, group, &path, level);
                 if !inner.is_empty() {
@@ -165,7 +165,8 @@ fn control(description: &Description, path: &str) -> (Value, Vec<Condition>) {
     (control, conditions)
 }
 
-/// A rule that shows an element when one of some conditions holds; none where one of them always does.
+/// Returns a rule that shows an element if any of the conditions holds, or `None` if one always
+/// holds.
 fn rule(conditions: &[Condition]) -> Option<Value> {
     if conditions.iter().any(Condition::is_always) {
         return None;
@@ -181,7 +182,7 @@ fn rule(conditions: &[Condition]) -> Option<Value> {
     ]))
 }
 
-/// The texts in one language by their keys.
+/// Returns the translation catalog for one language, by `i18n` key.
 pub(super) fn catalogue(description: &Description, language: Language) -> Value {
     let mut texts = Map::new();
     let mut put = |key: String, text: String| {
@@ -220,7 +221,8 @@ fn describe(path: &str, schema: &Value, language: Language, put: &mut impl FnMut
             title if title.is_empty() => name.clone(),
             title => title,
         };
-        // A required field is marked: JSON Forms marks only those that are required whatever the data are.
+        // Mark required fields in the label, because JSON Forms marks only unconditionally required
+        // ones.
         let mark = if property["x-required"] == true {
             " *"
         } else {
@@ -251,7 +253,7 @@ fn describe(path: &str, schema: &Value, language: Language, put: &mut impl FnMut
     }
 }
 
-/// What a list says that is empty, and its buttons.
+/// Returns the texts for an empty list and for a list's buttons.
 fn of_lists(language: Language) -> [(&'static str, &'static str); 3] {
     match language {
         Language::English => [
@@ -267,7 +269,7 @@ fn of_lists(language: Language) -> [(&'static str, &'static str); 3] {
     }
 }
 
-/// What is said of a value that the schema refuses, by the keyword that refuses it.
+/// Returns the validation error messages, by JSON Schema keyword.
 fn refusals(language: Language) -> [(&'static str, &'static str); 10] {
     match language {
         Language::English => [

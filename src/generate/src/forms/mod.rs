@@ -1,7 +1,8 @@
-//! The descriptions from which platforms show forms, all derived from the description of the fields.
+//! Generates the form definitions for each form library and portal from the field descriptions.
 //!
-//! Every dialect shows, requires and hides the same fields for the same values. A field that does not matter is hidden; its
-//! value stays as it is and has no effect, so that nothing is lost when the field matters again.
+//! Every dialect shows, requires and hides the same fields for the same values. A field that does
+//! not apply is hidden. Its value is kept but has no effect, so nothing is lost when the field
+//! applies again.
 
 mod fields;
 mod json_forms;
@@ -22,8 +23,8 @@ pub(crate) use prose::plain_descriptions;
 pub(crate) use rancher::{kind as question_type, questions, short_questions};
 pub(crate) use texts::Language;
 
-/// The schemas and descriptions of every dialect that is JSON, by the last part of the file's name.
-/// The fields in `set_by_publishing` start empty.
+/// Returns the JSON files of every form dialect, keyed by file name suffix. The fields in
+/// `set_by_publishing` start empty.
 pub(crate) fn schemas(
     description: &Description,
     set_by_publishing: &[String],

@@ -28,7 +28,7 @@ pub(crate) enum Dialect {
     KubeGems,
 }
 
-/// A form to draw.
+/// The fields and options from which a portal's form schema is generated.
 pub(crate) struct Form<'a> {
     pub dialect: Dialect,
     pub language: Language,
@@ -43,7 +43,7 @@ pub(crate) struct Form<'a> {
 }
 
 impl Form<'_> {
-    /// The root object.
+    /// Returns the schema of the form's root object.
     pub(crate) fn schema(&self) -> Value {
         self.group("", self.fields.schema())
             .unwrap_or_else(|| json!({ "type": "object", "properties": {} }))
@@ -86,7 +86,8 @@ impl Form<'_> {
         })
     }
 
-    /// The essentials, and then the levels. A group ranks as its first field.
+    /// Returns a field's sort key: essential fields first, then by level. A group ranks as its
+    /// first field.
     fn rank(&self, path: &str) -> (usize, usize) {
         if let Some(place) = self
             .essentials
@@ -153,7 +154,7 @@ impl Form<'_> {
 
     /// The input for a value, or `None` if only the portal's YAML editor can set it.
     pub(crate) fn input(&self, schema: &Value) -> Option<Value> {
-        // A quantity may also be a number, but what is typed is text.
+        // A quantity may also be a number, but a form input submits it as a string.
         let is_text = schema["type"]
             .as_array()
             .is_some_and(|kinds| kinds.contains(&json!("string")));
@@ -260,7 +261,8 @@ impl Form<'_> {
                 member["hidden"] = schema::hidden_unless(condition);
                 true
             }
-            // It compares one field with one value, so prefer the pair that hides the member at first.
+            // KubeSphere compares only one field with one value, so prefer the pair that hides the
+            // member under the default values.
             Dialect::KubeSphere => {
                 let pairs = |term: &Term| {
                     term.others

@@ -1,8 +1,8 @@
-//! The form schema and the `uiSchema` of RJSF (react-jsonschema-form).
+//! Generates the form schema and the `uiSchema` for RJSF (react-jsonschema-form).
 //!
-//! RJSF hides a field by not having it in the schema, so that every group and field with a condition of its own stands in the
-//! `then` of a condition at the root. Its text fields give nothing for an empty text; where an empty text means something
-//! else than the default, `ui:emptyValue` keeps it.
+//! RJSF hides a field only if the schema lacks it, so each conditional group or field goes into the
+//! `then` of a top-level condition. An empty text input submits no value, so `ui:emptyValue` is set
+//! where the empty string differs from the default.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,8 @@ use super::fields::{options, plain};
 use super::texts::Language;
 use crate::schema::{all_of, filled, holds, nested, object, with};
 
-/// The schema: what always matters at its place, everything else under its condition.
+/// Returns the form schema, with unconditional fields in place and each other field under its
+/// condition.
 pub(super) fn schema(description: &Description) -> Value {
     let mut whole = plain(description.schema());
     let own = description.conditions();
@@ -80,10 +81,11 @@ fn demand(schema: &mut Value, path: &str, field: &Value) {
     }
 }
 
-/// Whether an empty text is a value, by what schemas say of texts: many fields say the same, and asking takes long.
+/// Caches whether a string schema accepts the empty string. Many fields share a schema, and
+/// compiling a validator is slow.
 pub(super) type Empties = BTreeMap<String, bool>;
 
-/// How the fields are shown, in one language.
+/// Returns the `uiSchema`, with texts in one language.
 pub(super) fn ui(description: &Description, language: Language, empties: &mut Empties) -> Value {
     group(description.schema(), language, empties)
 }
@@ -125,7 +127,7 @@ fn field(schema: &Value, language: Language, empties: &mut Empties) -> Value {
     }
     ui["ui:options"] = Value::Object(options);
     if is_yaml {
-        // A host that has no field of this name shows its own for the type.
+        // A page that registers no `yaml` field falls back to the default field for the type.
         ui["ui:field"] = json!("yaml");
     }
     let takes_text = schema["type"] == "string" || schema["type"].is_array();
@@ -153,7 +155,7 @@ fn field(schema: &Value, language: Language, empties: &mut Empties) -> Value {
     ui
 }
 
-/// Whether an empty text is a value of the field.
+/// Whether the field accepts the empty string.
 fn takes_empty(schema: &Value, empties: &mut Empties) -> bool {
     let mut of_texts = Map::new();
     for keyword in ["type", "minLength", "pattern"] {

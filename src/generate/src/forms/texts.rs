@@ -1,4 +1,5 @@
-//! What forms say of a field: title, help, choices, and what a change takes, in English and in Chinese.
+//! The form texts of a field in English and Chinese: title, help, choices and the effect of a
+//! change.
 
 use midships_model::change::{field_words, words};
 use midships_model::condition::word;
@@ -11,7 +12,6 @@ use super::prose::plain_text;
 /// The language of a form.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Language {
-    /// English.
     English,
     /// Simplified Chinese.
     Chinese,
@@ -34,7 +34,7 @@ impl Language {
         }
     }
 
-    /// What a field means, and that it will go away where that is so.
+    /// Returns a field's help text, with a deprecation notice if the field is deprecated.
     pub(crate) fn help(self, schema: &Value) -> String {
         let help = plain_text(self.choose(text(schema, "description"), text(schema, "x-help-zh")));
         let deprecated = &schema["x-deprecated"];
@@ -50,7 +50,7 @@ impl Language {
         }
     }
 
-    /// What a change of a field takes after the installation; empty for a group.
+    /// Describes the effect of changing a field after installation. Empty for a group.
     pub(crate) fn change(self, schema: &Value) -> String {
         let told = |mutability: &str| {
             let (english, chinese) = words(mutability);
@@ -71,7 +71,7 @@ impl Language {
         }
     }
 
-    /// What a field means and what a change of it takes.
+    /// Returns a field's help text, followed by the effect of changing the field.
     pub(crate) fn help_and_change(self, schema: &Value) -> String {
         let (help, change) = (self.help(schema), self.change(schema));
         match self {
@@ -116,7 +116,7 @@ impl Language {
         self.with_entry(help, label, &names.join(self.choose(", ", "、")))
     }
 
-    /// The choices of a field, each with what it means.
+    /// Returns the label of each choice of a field: its value and its help text.
     pub(crate) fn choices(self, schema: &Value) -> Vec<String> {
         let help = self.choose("x-enum-help", "x-enum-help-zh");
         let values = schema["enum"].as_array().into_iter().flatten();
@@ -135,7 +135,7 @@ impl Language {
             .collect()
     }
 
-    /// The title of a group at the root.
+    /// Returns the title of a top-level group.
     pub(crate) fn group(self, description: &Description, group: &str) -> String {
         match description.schema_at(group) {
             Some(schema) if group != GENERAL => self.title(schema),
@@ -143,7 +143,7 @@ impl Language {
         }
     }
 
-    /// The title of the fields of a level.
+    /// Returns the heading for the fields of a level.
     pub(crate) fn level(self, level: &str) -> &'static str {
         match level {
             "advanced" => self.choose("Advanced", "高级"),
@@ -152,7 +152,8 @@ impl Language {
         }
     }
 
-    /// The title of a field after those of its groups below the root, except for groups that the title already names.
+    /// Returns a field's title, prefixed with the titles of its nested groups. The top-level group,
+    /// and groups that the title already names, are omitted.
     pub(crate) fn long_title(self, description: &Description, path: &str) -> String {
         let title = |path: &str| description.schema_at(path).map(|schema| self.title(schema));
         let own = title(path).unwrap_or_default();

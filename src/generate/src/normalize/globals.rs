@@ -26,7 +26,8 @@ pub(crate) struct Target<'a> {
     pattern: &'static str,
 }
 
-/// The fields that global values set. Those that an offering locks or constrains are not among them.
+/// Returns the fields that `global` values can set. Fields that an offering locks or constrains are
+/// excluded.
 pub(crate) fn targets(description: &Description) -> Vec<Target<'_>> {
     let mut targets = Vec::new();
     for field in description.fields() {
@@ -59,7 +60,7 @@ impl Target<'_> {
         jsonschema::is_valid(&json!({ "pattern": self.pattern }), &text).then_some(text)
     }
 
-    /// Returns `None` if the global value is malformed.
+    /// Applies a global value to a field. Returns `None` if the global value is malformed.
     fn apply(&self, given: &Value, field: &mut Value) -> Option<()> {
         if let Value::Array(names) = field {
             let given = given.as_array()?.iter();

@@ -43,7 +43,7 @@ pub(super) struct Versions {
 }
 
 impl Versions {
-    /// Empty for any other field.
+    /// Returns the alternative spellings of a version field's choices, or none for any other field.
     pub(super) fn of(schema: &Value) -> Self {
         let mut versions = Self::default();
         for choice in schema["enum"]

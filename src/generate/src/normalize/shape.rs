@@ -66,7 +66,8 @@ pub(crate) struct Shape {
     each: Option<Box<Shape>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     default: Option<Value>,
-    /// What `null` means, where it clears the field instead of restoring its default.
+    /// The value that `null` stands for, if `null` clears the field instead of restoring its
+    /// default.
     #[serde(skip_serializing_if = "Option::is_none")]
     cleared: Option<Value>,
     /// Whether older charts lack the field, so that `--reuse-values` can leave it out.

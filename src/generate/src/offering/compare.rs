@@ -1,4 +1,4 @@
-//! What a new version of an offering does to the releases of the previous one.
+//! Predicts how a new version of an offering affects the releases of the previous version.
 
 use midships_model::change::{Change, Effect};
 use midships_model::condition::at;
@@ -45,7 +45,7 @@ pub struct Comparison {
 pub struct NarrowedField {
     /// The field's path.
     pub path: String,
-    /// What has changed, in English.
+    /// A description of how the field was narrowed, in English.
     pub text: String,
 }
 
@@ -54,30 +54,30 @@ pub struct NarrowedField {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum UpgradeOutcome {
-    /// It upgrades with its current values.
+    /// The release can upgrade with its current values.
     Upgrades,
-    /// Its current values are refused, but other values are accepted.
+    /// The release's current values are refused, but other values are accepted.
     NeedsNewValues,
     /// The upgrade is refused with any values that were tried.
     Stranded,
-    /// The previous version refuses its values too, so nothing was compared.
+    /// The previous version also refuses the release's values, so nothing was compared.
     InvalidValues,
 }
 
-/// What the new version does to one release.
+/// The effect of the new offering version on one release.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct ReleaseUpgrade {
-    /// The name of its values file, or a description of its values.
+    /// The name of the release's values file, or a description of its values.
     pub name: String,
-    /// Whether it can upgrade.
+    /// Whether the release can upgrade.
     pub outcome: UpgradeOutcome,
-    /// Why its current values are refused.
+    /// Why the release's current values are refused.
     pub refusals: Vec<String>,
-    /// The edits to its values that `changes` assumes.
+    /// The edits to the release's values that `changes` assumes.
     pub edits: Vec<String>,
-    /// The fields that change, as those of the base chart.
+    /// The fields that change, under their paths in the base chart.
     pub changes: Vec<Change>,
     /// Data loss, downtime and preconditions of the upgrade.
     pub risks: Vec<Risk>,
@@ -161,7 +161,7 @@ impl Offering {
         })
     }
 
-    /// The least and the most that a field allows, and each of its choices.
+    /// Returns the boundary values of a field: its minimum, its maximum and each of its choices.
     fn extremes(&self, path: &str) -> Vec<Value> {
         let Some(schema) = self.description().schema_at(path) else {
             return Vec::new();
@@ -249,7 +249,9 @@ impl Versions<'_> {
         }
     }
 
-    /// A release that sets only this field, to a value that is refused. For a narrowed field, only one that strands it is news.
+    /// Finds an example release that sets only this field and cannot upgrade with its values. A
+    /// narrowed field is already reported, so its example counts only if no other values allow the
+    /// upgrade.
     fn refused_example(
         &self,
         field: &Field<'_>,
@@ -257,7 +259,7 @@ impl Versions<'_> {
     ) -> Result<Option<ReleaseUpgrade>, ValidateError> {
         let mut values = self.old.extremes(field.path);
         if field.schema["type"] == "string" && values.is_empty() {
-            // No bound says what a name or a volume size can be.
+            // Names and volume sizes have no bounds to test, so try one sample of each.
             values = vec![json!("other"), json!("1Ti")];
         }
         for value in values {
@@ -369,7 +371,8 @@ impl Versions<'_> {
         schema.is_some_and(|schema| schema["x-required"] == true)
     }
 
-    /// Whether the field at `path` is invalid, and how many obstacles there are. Only its user knows a value for a required field.
+    /// Returns whether the field at `path` is invalid, and the number of errors and refused
+    /// changes. Required fields are ignored, because only the user can supply their values.
     fn faults(
         &self,
         current: &Value,
@@ -385,7 +388,8 @@ impl Versions<'_> {
         ))
     }
 
-    /// The value of a field that leaves the fewest obstacles, if that is not the one that it has.
+    /// Returns the value of a field that causes the fewest errors and refusals, or `None` if no
+    /// candidate beats its current value.
     fn better_value(
         &self,
         current: &Value,

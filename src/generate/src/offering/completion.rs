@@ -1,4 +1,4 @@
-//! What an offering sets beyond what a user may: the values that are locked and those of the chosen size.
+//! Applies the values that an offering sets itself: locked values, and those of the chosen size.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -11,19 +11,19 @@ use serde_json::{Map, Value, json};
 use super::own_fields::{MapKey, Type};
 use super::range::Range;
 
-/// A field and its value.
+/// A field's path and its value.
 pub(super) type Setting = (String, Value);
 
-/// The field whose choices set others.
+/// An offering's size selector: the field whose choices set other fields.
 #[derive(Clone, Debug)]
 pub(super) struct Choice {
-    /// Its name in the values.
+    /// The selector's key in the values.
     pub field: String,
-    /// What each size sets, by name, in the order of the file.
+    /// Each size's name and the values that it sets, in the order of the offering file.
     pub sizes: Vec<(String, Vec<Setting>)>,
 }
 
-/// A field of the offering's own, and the keys that it sets.
+/// A field that the offering adds, and the map keys of the base chart that it sets.
 #[derive(Clone, Debug)]
 pub(super) struct Own {
     pub name: String,
@@ -31,12 +31,12 @@ pub(super) struct Own {
     pub targets: Vec<MapKey>,
 }
 
-/// What is laid over the values of an offering to make them values of the base chart.
+/// The overrides that turn an offering's values into values of its base chart.
 #[derive(Clone, Debug)]
 pub(crate) struct Completion {
-    /// What nothing can change. A path may be one of a group, all fields of which are locked.
+    /// The locked values. A path can name a group whose fields are all locked.
     pub(super) locked: Vec<Setting>,
-    /// What depends on the size.
+    /// The size selector, with the values that each size sets.
     pub(super) choice: Option<Choice>,
     /// The bounds of quantities.
     pub(super) ranges: Vec<Range>,
@@ -45,7 +45,7 @@ pub(crate) struct Completion {
 }
 
 impl Completion {
-    /// For a chart of the model, where there is nothing to complete.
+    /// No overrides, as for a built-in chart.
     pub(crate) const NOTHING: Self = Self {
         locked: Vec::new(),
         choice: None,
@@ -61,7 +61,7 @@ impl Completion {
             .collect()
     }
 
-    /// The fields at the root that the base chart does not have.
+    /// Returns the top-level fields that the offering adds to the base chart.
     pub(crate) fn of_offering(&self) -> Vec<&str> {
         let own = self.own.iter().map(|field| field.name.as_str());
         self.size_field().into_iter().chain(own).collect()
@@ -114,7 +114,8 @@ impl Completion {
             .collect()
     }
 
-    /// Makes values of the offering, defaults included, values of the base chart. A size that does not exist sets nothing.
+    /// Converts an offering's values, including defaults, into values of the base chart. An unknown
+    /// size sets nothing.
     pub(crate) fn complete(&self, values: &Value) -> Value {
         let mut completed = values.clone();
         for (path, value) in &self.locked {
@@ -150,8 +151,8 @@ impl Completion {
         completed
     }
 
-    /// The named template that does the same in Helm. Each template of the chart includes it first, since Helm renders them
-    /// in no order that it promises; to do it twice changes nothing.
+    /// Returns the Helm named template that is equivalent to [`Self::complete`]. Each template of
+    /// the chart includes it first, because Helm guarantees no rendering order. It is idempotent.
     pub(crate) fn template(&self, chart: &str) -> String {
         let mut text = format!(
             "{{{{/* What the offering sets itself, whatever the values say: each template includes it first. */}}}}\n\
@@ -210,7 +211,7 @@ impl Completion {
     }
 }
 
-/// Puts a value at a path; what is no mapping on the way becomes one.
+/// Sets the value at a dotted path. Any parent that is not a mapping is replaced by one.
 pub(super) fn put(values: &mut Value, path: &str, value: &Value) {
     let mut place = values;
     for step in path.split('.') {
@@ -222,7 +223,7 @@ pub(super) fn put(values: &mut Value, path: &str, value: &Value) {
     *place = value.clone();
 }
 
-/// The lines of a template that set fields; groups that the values lack are made.
+/// Appends the template lines that set fields, creating any parent group that the values lack.
 fn set_all(text: &mut String, settings: &[Setting]) {
     let mut groups: BTreeMap<&str, Vec<&Setting>> = BTreeMap::new();
     for setting in settings {
@@ -261,7 +262,7 @@ fn set_all(text: &mut String, settings: &[Setting]) {
     }
 }
 
-/// The values at a path, empty for the root, in Helm's templates.
+/// Returns the Helm expression for the values group at a path. The empty path is the root.
 fn of_helm(group: &str) -> String {
     if group.is_empty() {
         ".Values".to_owned()
@@ -270,7 +271,7 @@ fn of_helm(group: &str) -> String {
     }
 }
 
-/// A value as an expression of Helm's templates. A JSON string is a string of theirs too.
+/// Returns a value as a Helm template expression. A JSON string is also a valid template string.
 fn literal(value: &Value) -> String {
     match value {
         Value::Object(object) if object.is_empty() => "dict".to_owned(),

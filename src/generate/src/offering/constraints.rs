@@ -109,7 +109,7 @@ pub(super) fn judge(
     judge_default(index, entry, field, default, findings);
 }
 
-/// The default must be one of the values that the bounds leave.
+/// Checks that a field's default satisfies the offering's constraints.
 fn judge_default(
     index: &str,
     entry: &Exposed,
@@ -138,8 +138,8 @@ fn judge_default(
     }
 }
 
-/// A minimum or maximum that the field cannot hold, or that contradicts another constraint: its key, what was found, what is
-/// allowed and the fix.
+/// Finds a minimum or maximum that is invalid for the field or contradicts another constraint.
+/// Returns its key, the value found, the allowed values and the fix.
 fn unusable_bound(
     entry: &Exposed,
     field: &Field<'_>,
@@ -192,7 +192,7 @@ fn unusable_bound(
     ))
 }
 
-/// Whether a field can have a bound of that key.
+/// Whether the constraint `key` applies to the field's type.
 fn can_have(field: &Field<'_>, key: &str, entry: &Exposed) -> bool {
     let kind = field.schema["type"].as_str().unwrap_or("string");
     let is_choice = field.schema["enum"].is_array();
@@ -201,12 +201,13 @@ fn can_have(field: &Field<'_>, key: &str, entry: &Exposed) -> bool {
         "maxLength" => kind == "string" && !is_choice && entry.choices.is_empty(),
         "maxItems" => kind == "array",
         "required" => !is_choice && ["string", "array", "object"].contains(&kind),
-        // What may be a number too would lose that.
+        // Choices are strings, so they would stop a field that also accepts numbers from accepting
+        // them.
         _ => field.schema["type"] == "string",
     }
 }
 
-/// The bounds that an entry gives, by their keys.
+/// Returns the keys of the constraints that an `exposed` entry sets.
 pub(super) fn given_bounds(entry: &Exposed) -> Vec<&'static str> {
     let bounds = [
         ("minimum", entry.minimum.is_some()),

@@ -1,4 +1,4 @@
-//! The file of an offering: what a platform team makes of a chart, as it is written.
+//! The format of an offering file, in which a platform team narrows a built-in chart.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -248,13 +248,14 @@ impl File {
         self
     }
 
-    /// The names of the fields at the root that the base chart does not have.
+    /// Returns the names of the top-level fields that the offering adds to the base chart.
     pub(super) fn own_names(&self) -> impl Iterator<Item = &str> {
         let size = self.sizes.iter().map(|sizes| sizes.field.as_str());
         size.chain(self.fields.iter().map(|field| field.name.as_str()))
     }
 
-    /// Each part that is written as the base chart's values, with the steps to it.
+    /// Returns each section that holds base chart values, with its path segments in the offering
+    /// file.
     pub(super) fn excerpts(&self) -> Vec<(Vec<String>, &Excerpt)> {
         let mut excerpts = vec![
             (vec!["locked".to_owned()], &self.locked),
@@ -269,7 +270,7 @@ impl File {
     }
 }
 
-/// The schema that files of offerings are checked with.
+/// Returns the schema that offering files are validated against.
 pub(super) fn plain_schema() -> Value {
     let settings = SchemaSettings::draft07().with(|settings| settings.inline_subschemas = true);
     let schema = settings.into_generator().into_root_schema_for::<File>();
@@ -278,10 +279,10 @@ pub(super) fn plain_schema() -> Value {
     schema
 }
 
-/// The schema of the file of an offering, for editors.
+/// Returns the JSON Schema of an offering file, for editors.
 ///
 /// # Errors
-/// When the fields of a base chart cannot be described: a fault of this program.
+/// If the fields of a base chart cannot be described, which is a bug.
 pub fn offering_schema() -> Result<Value, DescriptionError> {
     let mut bases = Vec::new();
     for entry in CHARTS {
@@ -290,7 +291,7 @@ pub fn offering_schema() -> Result<Value, DescriptionError> {
     Ok(schema(&bases))
 }
 
-/// The schema for editors: it also knows the fields of each base chart.
+/// Builds the schema for editors, which also describes the fields of each base chart.
 fn schema(bases: &[(&str, Description)]) -> Value {
     let mut schema = plain_schema();
     let names: Vec<&str> = bases.iter().map(|(name, _)| *name).collect();
@@ -317,7 +318,8 @@ fn schema(bases: &[(&str, Description)]) -> Value {
     schema
 }
 
-/// The schema of part of a chart's values: nothing is required, and only what editors show of a field is kept.
+/// Returns the schema for partial values: no field is required, and only the keywords that editors
+/// show are kept.
 fn excerpt(schema: &Value) -> Value {
     let Some(object) = schema.as_object() else {
         return schema.clone();
@@ -343,7 +345,7 @@ fn excerpt(schema: &Value) -> Value {
     Value::Object(kept.collect())
 }
 
-/// Takes Rust's formats of numbers out of a schema.
+/// Removes the `format` keywords that `schemars` adds for Rust's number types.
 fn without_formats(schema: &mut Value) {
     match schema {
         Value::Object(object) => {
@@ -371,7 +373,7 @@ pub(super) fn groups(base: &Description) -> BTreeSet<&str> {
     groups
 }
 
-/// Whether the bounds of an exposed field leave a value to it.
+/// Whether a value satisfies the choices and integer bounds of an exposed field.
 pub(super) fn leaves(entry: &Exposed, value: &Value) -> bool {
     let number = value.as_i64();
     let is_in = |bound: Option<i64>, is_wrong: fn(i64, i64) -> bool| !matches!((number, bound), (Some(number), Some(bound)) if is_wrong(number, bound));
@@ -384,7 +386,7 @@ pub(super) fn leaves(entry: &Exposed, value: &Value) -> bool {
         && is_in(maximum, |number, bound| number > bound)
 }
 
-/// Tighter bounds for a field.
+/// Tightens a field's schema with the constraints of its `exposed` entry.
 pub(super) fn bounds(schema: &mut Value, entry: &Exposed) {
     if let Some(range) = entry.range(schema) {
         range.describe(schema);
@@ -423,7 +425,7 @@ pub(super) fn bounds(schema: &mut Value, entry: &Exposed) {
         schema["enum"] = json!(entry.choices);
         schema["type"] = json!("string");
         if let Some(schema) = schema.as_object_mut() {
-            // A picker would offer everything that there is.
+            // Remove the picker widget, which would also offer values outside the choices.
             schema.shift_remove("x-widget");
         }
     }

@@ -4,12 +4,12 @@ use midships_model::rules::{Finding, Severity};
 
 use crate::validate::dotted;
 
-/// Findings about the file of an offering; they have no places yet.
+/// Collects findings about an offering file. Their source positions are added later.
 #[derive(Debug, Default)]
 pub(super) struct Findings(pub Vec<Finding>);
 
 impl Findings {
-    /// Adds a finding about what stands at some steps.
+    /// Adds a finding about the value at the path segments `steps`.
     pub(super) fn add(
         &mut self,
         steps: &[&str],
@@ -29,7 +29,7 @@ impl Findings {
     }
 }
 
-/// A finding about what stands at some steps; it has no place yet.
+/// Creates a finding about the value at the path segments `steps`, without a source position.
 pub(super) fn finding(
     steps: &[&str],
     rule: &str,

@@ -10,7 +10,8 @@ use super::file::File;
 use super::findings::Findings;
 use super::states::{State, States};
 
-/// A field, the fields that get around it, and how. `*` stands for any start of a path; `@` for the same one as in the first field.
+/// Each entry has a field, the fields that can bypass a lock on it, and how they do. `*` matches
+/// any path prefix, and `@` stands for the prefix that `*` matched in the first field.
 const BYPASSES: [(&str, &[&str], &str); 11] = [
     (
         "*.pod.antiAffinity",
@@ -83,7 +84,7 @@ fn matched<'a>(pattern: &str, path: &'a str) -> Option<&'a str> {
     }
 }
 
-/// Adds the warnings.
+/// Warns about each lock that blocks a recovery, or that an unlocked field can bypass.
 pub(super) fn judge(file: &File, base: &Description, states: &States<'_>, findings: &mut Findings) {
     let fields = base.fields();
     let is_open = |path: &str| match states.of(path) {
@@ -141,7 +142,7 @@ pub(super) fn judge(file: &File, base: &Description, states: &States<'_>, findin
     }
 }
 
-/// Where the file locks or bounds a field by name.
+/// Returns the path in the offering file that locks or constrains a field explicitly.
 fn place_of_limit(file: &File, path: &str) -> Option<Vec<String>> {
     let mut excerpts = file.excerpts().into_iter();
     let set = excerpts.find(|(steps, excerpt)| {

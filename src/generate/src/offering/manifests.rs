@@ -13,7 +13,7 @@ use crate::validate::nearest;
 
 /// The functions of Go's templates, Sprig and Helm.
 const FUNCTIONS: &str = include_str!("helm-functions.txt");
-/// The functions whose result is valid YAML, or has none of the text that they get.
+/// The functions whose result is valid YAML, or contains none of their input text.
 const QUOTING: &str = "quote toJson mustToJson toRawJson toYaml b64enc sha256sum sha1sum len \
     eq ne not empty contains hasPrefix hasSuffix has hasKey regexMatch";
 /// Helm's built-in objects, and what the chart adds.
@@ -36,7 +36,7 @@ const RELEASE: [&str; 6] = [
     "IsUpgrade",
 ];
 
-/// What is wrong with a template, and the fix.
+/// A problem in a manifest template, with its fix.
 struct Mistake {
     found: String,
     hint: String,
@@ -141,9 +141,9 @@ pub(super) fn unknown_includes(file: &File, chart: impl FnOnce() -> Option<Chart
 /// An open `if`, `with`, `range` or `define`.
 struct Block {
     keyword: String,
-    /// How many variables were declared before it.
+    /// The number of variables that were declared before the block.
     variables: usize,
-    /// Whether `.` is a user's text inside it.
+    /// Whether `.` holds user-supplied text inside the block.
     has_text_dot: bool,
 }
 
@@ -153,7 +153,7 @@ struct Checker<'a> {
     blocks: Vec<Block>,
     /// The variables in scope, and whether each holds a user's text.
     variables: Vec<(String, bool)>,
-    /// The own fields that were read.
+    /// The names of the offering's own fields that the manifests read.
     read: &'a mut Vec<String>,
     mistakes: Vec<Mistake>,
 }
@@ -241,7 +241,7 @@ impl Checker<'_> {
         self.blocks.last().is_some_and(|block| block.has_text_dot)
     }
 
-    /// Checks a pipeline, and tells whether its result can contain a user's text without quotes.
+    /// Checks a pipeline. Returns whether its result can contain unquoted user-supplied text.
     fn pipeline(&mut self, pipeline: &Pipeline) -> bool {
         let mut is_text = false;
         for command in pipeline {
@@ -269,7 +269,7 @@ impl Checker<'_> {
         is_text
     }
 
-    /// Checks a word, and tells whether it stands for a user's text.
+    /// Checks one operand. Returns whether it evaluates to user-supplied text.
     fn word(&mut self, word: &str) -> bool {
         let start = word.split('.').next().unwrap_or_default();
         let mut is_text = start.is_empty() && self.has_text_dot();
@@ -290,7 +290,7 @@ impl Checker<'_> {
             .iter()
             .find(|field| word.trim_matches('"') == field.name)
         {
-            // As in `index .Values "name"`.
+            // A quoted field name counts as a read, as in `index .Values "name"`.
             self.read.push(field.name.clone());
         }
         let path = &word[start.len()..];
@@ -341,7 +341,8 @@ impl Checker<'_> {
         });
     }
 
-    /// Checks a path below `.Values`, and tells whether it has the free text of an own field.
+    /// Checks a path below `.Values`. Returns whether it holds free text from one of the offering's
+    /// own fields.
     fn value(&mut self, path: &str) -> bool {
         if let Some(field) = self.file.fields.iter().find(|field| field.name == path) {
             self.read.push(field.name.clone());

@@ -1,8 +1,10 @@
-//! Offerings: stand-alone charts with a short form, which platform teams narrow from the charts of this project by a file.
+//! Offerings: standalone charts with a short form, which a platform team derives from a built-in
+//! chart by writing an offering file.
 //!
-//! An offering says of every field of its base chart whether forms show it (*exposed*), only values may set it (*hidden*),
-//! nothing can change it (*locked*), or the chosen size sets it. Its chart has the templates of the base chart; each of them
-//! first sets what the offering sets, so that no value from outside reaches a locked field, and the schema does not have it.
+//! Each field of the base chart is *exposed* (shown in forms), *hidden* (settable only in values),
+//! *locked* (not settable), or set by the chosen size. An offering's chart has the base chart's
+//! templates. Each template first applies the offering's own settings, so no user value reaches a
+//! locked field, and the schema omits locked fields.
 
 mod compare;
 pub(crate) mod completion;
@@ -50,36 +52,37 @@ use states::States;
 pub use compare::{Comparison, NarrowedField, ReleaseUpgrade, UpgradeOutcome};
 pub use file::offering_schema;
 
-/// The most bytes of a picture: it stands in the chart, which Helm stores in a Secret.
+/// The maximum size of an icon in bytes. The icon is embedded in the chart, which Helm stores in a
+/// Secret.
 const MOST_OF_ICON: usize = 64 * 1024;
 
-/// Why an offering could not be read or made at all. Each is a fault of this program, not of a user.
+/// An error that prevented an offering from being read. Each variant is a bug, not a user error.
 #[derive(Debug, Snafu)]
 pub enum OfferingError {
-    /// The fields of the base chart or those that are left cannot be described.
+    /// The fields of the base chart or of the offering cannot be described.
     #[snafu(display("failed to describe the fields: {source}; this is a bug"))]
     Describe {
-        /// Why.
+        /// The underlying error.
         source: DescriptionError,
     },
-    /// The file cannot be checked.
+    /// The offering file could not be validated.
     #[snafu(display("{source}"))]
     Check {
-        /// Why.
+        /// The underlying error.
         source: ValidateError,
     },
 }
 
-/// The picture of an offering, and the file that it is in.
+/// The icon file of an offering.
 #[derive(Clone, Debug)]
 pub struct Icon {
-    /// The name of the file beside that of the offering.
+    /// The file name, in the same directory as the offering file.
     pub name: String,
-    /// Its bytes.
+    /// The SVG or PNG content.
     pub bytes: Vec<u8>,
 }
 
-/// An offering that makes sense.
+/// A validated offering: a chart that exposes a subset of a built-in chart's fields.
 #[derive(Clone, Debug)]
 pub struct Offering {
     entry: &'static Entry,
@@ -93,17 +96,17 @@ pub struct Offering {
     warnings: Vec<Finding>,
 }
 
-/// What became of the file of an offering.
+/// The result of reading an offering file.
 #[derive(Clone, Debug)]
 pub enum Reading {
-    /// It makes sense.
+    /// The file is valid.
     Offering(Box<Offering>),
-    /// What is wrong with it, by place.
+    /// The file is invalid. The findings are sorted by source position.
     Refused(Vec<Finding>),
 }
 
-/// The name of the picture beside it that the file of an offering asks for; none where it asks for none, cannot be read, or names a place
-/// elsewhere, which is refused with the rest.
+/// Returns the name of the icon file that an offering file refers to. Returns `None` if it names no
+/// icon, cannot be parsed, or names a path outside its directory, which [`Offering::read`] refuses.
 #[must_use]
 pub fn icon_of(text: &str) -> Option<String> {
     let given = yaml::compose(text.trim_start_matches('\u{feff}'))
@@ -117,10 +120,10 @@ pub fn icon_of(text: &str) -> Option<String> {
 }
 
 impl Offering {
-    /// Reads the file of an offering. Findings are sorted by their place in the text.
+    /// Parses and validates an offering file. Findings are sorted by source position.
     ///
     /// # Errors
-    /// When this program is at fault.
+    /// Only if the generator has a bug. Invalid input is reported as findings.
     pub fn read(
         text: &str,
         icon: Option<&Icon>,
@@ -191,7 +194,7 @@ impl Offering {
         Self::of_file(entry, file.normalized(&base), icon, base, &root)
     }
 
-    /// Makes the offering of a file that its schema accepts.
+    /// Builds the offering from a file that has passed schema validation.
     fn of_file(
         entry: &'static Entry,
         file: File,
@@ -285,34 +288,35 @@ impl Offering {
         &self.file.version
     }
 
-    /// The name of the chart that it is made from.
+    /// The name of the built-in chart that the offering is based on.
     #[must_use]
     pub fn base(&self) -> &str {
         &self.file.chart
     }
 
-    /// What is known of the fields that are left, hidden ones too.
+    /// Describes the fields that users can set, including hidden ones.
     #[must_use]
     pub fn description(&self) -> &Description {
         &self.fields.description
     }
 
-    /// What is known of the fields that forms show.
+    /// Describes the fields that forms show.
     #[must_use]
     pub fn form(&self) -> &Description {
         &self.forms
     }
 
-    /// The values of the offering, defaults included, as values of the base chart.
+    /// Converts the offering's values, including defaults, into values of the base chart.
     #[must_use]
     pub fn complete(&self, values: &Value) -> Value {
         midships_model::manifest::strip_defaults(self.completion.complete(values))
     }
 
-    /// Checks a file of values for the offering's chart, as [`crate::validate()`] does for a chart of this project.
+    /// Validates a values file for the offering's chart, as [`crate::validate()`] does for a
+    /// built-in chart.
     ///
     /// # Errors
-    /// When this program is at fault.
+    /// Only if the generator has a bug. Invalid input is reported as findings.
     pub fn validate(
         &self,
         text: &str,
@@ -372,24 +376,24 @@ impl Offering {
         validate::forbidden(&self.target(), old, new)
     }
 
-    /// Tells what it takes to go from old values to new ones, as [`crate::change()`] does.
+    /// Previews the upgrade from `old` to `new` values, as [`crate::change()`] does.
     ///
     /// # Errors
-    /// When this program is at fault.
+    /// Only if the generator has a bug. Invalid input is reported as findings.
     pub fn change(&self, old: &str, new: &str) -> Result<Answer, ChangeError> {
         crate::change::between(&self.target(), old, new)
     }
 
-    /// The values of a file laid over the offering's defaults, as Helm does.
+    /// Merges a values file over the offering's defaults, as Helm does.
     #[must_use]
     pub fn merged(&self, text: &str) -> Value {
         validate::laid_over(self.description(), text)
     }
 
-    /// The offering's chart.
+    /// Renders the offering's chart in memory.
     ///
     /// # Errors
-    /// When a template source does not render: a fault of this program.
+    /// If a template source fails to render, which is a bug.
     pub fn chart(&self) -> Result<Chart, chart::Error> {
         let mut chart = chart::make(&self.plan())?;
         self.add_metadata(chart.files.get_mut("Chart.yaml"));
@@ -418,7 +422,7 @@ impl Offering {
         }
     }
 
-    /// What is wrong between the templates and the fields, as [`crate::lint()`] tells of a chart.
+    /// Returns the mismatches between the templates and the fields, as [`crate::lint()`] does.
     ///
     /// # Errors
     /// When a template cannot be read.
@@ -455,7 +459,7 @@ impl Offering {
         }
     }
 
-    /// Where the file sets a field, with a size or without.
+    /// Returns the path in the offering file that sets a field, ignoring sizes other than `size`.
     fn place_of_setting(&self, path: &str, size: Option<usize>) -> Option<String> {
         let of_other_size = |steps: &[String]| {
             let size = size.map(|size| size.to_string());
@@ -498,7 +502,8 @@ impl Offering {
         rejected.collect()
     }
 
-    /// What the rules of the base chart say of the defaults with each size. What a form must be told is no fault.
+    /// Checks the defaults of each size against the base chart's rules. A required field that the
+    /// form asks for may be empty.
     fn defaults_findings(&self) -> Result<Vec<Finding>, OfferingError> {
         let mut findings = Vec::new();
         let sizes = self.file.sizes.as_ref();
@@ -565,7 +570,8 @@ fn excerpt_findings(
     Ok(findings)
 }
 
-/// Gives findings the places of what they are about, or of what is around it, and sorts them.
+/// Gives each finding the source position of its path, or of the nearest parent in the file, and
+/// sorts the findings.
 fn placed(findings: Vec<Finding>, root: &yaml::Node) -> Vec<Finding> {
     let with_place = findings.into_iter().map(|finding| {
         let mut path = finding.path.clone();
@@ -580,7 +586,7 @@ fn placed(findings: Vec<Finding>, root: &yaml::Node) -> Vec<Finding> {
     validate::sorted(with_place.collect())
 }
 
-/// The picture as the address that stands in the chart.
+/// Validates the icon, and returns it as the `data:` URL for `Chart.yaml`.
 fn picture(file: &File, icon: Option<&Icon>, findings: &mut Vec<Finding>) -> Option<String> {
     let name = file.icon.as_ref()?;
     let mut refuse = |found: String, hint: &str| {

@@ -1,4 +1,4 @@
-//! The description of the fields that an offering leaves to its users, made from that of its base chart.
+//! Derives the description of an offering's settable fields from that of its base chart.
 
 use midships_model::change::words;
 use midships_model::condition::{Condition, Term};
@@ -10,16 +10,16 @@ use super::file::{Exposed, File, bounds};
 use super::states::{State, States, simplified};
 use crate::forms::Language;
 
-/// Which fields a description is for.
+/// The consumer of a field description, which decides whether hidden fields are included.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Reader {
-    /// Those that show forms.
+    /// Forms, which get only the exposed fields.
     Forms,
-    /// Those that read values.
+    /// Values validation, which gets the hidden fields too.
     Values,
 }
 
-/// The schema and the defaults of the fields that are left.
+/// Returns the schema and the defaults of the fields that the offering does not set itself.
 pub(super) fn narrowed(
     file: &File,
     base: &Description,
@@ -44,7 +44,8 @@ pub(super) fn narrowed(
             help.0 = Language::English.with_entry(&help.0, &size.name, &size.help);
             help.1 = Language::Chinese.with_entry(&help.1, &size.name, chinese);
         }
-        // Its form says what takes the most; the help says the rest.
+        // `x-mutability` holds only the most disruptive effect of a size change, so add the others
+        // to the help.
         let mutabilities = states.mutabilities_of_sizes(base);
         for mutability in mutabilities.iter().skip(1) {
             let (english, chinese) = words(mutability);
@@ -118,8 +119,8 @@ struct Narrowing<'a> {
 }
 
 impl Narrowing<'_> {
-    /// The schema of a group, with the fields that are left: the exposed ones first, in the order of the file. None where
-    /// none is left.
+    /// Returns the schema of a group with its remaining fields, or `None` if none remains. Exposed
+    /// fields come first, in the order of the offering file.
     fn group(&self, path: &str, schema: &Value, defaults: &mut Value) -> Option<Value> {
         let mut left: Vec<(usize, String, Value)> = Vec::new();
         for (name, property) in schema["properties"].as_object()? {
@@ -162,7 +163,8 @@ impl Narrowing<'_> {
         Some(group)
     }
 
-    /// The schema of a field; none where the offering sets it.
+    /// Returns the schema of a field, or `None` if the offering sets it or hides it from this
+    /// reader.
     fn field(&self, path: &str, schema: &Value, defaults: &mut Value) -> Option<Value> {
         let mut schema = schema.clone();
         match self.states.of(path)? {
@@ -186,7 +188,8 @@ impl Narrowing<'_> {
         Some(schema)
     }
 
-    /// What a change of a field takes may depend on one that the offering sets.
+    /// Resolves a field's conditional mutability, whose condition may depend on a field that the
+    /// offering sets.
     fn mutability(&self, path: &str, schema: &mut Value) {
         let fields = self.base.fields();
         let field = fields.iter().find(|field| field.path == path);
@@ -236,7 +239,7 @@ impl Narrowing<'_> {
         }
     }
 
-    /// The place of a field or group among those beside it: that of its first exposed field in the file.
+    /// Returns the sort key of a field or group: the index of its first entry in `exposed`.
     fn rank(&self, path: &str) -> usize {
         let entries = self.file.exposed.iter();
         let mut ranks = entries
@@ -246,7 +249,7 @@ impl Narrowing<'_> {
     }
 }
 
-/// Other texts for a field or group.
+/// Overrides the title and help of a field or group with those of its `exposed` entry.
 fn texts(schema: &mut Value, entry: &Exposed) {
     let texts = [
         ("title", &entry.title),

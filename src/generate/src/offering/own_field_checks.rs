@@ -12,7 +12,8 @@ use crate::validate::nearest;
 
 const RULE: &str = "offering-field";
 
-/// Whether Helm, browsers and this program all read a regular expression. Rust's own syntax is close to Go's; the rest has no flags.
+/// Whether Helm, browsers and Rust all accept a regular expression. Rust's syntax is close to Go's,
+/// and browsers have no inline flags.
 fn is_portable(pattern: &str) -> bool {
     let mut groups = pattern.split("(?").skip(1);
     regex::Regex::new(pattern).is_ok() && groups.all(|rest| rest.starts_with(':'))
@@ -88,7 +89,7 @@ pub(super) fn judge(file: &File, base: &Description, states: &States<'_>, findin
     }
 }
 
-/// What is allowed instead of a path that is no key of a map, and the fix.
+/// Returns the allowed values and the fix for a `sets` path that is not a key of a map field.
 fn unknown_map(path: &str, base: &Description) -> (String, String) {
     let maps = maps(base);
     let mut starts = path.match_indices('.').map(|(end, _)| &path[..end]);
@@ -99,7 +100,7 @@ fn unknown_map(path: &str, base: &Description) -> (String, String) {
     (format!("a key of {}", maps.join(", ")), hint)
 }
 
-/// What is allowed instead of a key that a field cannot set, and the fix.
+/// Returns the allowed values and the fix if the field cannot set this map key.
 fn target_problem(
     field: &OwnField,
     MapKey { map, key }: &MapKey,

@@ -13,7 +13,8 @@ use super::narrowed::{Reader, narrowed};
 use super::states::States;
 use crate::yaml;
 
-/// Each file ends in its `exposed` list, which the shared backup fields continue.
+/// Embeds the offering file of each short form. Each file ends in its `exposed` list, to which the
+/// shared backup fields are appended.
 macro_rules! sources {
     ($($chart:literal),+) => {
         [$((
@@ -62,7 +63,8 @@ pub(crate) fn describe(source: &str, base: &Description) -> Result<Description, 
                 let most = own["maximum"].as_u64().unwrap_or(1);
                 own["enum"] = (1..=most).step_by(2).collect::<Value>();
             }
-            // These notes describe upgrade paths.
+            // Remove the help of the version choices: it describes upgrade paths, and this is an
+            // install form.
             (rabbitmq::CHART, "version") => {
                 let count = own["enum"].as_array().map_or(0, Vec::len);
                 for key in ["x-enum-help", "x-enum-help-zh"] {

@@ -1,4 +1,5 @@
-//! What an offering makes of each field of its base chart, and what of it makes no sense.
+//! Decides whether an offering exposes, hides or locks each field of its base chart, and reports
+//! contradictions.
 
 use std::collections::BTreeMap;
 
@@ -12,20 +13,20 @@ use super::file::{Excerpt, Exposed, File, Others, Sizes, groups, leaves};
 use super::findings::Findings;
 use crate::validate::nearest;
 
-/// What becomes of a field.
+/// How an offering treats one field of its base chart.
 #[derive(Clone, Debug)]
 pub(super) enum State<'a> {
-    /// Forms show it.
+    /// Forms show the field.
     Exposed(&'a Exposed),
-    /// Values may set it, but no form shows it.
+    /// Values can set the field, but forms do not show it.
     Hidden,
-    /// It has this value, and nothing can change it.
+    /// The field is fixed to this value.
     Locked(Value),
-    /// It has one of these values, in the order of the sizes.
+    /// The chosen size sets the field. The values are in the order of the sizes.
     Sized(Vec<Value>),
 }
 
-/// What becomes of every field.
+/// The state and the default of every field of the base chart.
 #[derive(Debug)]
 pub(super) struct States<'a> {
     file: &'a File,
@@ -36,12 +37,12 @@ pub(super) struct States<'a> {
 /// Fields that depend on where a chart is installed, and that its error messages tell users to set.
 const SETTABLE_UNLESS_LOCKED: [&str; 3] = ["nameOverride", "fullnameOverride", "platform"];
 
-/// Words that are no text in YAML unless they are quoted.
+/// Words that YAML reads as a boolean or null unless they are quoted.
 pub(super) const WORDS_OF_YAML: [&str; 9] =
     ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
 
 impl<'a> States<'a> {
-    /// Settles what becomes of every field, and finds what makes no sense.
+    /// Determines the state of every field, and adds a finding for each contradiction in the file.
     pub(super) fn of_file(
         file: &'a File,
         base: &Description,
@@ -123,12 +124,11 @@ impl<'a> States<'a> {
         states
     }
 
-    /// What becomes of a field; none where there is no such field.
+    /// Returns the state of a field, or `None` if the base chart has no such field.
     pub(super) fn of(&self, path: &str) -> Option<&State<'a>> {
         self.fields.get(path)
     }
 
-    /// The sizes.
     pub(super) fn sizes(&self) -> Option<&'a Sizes> {
         self.file.sizes.as_ref()
     }
@@ -138,7 +138,7 @@ impl<'a> States<'a> {
         self.defaults.get(path)
     }
 
-    /// What is locked: of a group that is locked as a whole, the whole.
+    /// Returns the locked values. A group whose fields are all locked is returned as one value.
     pub(super) fn locked(&self, base: &Description) -> Vec<Setting> {
         let mut settings = Vec::new();
         let properties = base.schema()["properties"].as_object();
@@ -175,7 +175,7 @@ impl<'a> States<'a> {
         members.map(Value::Object)
     }
 
-    /// What each size sets.
+    /// Returns each size's name with the values that it sets.
     pub(super) fn settings_of_sizes(&self) -> Vec<(String, Vec<Setting>)> {
         let sizes = self.sizes().map_or(&[][..], |sizes| &sizes.choices);
         let each = sizes.iter().enumerate().map(|(index, size)| {
@@ -188,7 +188,7 @@ impl<'a> States<'a> {
         each.collect()
     }
 
-    /// What a change of the size takes, by the fields that differ: what takes the most comes first.
+    /// Returns the mutabilities of the fields that differ between sizes, most disruptive first.
     pub(super) fn mutabilities_of_sizes(&self, base: &Description) -> Vec<String> {
         let strength = |word: &str| match word {
             "create-only" | "while-stopped" | "enable_controllers" | "replace_volumes" => 4,
@@ -224,7 +224,8 @@ impl<'a> States<'a> {
         words
     }
 
-    /// Locks the fields that never matter and are hidden, or exposed with their whole group: to set one would have no effect.
+    /// Locks the fields that can never apply, if they are hidden or exposed only through their
+    /// group. Setting them would have no effect.
     fn settle(&mut self, base: &Description) {
         loop {
             let never: Vec<String> = base
@@ -248,8 +249,8 @@ impl<'a> States<'a> {
         }
     }
 
-    /// Finds exposed fields that depend on what no form shows or that never matter, bounds that are none, and choices with
-    /// which a field would be needed that no form shows.
+    /// Reports exposed fields that depend on a hidden field or never apply, invalid constraints,
+    /// and choices that require a field that no form shows.
     fn judge(&self, base: &Description, findings: &mut Findings) {
         for field in base.fields().iter().filter(|field| field.is_required()) {
             self.judge_need(field, findings);
@@ -295,7 +296,8 @@ impl<'a> States<'a> {
         }
     }
 
-    /// A field that must not be empty while it matters has a value, or forms show it whenever they can make it matter.
+    /// Checks that a required field has a value, or is exposed whenever form input can make it
+    /// required.
     fn judge_need(&self, field: &Field<'_>, findings: &mut Findings) {
         let lacks = match &self.fields[field.path] {
             State::Exposed(_) => return,
@@ -383,7 +385,7 @@ pub(super) fn settings(excerpt: &Excerpt, base: &Description) -> Vec<Setting> {
     given.collect()
 }
 
-/// The longest of some paths that is a path or is above it: its place and its length.
+/// Returns the index and length of the longest of `paths` that equals `path` or is a parent of it.
 fn nearest_above<'p>(path: &str, paths: impl Iterator<Item = &'p str>) -> Option<(usize, usize)> {
     let above = paths
         .enumerate()
@@ -393,7 +395,7 @@ fn nearest_above<'p>(path: &str, paths: impl Iterator<Item = &'p str>) -> Option
         .max_by_key(|(_, length)| *length)
 }
 
-/// Finds groups without fields in what is written as values: they would set nothing.
+/// Reports empty groups in `locked`, `presets` and the sizes, because they would set nothing.
 fn empty_groups(file: &File, base: &Description, findings: &mut Findings) {
     let groups = groups(base);
     for (steps, excerpt) in file.excerpts() {
@@ -413,7 +415,7 @@ fn empty_groups(file: &File, base: &Description, findings: &mut Findings) {
     }
 }
 
-/// Finds paths that the base chart does not have, and paths that stand twice.
+/// Reports paths in `exposed` and `hidden` that the base chart lacks, or that are listed twice.
 fn known_paths(file: &File, base: &Description, findings: &mut Findings) {
     let mut known: Vec<&str> = groups(base).into_iter().collect();
     known.extend(base.fields().iter().map(|field| field.path));
@@ -453,7 +455,7 @@ fn known_paths(file: &File, base: &Description, findings: &mut Findings) {
     }
 }
 
-/// Finds a field that is set in two ways, or set and shown.
+/// Reports a field that is locked or set by the sizes, and is also listed elsewhere in the file.
 fn twice(
     file: &File,
     path: &str,
@@ -503,7 +505,7 @@ fn twice(
     }
 }
 
-/// The values of the fields that sizes set; finds sizes that make no sense.
+/// Returns each size's value for every field that the sizes set, and reports invalid sizes.
 fn sized(file: &File, base: &Description, findings: &mut Findings) -> BTreeMap<String, Vec<Value>> {
     let Some(sizes) = &file.sizes else {
         return BTreeMap::new();
@@ -594,7 +596,8 @@ fn sized(file: &File, base: &Description, findings: &mut Findings) -> BTreeMap<S
     values_of
 }
 
-/// A condition of the base chart for the offering's values; none where it never holds.
+/// Simplifies a condition of the base chart given the offering's settings. Returns `None` if it can
+/// never hold.
 pub(super) fn simplified(condition: &Condition, states: &States<'_>) -> Option<Condition> {
     let mut simple = Condition::default();
     for term in &condition.terms {

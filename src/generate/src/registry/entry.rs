@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 use super::facts::Facts;
 use crate::own_image::OwnImage;
 
-/// Template sources by their names, each read from the file of that name in a folder of `templates`. A chart that has some in common with
-/// another one names several folders.
+/// Embeds template sources by name, each from the file of that name in a folder of `templates`. A
+/// chart that shares sources with another chart lists several folders.
 macro_rules! sources {
     ($($folder:literal: $($name:literal),+ $(,)?);+) => {
         &[$($(($name, include_str!(concat!("../templates/", $folder, "/", $name)))),+),+]
@@ -16,27 +16,27 @@ macro_rules! sources {
 }
 pub(super) use sources;
 
-/// A template source: its name, which is the path of the file of the chart that it makes, and its text.
+/// A template source's name, which is the path of the chart file that it generates, and its text.
 pub(crate) type Source = (&'static str, &'static str);
 
-/// A chart of this project.
+/// The registry entry of a built-in chart.
 #[derive(Debug)]
 pub(crate) struct Entry {
-    /// Its values: the fields and the rules.
+    /// The chart's fields and validation rules.
     pub model: Model,
-    /// What people read as its name.
+    /// The chart's display name.
     pub title: &'static str,
-    /// What it is for, in a sentence.
+    /// The chart's one-sentence description.
     pub about: &'static str,
-    /// Words by which it is found.
+    /// The search keywords for `Chart.yaml`.
     pub keywords: &'static [&'static str],
-    /// Its picture, in SVG.
+    /// The chart's icon, as SVG.
     pub icon: &'static str,
-    /// Its own template sources, beside those that all charts share.
+    /// The chart's template sources, in addition to those that all charts share.
     pub sources: &'static [Source],
-    /// Fields that no template reads: the hook program does, from `desired.json`.
+    /// Fields that no template reads, because the hook reads them from `desired.json`.
     pub read_by_the_hook: &'static [&'static str],
-    /// What complete values amount to.
+    /// Computes the chart's template variables from its complete values.
     pub facts: fn(&Value) -> Result<Facts, serde_json::Error>,
 }
 
@@ -50,7 +50,8 @@ macro_rules! shared {
     };
 }
 
-/// The template sources that the charts share. Those whose names begin with [`PART`] are parts of others.
+/// The template sources that all charts share. Those whose names begin with [`PART`] are only
+/// included by other sources.
 pub(super) const SHARED: &[Source] = shared!(
     ".helmignore" = "helmignore",
     "templates/refuse.yaml" = "refuse.yaml",
@@ -83,17 +84,17 @@ pub(super) const SHARED: &[Source] = shared!(
     "about-offering.md"
 );
 
-/// How the names of shared sources begin that are no files of a chart.
+/// The name prefix of shared sources that do not become chart files.
 const PART: &str = "shared/";
-/// The source of what a chart's page says before its fields.
+/// The source of a chart README's introduction, which precedes the table of fields.
 pub(crate) const ABOUT: &str = "about.md";
-/// The same for the chart of an offering.
+/// The source of the README's introduction for an offering.
 pub(crate) const ABOUT_OFFERING: &str = "shared/about-offering.md";
-/// Sources of a chart that are no files of it.
+/// A chart's own sources that do not become chart files.
 const PARTS: [&str; 2] = ["macros", ABOUT];
 
 impl Entry {
-    /// All its template sources.
+    /// Returns the shared template sources, followed by the chart's own.
     pub(crate) fn all_sources(&self) -> impl Iterator<Item = Source> {
         SHARED.iter().chain(self.sources).copied()
     }
@@ -113,10 +114,10 @@ impl Entry {
             .collect()
     }
 
-    /// What is known of its fields, with images as defaults of those fields for them that it has.
+    /// Describes the chart's fields, with `images` as the defaults of the image fields that it has.
     ///
     /// # Errors
-    /// When the fields cannot be described: a fault of this program.
+    /// If the fields cannot be described, which is a bug.
     pub(crate) fn description(&self, images: &[OwnImage]) -> Result<Description, DescriptionError> {
         let description = self.model.description()?;
         let own = images.iter();

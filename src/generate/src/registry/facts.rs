@@ -5,33 +5,34 @@ use midships_model::rocketmq::access_control;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-/// What values of a chart amount to, for the template sources that all charts share and for its own.
+/// The variables that template sources read, computed from a chart's values.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Facts {
-    /// What is installed.
+    /// The name of the product that the chart installs.
     pub product: &'static str,
-    /// Its version.
+    /// The product's version, for `appVersion`.
     pub app_version: String,
-    /// What the notes of a release say.
+    /// A summary of what the chart's `NOTES.txt` prints.
     pub what_notes_say: &'static str,
-    /// What `helm test` does; none where the chart has no test.
+    /// A summary of what `helm test` does, or `None` if the chart has no test.
     pub what_test_does: Option<&'static str>,
-    /// The beginning of the sentence about what all pods ask for.
+    /// The label for the total resource requests, which names the pods that are counted.
     pub who_asks: &'static str,
-    /// CPU that all pods ask for.
+    /// The total CPU requests of those pods.
     pub requested_cpu: String,
-    /// Memory that all pods ask for.
+    /// The total memory requests of those pods.
     pub requested_memory: String,
-    /// The Secret with which servers and operations sign or log in, as an expression of Helm's, and what of it they are given; null where
-    /// there is none.
+    /// The Helm expression for the Secret with which servers and operations authenticate, and the
+    /// keys to mount from it. Null if the chart has no such Secret.
     pub credentials: Value,
-    /// What the chart's own sources read beside, by name.
+    /// Further variables that only this chart's own sources read.
     #[serde(flatten)]
     pub own: Value,
 }
 
-/// An image as its reference, as the templates make it: a registry goes before a repository that names none itself.
+/// Returns an image reference as the templates build it: `registry` is prepended unless the
+/// repository already names a registry.
 pub(super) fn reference(registry: &str, image: &Image) -> String {
     let Image {
         repository, tag, ..
@@ -45,13 +46,14 @@ pub(super) fn reference(registry: &str, image: &Image) -> String {
     }
 }
 
-/// The version that an image's tag names: a tag may have a digest behind it.
+/// Returns an image's tag without its digest.
 pub(super) fn version(image: &Image) -> &str {
     let tag = image.tag.as_str();
     tag.split_once('@').map_or(tag, |(tag, _)| tag)
 }
 
-/// The Secret with an administrator's keys, as an expression of Helm's, and what of it the hook program is given.
+/// Returns the Helm expression for the Secret with the RocketMQ administrator's keys, and the keys
+/// that the hook mounts.
 pub(super) fn administrator() -> Value {
     json!({
         "secret": "$.Values.accessControl.secretName",
@@ -62,7 +64,8 @@ pub(super) fn administrator() -> Value {
     })
 }
 
-/// The same, and the accounts where brokers read them from a file: the hook program refuses what they could not read.
+/// Like [`administrator`], plus the accounts file if the brokers read one, so that the hook can
+/// refuse a file that they could not read.
 pub(super) fn administrator_and_accounts() -> Value {
     let mut credentials = administrator();
     if let Some(items) = credentials["items"].as_array_mut() {
@@ -75,7 +78,7 @@ pub(super) fn administrator_and_accounts() -> Value {
     credentials
 }
 
-/// The keys of a Secret with certificates.
+/// Returns the key names of a TLS Secret.
 pub(super) fn secret_of_tls() -> Value {
     json!({
         "authorities": certificates::AUTHORITIES_KEY,
@@ -84,7 +87,7 @@ pub(super) fn secret_of_tls() -> Value {
     })
 }
 
-/// The CPU and the memory that so many of each container ask for together.
+/// Sums the CPU and memory requests of containers, each given as a count and its resources.
 pub(super) fn requested(parts: &[(u32, &Resources)]) -> (String, String) {
     let (cpu, memory) = parts
         .iter()

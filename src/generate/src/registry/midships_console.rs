@@ -1,4 +1,4 @@
-//! The chart `midships-console`: the server that shows releases over HTTP.
+//! The chart `midships-console`: the web console and HTTP API for releases.
 
 use midships_model::midships_console::Values;
 use midships_model::model::Model;
@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 use super::entry::{Entry, sources};
 use super::facts::{Facts, reference, requested, version};
 
-/// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "midships console",
@@ -29,7 +28,7 @@ pub(super) const ENTRY: Entry = Entry {
     facts,
 };
 
-/// What values amount to.
+/// Computes the chart's template variables from its complete values.
 fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let console = &values.console;

@@ -1,5 +1,5 @@
-//! The registry of charts: what each chart of this project is made from. A further chart is a module of values in the model, a
-//! folder of templates, and an entry here.
+//! The registry of built-in charts. To add a chart, add a values module to the model, a folder of
+//! templates, and an entry here.
 
 mod entry;
 mod facts;
@@ -17,7 +17,7 @@ use midships_model::model::Model;
 
 pub(crate) use self::entry::{ABOUT, ABOUT_OFFERING, Entry};
 
-/// Every chart of this project.
+/// Every built-in chart.
 pub(crate) const CHARTS: [&Entry; 9] = [
     &rocketmq::ENTRY,
     &nfs_storage::ENTRY,
@@ -30,17 +30,17 @@ pub(crate) const CHARTS: [&Entry; 9] = [
     &midships_console::ENTRY,
 ];
 
-/// The models of all charts of this project.
+/// Returns the models of all built-in charts.
 pub fn models() -> impl Iterator<Item = &'static Model> {
     CHARTS.iter().map(|entry| &entry.model)
 }
 
-/// The chart of a name.
+/// Looks up a built-in chart by name.
 pub(crate) fn named(chart: &str) -> Option<&'static Entry> {
     CHARTS.into_iter().find(|entry| entry.model.chart == chart)
 }
 
-/// The names of all charts, for those who asked for another one.
+/// Lists the names of all built-in charts, for the error message about an unknown chart.
 pub(crate) fn names() -> String {
     let names: Vec<&str> = models().map(|model| model.chart).collect();
     names.join(", ")

@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 use super::entry::{Entry, sources};
 use super::facts::{Facts, reference, requested, version};
 
-/// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "NFS storage",
@@ -32,7 +31,7 @@ pub(super) const ENTRY: Entry = Entry {
     facts,
 };
 
-/// What values amount to.
+/// Computes the chart's template variables from its complete values.
 fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let provisioner = &values.provisioner;

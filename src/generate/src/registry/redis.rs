@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::entry::Entry;
 use super::facts::{Facts, reference, requested, secret_of_tls, version};
 
-/// The user and the group of the server in the official images.
+/// The UID and GID of the server in the official images.
 const USER: u32 = 999;
 
 /// The template sources of all three Redis charts, followed by those given as for `sources!`.
@@ -69,7 +69,6 @@ macro_rules! family_sources {
 }
 pub(super) use family_sources;
 
-/// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "Redis",
@@ -102,7 +101,7 @@ pub(super) const ENTRY: Entry = Entry {
     facts,
 };
 
-/// What values amount to.
+/// Computes the chart's template variables from its complete values.
 fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let family = Family {
@@ -124,24 +123,23 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     })))
 }
 
-/// What charts with servers of Redis or Valkey have alike.
+/// The inputs for the template variables that the three Redis charts share.
 pub(super) struct Family<'a> {
-    /// The chart's name.
     pub chart: &'static str,
-    /// Its groups of fields.
+    /// The values groups that all Redis charts have.
     pub groups: Groups<'a>,
-    /// How many servers there are.
+    /// The number of server pods.
     pub servers: u32,
-    /// The registry of images.
+    /// The `imageRegistry` value.
     pub registry: &'a str,
-    /// Other containers of the chart: how many of each, and what each asks for.
+    /// The chart's other containers, each as a count and its resources.
     pub others: &'a [(u32, &'a Resources)],
-    /// The beginning of the sentence about what all pods ask for.
+    /// The label for the total resource requests, which names the pods that are counted.
     pub who_asks: &'static str,
 }
 
 impl Family<'_> {
-    /// What the values amount to, with what is the chart's own.
+    /// Computes the shared template variables, and adds the chart's `own`.
     pub(super) fn facts(&self, own: Value) -> Facts {
         let Self { chart, groups, .. } = self;
         let image = server_image(groups);
@@ -183,7 +181,7 @@ impl Family<'_> {
         }
     }
 
-    /// The constants of the model.
+    /// Returns the model's constants and the image references, as template variables.
     fn constants(&self, image: &Image) -> Value {
         json!({
             "serverImage": reference(self.registry, image),
@@ -219,7 +217,7 @@ impl Family<'_> {
     }
 }
 
-/// The image of the server: the official one unless something is set.
+/// Returns the server image: the official image of the version, unless the values override it.
 fn server_image(groups: &Groups<'_>) -> Image {
     let set = &groups.server.image;
     let or = |set: &str, otherwise: &str| {
@@ -233,7 +231,7 @@ fn server_image(groups: &Groups<'_>) -> Image {
     }
 }
 
-/// What templates read of a version.
+/// Returns the image and capabilities of a Redis version, as template variables.
 fn implied(version: Version) -> Value {
     json!({
         "name": version.name(),

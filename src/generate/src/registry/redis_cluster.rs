@@ -10,7 +10,6 @@ use super::entry::Entry;
 use super::facts::Facts;
 use super::redis::{Family, family_sources};
 
-/// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "Redis Cluster",
@@ -48,7 +47,7 @@ pub(super) const ENTRY: Entry = Entry {
     facts,
 };
 
-/// What values amount to.
+/// Computes the chart's template variables from its complete values.
 fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let family = Family {

@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 use super::entry::{Entry, sources};
 use super::facts::{Facts, reference, requested, secret_of_tls, version};
 
-/// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "Redis restore",

@@ -9,10 +9,9 @@ use super::entry::Entry;
 use super::facts::Facts;
 use super::redis::{Family, family_sources};
 
-/// The product's own priority of a replica: among those that are to be promoted, all are alike.
+/// Redis's default `replica-priority`. All replicas that may be promoted have the same priority.
 const REPLICA_PRIORITY: u32 = 100;
 
-/// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "Redis Sentinel",
@@ -58,7 +57,7 @@ pub(super) const ENTRY: Entry = Entry {
     facts,
 };
 
-/// What values amount to.
+/// Computes the chart's template variables from its complete values.
 fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let scraped = values.metrics.enabled && (values.sentinels.metrics || values.alerts.enabled);

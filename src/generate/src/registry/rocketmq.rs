@@ -13,7 +13,6 @@ use super::facts::{
     Facts, administrator_and_accounts, reference, requested, secret_of_tls, version,
 };
 
-/// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "RocketMQ",
@@ -97,7 +96,7 @@ pub(super) const ENTRY: Entry = Entry {
     facts,
 };
 
-/// What values amount to, and the constants of the model.
+/// Computes the chart's template variables from its complete values and the model's constants.
 fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let server = if values.brokers.enabled {
@@ -173,7 +172,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     })
 }
 
-/// The servers of a release and one hook Job: how many of each, and what each asks for.
+/// Returns the count and resources of each server component, and of one hook Job.
 fn pods(values: &Values) -> [(u32, &Resources); 6] {
     let brokers = if values.brokers.enabled {
         values.brokers.groups * (values.brokers.replicas_per_group + 1)
@@ -204,7 +203,7 @@ fn pods(values: &Values) -> [(u32, &Resources); 6] {
     ]
 }
 
-/// Where accounts stand, and what brokers that read them from a file ask of it.
+/// Returns the location of the ACL accounts file, and the requirements of brokers that read it.
 fn accounts() -> Value {
     json!({
         "key": access_control::ACCOUNTS_KEY,

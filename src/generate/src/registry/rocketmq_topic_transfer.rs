@@ -1,4 +1,5 @@
-//! The operation chart `rocketmq-topic-transfer`: a Job that moves a topic, and one that takes that back.
+//! The operation chart `rocketmq-topic-transfer`: a Job that moves a topic, and a Job that rolls
+//! the move back.
 
 use midships_model::model::Model;
 use midships_model::rocketmq_topic_transfer::{self as transfer, Values};
@@ -7,7 +8,6 @@ use serde_json::{Value, json};
 use super::entry::{Entry, sources};
 use super::facts::{Facts, administrator, reference, requested, secret_of_tls, version};
 
-/// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "RocketMQ topic transfer",
@@ -53,7 +53,7 @@ pub(super) const ENTRY: Entry = Entry {
     facts,
 };
 
-/// What values amount to, and the constants of the model.
+/// Computes the chart's template variables from its complete values and the model's constants.
 fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let hook = &values.hook;

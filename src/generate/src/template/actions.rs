@@ -19,7 +19,7 @@ pub(crate) enum Term {
 /// Commands that are joined by `|`.
 pub(crate) type Pipeline = Vec<Vec<Term>>;
 
-/// What stands between `{{` and `}}`.
+/// A Helm template action: the code between `{{` and `}}`.
 #[derive(Clone, Debug)]
 pub(crate) struct Action {
     pub trims_before: bool,
@@ -83,7 +83,7 @@ pub(crate) fn each_command(pipeline: &mut Pipeline, change: &mut dyn FnMut(&mut 
     }
 }
 
-/// The actions among pieces.
+/// Iterates over the actions of a parsed template, skipping its literal text.
 pub(crate) fn actions(pieces: &mut [Piece]) -> impl Iterator<Item = &mut Action> {
     pieces.iter_mut().filter_map(|piece| match piece {
         Piece::Action(action) => Some(action),
@@ -91,7 +91,7 @@ pub(crate) fn actions(pieces: &mut [Piece]) -> impl Iterator<Item = &mut Action>
     })
 }
 
-/// Splits a template. What is malformed is left for Helm to report.
+/// Splits a template into text and actions. Malformed input stays text, for Helm to report.
 pub(crate) fn parse(mut text: &str) -> Vec<Piece> {
     let mut pieces = Vec::new();
     while let Some((before, after)) = text.split_once("{{") {
@@ -256,7 +256,7 @@ impl Page {
             let terms = pipe.iter().map(|pipe| (pipe, None));
             let mut follows_key = false;
             for (term, value) in terms.chain(command.iter().zip(values)) {
-                // A key goes to the line of its value.
+                // Keep a `dict` key on the same line as its value.
                 let width = value.map_or(0, |value| value.flat().len() + 1);
                 self.term(term, indent, space, (!follows_key).then_some(width));
                 (space, follows_key) = (" ", value.is_some());

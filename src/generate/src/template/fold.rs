@@ -40,7 +40,7 @@ pub(crate) fn tidy(text: &str) -> String {
     actions::print_wrapped(&pieces)
 }
 
-/// The places of an `if true` without an `else`, and of its `end`.
+/// Returns the indexes of the first `if true` without an `else`, and of its `end`.
 fn certain_block(pieces: &[Piece]) -> Option<(usize, usize)> {
     let mut open = Vec::new();
     for (place, piece) in pieces.iter().enumerate() {
@@ -64,7 +64,7 @@ fn certain_block(pieces: &[Piece]) -> Option<(usize, usize)> {
     None
 }
 
-/// What a literal prints, if that can stand in the template as text.
+/// Returns the output of a literal, if it can safely replace the action as plain text.
 fn output(term: &Term) -> Option<String> {
     let Term::Word(word) = term else {
         return None;
@@ -79,11 +79,13 @@ fn output(term: &Term) -> Option<String> {
     number.or(term.string().filter(is_plain).map(str::to_owned))
 }
 
-/// With `is_condition`, only the truth of the result matters.
+/// Folds the constants of a pipeline. With `is_condition`, only the truth value of the result must
+/// be preserved.
 fn pipeline(commands: &mut Pipeline, is_condition: bool) {
     let is_condition = is_condition && commands.len() == 1;
     for (number, command) in commands.iter_mut().enumerate() {
-        // A later command has one more argument, which is not written.
+        // Only the first command can be folded: later ones get the piped value as an implicit
+        // argument.
         let is_logic = number == 0
             && command
                 .first()

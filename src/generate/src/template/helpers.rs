@@ -10,15 +10,15 @@ use super::actions::{self, Piece, Term};
 /// The named templates of one chart.
 #[derive(Default)]
 pub(super) struct Helpers {
-    /// Their text by topic and name.
+    /// The text of each named template, by topic and name.
     defined: Mutex<BTreeMap<(String, String), String>>,
 }
 
 /// One use of a shared block.
 pub(super) struct Use<'a> {
-    /// The template's name, with the chart's before it.
+    /// The template's name, prefixed with the chart's name.
     pub name: String,
-    /// The name of its file, without `_` and `.tpl`.
+    /// The name of the template's file, without `_` and `.tpl`.
     pub topic: &'a str,
     pub comment: &'a str,
     /// Names and Helm expressions. The block reads them as `$.NAME`, beside the members of the root.
@@ -99,7 +99,8 @@ impl Helpers {
     }
 }
 
-/// Lowers each `nindent` by the removed margin, and reads the undeclared variables from the context. Returns those.
+/// Lowers each `nindent` by the removed margin, and makes undeclared variables read from the
+/// context. Returns the names of those variables.
 fn adapt(pieces: &mut [Piece], margin: usize) -> BTreeSet<String> {
     let (mut declared, mut free) = (BTreeSet::from(["$".to_owned()]), BTreeSet::new());
     for action in actions::actions(pieces) {

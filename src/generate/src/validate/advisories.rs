@@ -50,7 +50,7 @@ pub fn end_of_life(chart: &str, text: &str) -> Result<Vec<Finding>, ValidateErro
     Ok(end_of_life_of(&Target::named(chart)?, text))
 }
 
-/// The same, unless an offering leaves the user no choice of version.
+/// Like [`end_of_life`], but returns nothing if an offering locks the version.
 pub(crate) fn end_of_life_of(target: &Target<'_>, text: &str) -> Vec<Finding> {
     if target.described().schema_at("version").is_none() {
         return Vec::new();

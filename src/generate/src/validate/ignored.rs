@@ -10,7 +10,7 @@ use super::places::placed;
 use crate::normalize::globals;
 use crate::yaml::Node;
 
-/// The rule about values of fields that do not matter.
+/// The ID of the rule that warns about values without effect.
 pub(super) const NO_EFFECT: &str = "no-effect";
 
 /// The warnings for a document, given its complete values.

@@ -12,17 +12,17 @@ use super::refusals::Refusals;
 use crate::normalize::Shape;
 use crate::yaml::Node;
 
-/// What a schema says of a document.
+/// The result of validating a document against a schema.
 pub(crate) struct Judged {
-    /// What it refuses.
+    /// One finding for each schema violation.
     pub findings: Vec<Finding>,
-    /// The document over the defaults, with what is refused put back to them.
+    /// The document merged over the defaults, with rejected values reset to their defaults.
     pub merged: Value,
-    /// The paths of what is refused.
+    /// The paths of the rejected values.
     pub refused: Vec<String>,
 }
 
-/// Asks a schema what it refuses of a document that is laid over defaults.
+/// Merges a document over `defaults`, and validates the result against a schema.
 pub(crate) fn judge(
     validator: &Validator,
     schema: &Value,
@@ -33,7 +33,7 @@ pub(crate) fn judge(
     let mut merged = defaults.clone();
     lay_over(&mut merged, given.clone());
     let mut misread = Vec::new();
-    // An offering file, which has no defaults, is not Helm values.
+    // Skip normalization for an offering file, which has no defaults and is not a values file.
     if !midships_model::description::is_empty(defaults) {
         let shape = Shape::of(schema);
         shape.normalize(&mut merged);
@@ -45,7 +45,7 @@ pub(crate) fn judge(
     let errors: Vec<_> = validator.iter_errors(&merged).collect();
     for error in &errors {
         let steps = steps(&error.instance_path().to_string());
-        // Of a value of the wrong type, nothing else is worth a word.
+        // For a value of the wrong type, report only the type error.
         let is_mistyped = errors
             .iter()
             .any(|other| is_of_type(other) && other.instance_path() == error.instance_path());
@@ -59,7 +59,7 @@ pub(crate) fn judge(
     findings.extend(misread);
     findings.extend(refusals.of_readers_that_differ());
 
-    // What the schema refuses is put back to its default, so that the rules can say what they find in the rest.
+    // Reset rejected values to their defaults, so that the model's rules can still check the rest.
     for steps in &repairs {
         repair(&mut merged, defaults, steps);
     }
@@ -74,7 +74,7 @@ fn is_of_type(error: &jsonschema::ValidationError<'_>) -> bool {
     matches!(error.kind(), ValidationErrorKind::Type { .. })
 }
 
-/// The steps of a JSON pointer.
+/// Splits a JSON pointer into unescaped path segments.
 fn steps(pointer: &str) -> Vec<String> {
     pointer
         .split('/')
@@ -83,8 +83,8 @@ fn steps(pointer: &str) -> Vec<String> {
         .collect()
 }
 
-/// Puts the value at some steps back to its default; a key that has none is taken out, and an entry that has none takes its
-/// whole list with it.
+/// Resets the value at the path `steps` to its default. A key without a default is removed, and a
+/// bad list item resets its whole list.
 fn repair(merged: &mut Value, defaults: &Value, steps: &[String]) {
     for length in (0..=steps.len()).rev() {
         let pointer = pointer(&steps[..length]);
@@ -97,7 +97,8 @@ fn repair(merged: &mut Value, defaults: &Value, steps: &[String]) {
                 fill(place, default);
                 return;
             }
-            // A mapping with wrong members: unknown ones go, missing ones come back, good ones stay.
+            // The mapping has wrong members: remove unknown keys, restore missing ones, and keep
+            // the rest.
             (Value::Object(place), Some(Value::Object(default))) if !default.is_empty() => {
                 place.retain(|key, _| default.contains_key(key));
                 fill(place, default);

@@ -6,10 +6,10 @@ use serde_json::Value;
 use crate::normalize::{Shape, globals};
 use crate::yaml;
 
-/// The mark with which some editors begin a text; Helm reads over it.
+/// The byte order mark that some editors write at the start of a file. Helm ignores it.
 pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';
 
-/// The values of a file laid over the defaults of some fields.
+/// Merges a values file over the defaults in `description`, and normalizes the result.
 pub(crate) fn laid_over(description: &Description, text: &str) -> Value {
     let mut merged = description.defaults().clone();
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
@@ -24,7 +24,8 @@ pub(crate) fn laid_over(description: &Description, text: &str) -> Value {
     merged
 }
 
-/// Lays values over others as Helm does: mappings are merged, everything else is replaced, and `null` removes.
+/// Merges `over` into `base` as Helm does: mappings are merged, other values are replaced, and
+/// `null` removes a key.
 pub(super) fn lay_over(base: &mut Value, over: Value) {
     let Value::Object(over) = over else {
         if !over.is_null() {
@@ -38,7 +39,7 @@ pub(super) fn lay_over(base: &mut Value, over: Value) {
     };
     for (key, value) in over {
         if value.is_null() {
-            // Of a field that has no default, Helm hands the null on.
+            // Helm keeps the null if the field has no default.
             if base.remove(&key).is_none() {
                 base.insert(key, Value::Null);
             }

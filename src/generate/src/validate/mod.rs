@@ -1,4 +1,5 @@
-//! Checks a user's values: YAML, then the schema and the rules of the model, everything at once.
+//! Validates a user's values: YAML syntax, then the schema and the model's rules. All findings are
+//! reported together.
 
 pub(crate) mod advisories;
 mod bitnami;
@@ -39,8 +40,8 @@ pub use refusals::CHECKS;
 pub use target::ValidateError;
 pub(crate) use target::{Fields, Target, compiled};
 
-/// Checks a values file of a chart. The findings are sorted by their place in the text; none means that the values are good.
-/// Rules about names need the release.
+/// Validates the text of a values file for a built-in chart. Returns the findings sorted by source
+/// position; an empty list means that the values are valid. Rules about names need `release`.
 ///
 /// # Errors
 /// When no chart has that name.
@@ -52,10 +53,10 @@ pub fn validate(
     check(&Target::named(chart)?, text, release)
 }
 
-/// Checks a file of values. The findings are sorted by their place in the text.
+/// Validates a values file for a chart or offering. The findings are sorted by source position.
 ///
 /// # Errors
-/// When the model is at fault.
+/// If the model has a bug.
 pub(crate) fn check(
     target: &Target<'_>,
     text: &str,
@@ -81,7 +82,8 @@ pub(crate) fn check(
         values.retain(|key, _| !OF_PARENTS.contains(&key.as_str()));
     }
     let found = target.rules(&merged, release)?;
-    // A list with a refused entry was put back too, so a rule has nothing to say about it.
+    // Drop rule findings about values that the schema rejected, including a list with a rejected
+    // item: those were reset to their defaults.
     let found = found.into_iter().filter(|finding| {
         !judged.refused.iter().any(|path| {
             let rest = path.strip_prefix(&finding.path);
@@ -102,8 +104,8 @@ fn finished(target: &Target<'_>, findings: impl Iterator<Item = Finding>) -> Vec
     )
 }
 
-/// Finds the values of a file that have no effect: of fields that do not matter with the others, and those that violate an
-/// advisory, such as configuration that the product ignores. All are warnings.
+/// Warns about the values in a file that have no effect: fields that do not apply given the other
+/// values, and values that violate an advisory, such as configuration that the server ignores.
 ///
 /// # Errors
 /// When no chart has that name.
@@ -111,7 +113,7 @@ pub fn without_effect(chart: &str, text: &str) -> Result<Vec<Finding>, ValidateE
     Ok(idle(&Target::named(chart)?, text))
 }
 
-/// The values of a file that have no effect.
+/// Like [`without_effect`], for a chart or an offering.
 pub(crate) fn idle(target: &Target<'_>, text: &str) -> Vec<Finding> {
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
     let root = yaml::compose(text).root;
@@ -161,7 +163,8 @@ pub(crate) fn idle(target: &Target<'_>, text: &str) -> Vec<Finding> {
     finished(target, findings.chain(advisories::warnings(target, text)))
 }
 
-/// Finds the changes from old values of a release to new ones that would be refused, in the text of the new ones.
+/// Finds the changes from `old` to `new` values that an upgrade would refuse. Source positions
+/// refer to `new`.
 ///
 /// # Errors
 /// When no chart has that name.
@@ -169,7 +172,7 @@ pub fn forbidden_changes(chart: &str, old: &str, new: &str) -> Result<Vec<Findin
     Ok(forbidden(&Target::named(chart)?, old, new))
 }
 
-/// The changes that would be refused.
+/// Like [`forbidden_changes`], for a chart or an offering.
 pub(crate) fn forbidden(target: &Target<'_>, old: &str, new: &str) -> Vec<Finding> {
     let new = new.strip_prefix(BYTE_ORDER_MARK).unwrap_or(new);
     let root = yaml::compose(new).root;
@@ -217,7 +220,8 @@ pub(crate) fn forbidden(target: &Target<'_>, old: &str, new: &str) -> Vec<Findin
         {
             own.clone_into(&mut finding.path);
         } else if let Some(size) = target.completion.size_field().filter(|_| is_locked) {
-            // It is the size that sets it.
+            // The offering's size sets this field, so report the size and the sizes that are
+            // allowed.
             let sizes = target.completion.sizes().into_iter().filter(|name| {
                 let mut wanted = wanted.clone();
                 wanted[size] = Value::String((*name).to_owned());
@@ -235,13 +239,13 @@ pub(crate) fn forbidden(target: &Target<'_>, old: &str, new: &str) -> Vec<Findin
     )
 }
 
-/// The rule about changes that a release cannot make.
+/// The ID of the rule that reports changes which an upgrade would refuse.
 const FORBIDDEN_CHANGE: &str = "forbidden-change";
 
-/// The text of a file of values.
+/// Decodes the bytes of a values file as UTF-8.
 ///
 /// # Errors
-/// What is wrong where the bytes are not UTF-8.
+/// Returns a finding that locates the first invalid byte.
 pub fn decode(bytes: &[u8]) -> Result<&str, Box<Finding>> {
     std::str::from_utf8(bytes).map_err(|error| {
         let is_wide = bytes.starts_with(&[0xff, 0xfe]) || bytes.starts_with(&[0xfe, 0xff]);
@@ -262,8 +266,9 @@ pub fn decode(bytes: &[u8]) -> Result<&str, Box<Finding>> {
     })
 }
 
-/// The values of a file laid over the chart's defaults, as Helm does: mappings are merged, everything else is replaced, and
-/// `null` resets. What is no mapping changes nothing. [Manifest fields](midships_model::manifest) appear only if they are changed.
+/// Merges a values file over the chart's defaults, as Helm does: mappings are merged, other values
+/// are replaced, and `null` resets a field. A file that is not a mapping changes nothing. [Manifest
+/// fields](midships_model::manifest) appear only if they differ from their defaults.
 ///
 /// # Errors
 /// When no chart has that name.
@@ -272,10 +277,10 @@ pub fn merged(chart: &str, text: &str) -> Result<Value, ValidateError> {
     Ok(midships_model::manifest::strip_defaults(values))
 }
 
-/// What to do about a file of values that is no mapping.
+/// The hint for a values file that is not a mapping.
 const AS_VALUES: &str = "write the values as in the chart's values.yaml";
 
-/// What is said of a document that is no mapping.
+/// Returns the finding for a document that is not a mapping.
 pub(crate) fn document_finding(root: &Node, given: &Value, hint: &str) -> Finding {
     Finding {
         rule: "yaml-document".to_owned(),

@@ -1,6 +1,6 @@
-//! The known word that is nearest to an unknown one.
+//! Suggests the intended name for a misspelled one.
 
-/// The known name that is nearest to an unknown one, if it is near enough to be meant.
+/// Returns the known name that is closest to `name`, if it is close enough to be a likely typo.
 pub(crate) fn nearest<'a>(name: &str, known: &[&'a str]) -> Option<&'a str> {
     let name = bare(name);
     known
@@ -20,7 +20,7 @@ fn bare(name: &str) -> String {
     name.to_lowercase().replace(['-', '_'], "")
 }
 
-/// How many letters must be put in, taken out or replaced to make one word the other.
+/// Returns the Levenshtein distance between two words.
 fn distance(one: &str, other: &str) -> usize {
     let other: Vec<char> = other.chars().collect();
     let mut row: Vec<usize> = (0..=other.len()).collect();

@@ -5,7 +5,8 @@ use serde_json::Value;
 
 use crate::yaml::{Found, Node};
 
-/// Sorts findings by their place in the text; those that have none, not even a related one, come last.
+/// Sorts findings by source position. Findings without a position of their own or of a related
+/// field come last.
 pub(crate) fn sorted(mut findings: Vec<Finding>) -> Vec<Finding> {
     findings.sort_by_cached_key(|finding| {
         let related = finding.related.iter().find_map(|related| related.place);
@@ -16,7 +17,8 @@ pub(crate) fn sorted(mut findings: Vec<Finding>) -> Vec<Finding> {
     findings
 }
 
-/// Adds the places to what a rule has found; of fields that are not in the text, their defaults.
+/// Adds source positions to a rule's finding. For fields that the file does not set, it notes their
+/// defaults instead.
 pub(super) fn placed(mut finding: Finding, root: &Node, defaults: &Value) -> Finding {
     let place = |path: &str| {
         let found = root.at_path(path)?;
@@ -48,7 +50,8 @@ pub(super) fn placed(mut finding: Finding, root: &Node, defaults: &Value) -> Fin
     finding
 }
 
-/// Where a value is to be looked for: at the value, or at the key of one that is empty or begins in a later line.
+/// Returns the position to report for a value. That is its key if the value is empty or starts on a
+/// later line.
 pub(crate) fn place_of(found: Found<'_>) -> Place {
     match found.entry {
         Some(entry) if found.node.value().is_null() => entry.place,
@@ -61,7 +64,7 @@ pub(crate) fn place_of(found: Found<'_>) -> Place {
     }
 }
 
-/// Steps as a path for people: `a.b[0]`.
+/// Joins path segments for display, as in `a.b[0]`.
 pub(crate) fn dotted(steps: &[String]) -> String {
     let mut path = String::new();
     for step in steps {

@@ -1,4 +1,5 @@
-//! What the schema refuses, in words: what it is to Helm, what is allowed, what is likely to be meant.
+//! Turns schema violations into findings that give the value as Helm reads it, the allowed values
+//! and the likely intent.
 
 use jsonschema::ValidationError;
 use jsonschema::error::{TypeKind, ValidationErrorKind};
@@ -13,7 +14,8 @@ use super::unit;
 use crate::schema;
 use crate::yaml::{self, Found, Node, Scalar};
 
-/// The rules about fields and about YAML by name, beside those of a chart's rule table: what each refuses.
+/// The ID and description of each generic check of fields and YAML syntax. A chart's own rules are
+/// in its rule table.
 pub const CHECKS: &[(&str, &str)] = &[
     ("unknown-field", "a field that the chart does not have"),
     ("dotted-key", "a dotted path used as a key, as with `--set`"),
@@ -76,14 +78,14 @@ pub const CHECKS: &[(&str, &str)] = &[
 
 const SIZE_PATTERNS: [&str; 2] = [BYTES_PATTERN, BYTES_OR_ZERO_PATTERN];
 
-/// A document and the schema that refuses parts of it.
+/// Converts the schema violations of one document into findings.
 pub(super) struct Refusals<'a> {
     pub(super) root: &'a Node,
     pub(super) schema: &'a Value,
 }
 
 impl Refusals<'_> {
-    /// What one error of the schema says about the values at some steps.
+    /// Returns the findings for one schema error at the path `steps`.
     pub(super) fn of(&self, steps: &[String], error: &ValidationError<'_>) -> Vec<Finding> {
         let here = schema_at(self.schema, steps);
         let steps = &self.steps_as_written(steps);
@@ -150,7 +152,8 @@ impl Refusals<'_> {
         }]
     }
 
-    /// Numbers that the schema takes and that are others, or text, to other readers of YAML.
+    /// Finds numbers that pass the schema, but that other YAML parsers read as different numbers or
+    /// as strings.
     pub(super) fn of_readers_that_differ(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
         self.differing(&mut Vec::new(), self.root, &mut findings);
@@ -228,7 +231,7 @@ impl Refusals<'_> {
         }
     }
 
-    /// Where the value at some steps stands, or the nearest one around it that is in the text.
+    /// Returns the source position of the value at `steps`, or of its nearest parent in the file.
     fn place(&self, steps: &[String]) -> Option<Place> {
         (1..=steps.len())
             .rev()
@@ -295,7 +298,7 @@ impl Refusals<'_> {
         finding
     }
 
-    /// The last field of a key with dots that is a path of the chart, and what is above it.
+    /// If a dotted key is a valid field path, splits it into its last segment and its parent path.
     fn dotted_field<'b>(&self, steps: &[String], name: &'b str) -> Option<(&'b str, &'b str)> {
         let (above, last) = name.rsplit_once('.')?;
         let mut path = steps.to_vec();
@@ -304,7 +307,7 @@ impl Refusals<'_> {
         is_known.then_some((last, above))
     }
 
-    /// The lines for a key with dots that begins its line, unless its group is in the text already.
+    /// Suggests nested keys for a top-level dotted key, unless the file already has that group.
     fn nested(&self, entry: &yaml::Entry) -> Option<Suggestion> {
         let (first, _) = entry.key.split_once('.')?;
         let is_possible = entry.place.column == 1
@@ -370,7 +373,7 @@ impl Refusals<'_> {
         }
     }
 
-    /// A field that is not there: taken away by null, or left out of an entry of a list.
+    /// Reports a missing field, which was either removed by `null` or omitted from a list item.
     fn missing(&self, steps: &[String], here: &Value, name: &str) -> Finding {
         let mut inner = steps.to_vec();
         inner.push(name.to_owned());
@@ -607,7 +610,7 @@ fn accepts(schema: &Value, value: &Value) -> bool {
     jsonschema::validator_for(schema).is_ok_and(|validator| validator.is_valid(value))
 }
 
-/// The part of the schema that describes the value at some steps.
+/// Returns the subschema for the value at the path `steps`.
 fn schema_at<'a>(mut schema: &'a Value, steps: &[String]) -> &'a Value {
     for step in steps {
         schema = match schema["properties"].get(step) {
@@ -628,7 +631,7 @@ fn schema_at<'a>(mut schema: &'a Value, steps: &[String]) -> &'a Value {
     schema
 }
 
-/// Whether a schema takes values of a type; whole numbers are numbers.
+/// Whether a schema accepts a JSON type. `integer` counts as `number`.
 fn takes(schema: &Value, kind: &str) -> bool {
     let is_kind = |value: &Value| value == kind || (kind == "number" && value == "integer");
     match &schema["type"] {
@@ -648,13 +651,14 @@ fn is_read_differently(scalar: &Scalar) -> bool {
     scalar.is_plain && scalar.value.is_number() && (is_zero_led || digits.contains('_'))
 }
 
-/// Whether a number says by its letters how it is to be read: `0o10` does, `010` does not.
+/// Whether a number's base is unambiguous: it is for `0o10`, but not for `010`.
 fn is_unmistakable(scalar: &Scalar) -> bool {
     let digits = scalar.text.trim_start_matches(['+', '-']);
     !digits.starts_with('0') || digits.starts_with("0o") || digits.starts_with("0b")
 }
 
-/// The number before the unit in which the field counts already: `512m` of a field in megabytes, `30s` of one in seconds.
+/// Parses a number that repeats the field's own unit, such as `512m` for a field in megabytes or
+/// `30s` for a field in seconds.
 fn number_before_unit(path: &str, text: &str) -> Option<u64> {
     let end = text.find(|letter: char| !letter.is_ascii_digit())?;
     let (digits, unit) = text.split_at(end);
@@ -671,13 +675,13 @@ fn number_before_unit(path: &str, text: &str) -> Option<u64> {
         .then(|| digits.parse().ok())?
 }
 
-/// Whether text is a key and its value without the space that belongs between them.
+/// Whether text looks like `key:value`, without the space after the colon.
 fn is_stuck(text: &str) -> bool {
     text.split_once(':')
         .is_some_and(|(key, _)| key.bytes().all(|byte| byte.is_ascii_alphanumeric()))
 }
 
-/// The number that readers of YAML 1.1 make of `12:30`.
+/// Parses a base-60 number such as `12:30`, as YAML 1.1 parsers do.
 fn sexagesimal(text: &str) -> Option<u64> {
     let mut parts = text.split(':');
     let first = parts.next()?.parse::<u32>().ok()?;
@@ -753,7 +757,7 @@ fn shown(value: &Value) -> String {
     text
 }
 
-/// A number or a boolean with its kind.
+/// Formats a value for a message, and labels a number as "the number N".
 fn named(value: &Value) -> String {
     match value {
         Value::Number(number) => format!("the number {number}"),

@@ -7,13 +7,13 @@ use flate2::write::GzEncoder;
 use midships_model::rules::{Finding, Severity};
 use serde_json::Value;
 
-/// The most data in a ConfigMap or a Secret.
+/// The maximum data size of a ConfigMap or a Secret, in bytes.
 const LIMIT: usize = 1 << 20;
-/// The other keys of the hook's ConfigMap.
+/// The bytes reserved for the other keys of the hook's ConfigMap.
 const BESIDE_VALUES: usize = 16 << 10;
 /// The compressed files and manifests of the largest chart, in Helm's record of a release.
 const CHART: usize = 360 << 10;
-/// The record has the values themselves, and up to four ConfigMaps with them.
+/// The number of copies of the values in Helm's release record: its own, and up to four ConfigMaps.
 const COPIES: usize = 5;
 
 /// The length in Helm's JSON, which escapes three more characters.
@@ -62,7 +62,8 @@ fn finding(rule: &str, values: &Value, found: &str, allowed: &str) -> Finding {
 /// Refuses values that Kubernetes would not store.
 pub(super) fn error(values: &Value) -> Option<Finding> {
     let mut stored = values.clone();
-    // Secrets among them are not stored, and Helm's limit covers the others.
+    // `extraManifests` does not count: Secrets in it are not stored in the ConfigMap, and Helm's
+    // limit covers the other manifests.
     stored.as_object_mut()?.remove("extraManifests");
     let size = length(&stored);
     (size + BESIDE_VALUES > LIMIT).then(|| {

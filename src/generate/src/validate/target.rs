@@ -16,48 +16,49 @@ use crate::offering::completion::Completion;
 use crate::registry::{self, CHARTS, Entry};
 use crate::yaml::Node;
 
-/// Why values could not be checked at all.
+/// An error that prevented values from being validated.
 #[derive(Debug, Snafu)]
 pub enum ValidateError {
-    /// There is no chart of that name.
+    /// No built-in chart has the requested name.
     #[snafu(display("unknown chart `{name}`; available charts: {}", registry::names()))]
     NoChart {
-        /// The name that was asked for.
+        /// The requested chart name.
         name: String,
     },
-    /// The chart's own schema is at fault.
+    /// The chart's own schema does not compile, which is a bug.
     #[snafu(display("the chart's schema cannot be used: {message}; this is a bug"))]
     Schema {
-        /// Why.
+        /// The schema compiler's error message.
         message: String,
     },
-    /// The chart's own fields are at fault.
+    /// The chart's fields cannot be described, which is a bug.
     #[snafu(display("the chart's fields cannot be described: {source}; this is a bug"))]
     Describe {
-        /// Why.
+        /// The underlying error.
         source: DescriptionError,
     },
-    /// Values that were read do not become JSON again.
+    /// The values could not be converted between JSON and the model's types, which is a bug.
     #[snafu(display("the values cannot be used: {source}; this is a bug"))]
     Values {
-        /// Why.
+        /// The underlying error.
         source: serde_json::Error,
     },
 }
 
-/// The fields of a chart, ready to be asked: to compile their schema takes longer than to check values with it.
+/// A chart's field descriptions with their compiled schema. It is kept, because compiling takes
+/// longer than validating.
 #[derive(Debug)]
 pub(crate) struct Fields {
-    /// What is known of them.
+    /// The schema and defaults of the fields.
     pub description: Description,
     validator: Validator,
 }
 
 impl Fields {
-    /// Compiles the schema of some fields.
+    /// Compiles the schema of a description.
     ///
     /// # Errors
-    /// When the schema is at fault.
+    /// If the schema is invalid.
     pub(crate) fn new(description: Description) -> Result<Self, ValidateError> {
         let validator = compiled(description.schema())?;
         Ok(Self {
@@ -66,38 +67,38 @@ impl Fields {
         })
     }
 
-    /// Asks the schema what it refuses of a document that is laid over the defaults.
+    /// Merges a document over the defaults, and validates the result against the schema.
     pub(crate) fn judge(&self, root: &Node, given: &Value) -> Judged {
         let (schema, defaults) = (self.description.schema(), self.description.defaults());
         judge(&self.validator, schema, defaults, root, given)
     }
 }
 
-/// A schema that can be asked.
+/// Compiles a JSON Schema into a validator.
 ///
 /// # Errors
-/// When it is at fault.
+/// If the schema is invalid.
 pub(crate) fn compiled(schema: &Value) -> Result<Validator, ValidateError> {
     jsonschema::validator_for(schema).map_err(|error| ValidateError::Schema {
         message: error.to_string(),
     })
 }
 
-/// What values are for.
+/// The built-in chart or offering that values are validated against.
 #[derive(Clone, Copy)]
 pub(crate) struct Target<'a> {
-    /// The chart of this project whose rules hold.
+    /// The built-in chart whose rules apply.
     pub entry: &'static Entry,
     /// The fields that can be set.
     pub fields: &'a Fields,
-    /// The fields of the chart that the rules are about.
+    /// All fields of the base chart, to which the rules refer.
     pub base: &'a Description,
-    /// What makes values of the one values of the other.
+    /// The overrides that turn the settable values into values of the base chart.
     pub completion: &'a Completion,
 }
 
 impl<'a> Target<'a> {
-    /// A chart as the model has it.
+    /// Returns the target for a built-in chart.
     ///
     /// # Errors
     /// When no chart has that name.
@@ -112,12 +113,13 @@ impl<'a> Target<'a> {
         })
     }
 
-    /// Values of the base chart, of values with their defaults.
+    /// Converts values, including their defaults, into complete values of the base chart.
     pub(crate) fn complete(&self, values: &Value) -> Value {
         with_minimum_volume_size(with_issued_secret(self.completion.complete(values)))
     }
 
-    /// What it takes to go from the values of a release of `from` to values of this chart, both with their defaults.
+    /// Assesses the upgrade from `old` values of the chart `from` to `new` values of this chart.
+    /// Both must include their defaults.
     pub(crate) fn assess(&self, from: &Self, old: &Value, new: &Value) -> Assessment {
         let model = &self.entry.model;
         let mut assessment = model.assess(&from.complete(old), &self.complete(new), self.base);
@@ -127,13 +129,13 @@ impl<'a> Target<'a> {
         assessment
     }
 
-    /// What is known of the fields that can be set.
+    /// Describes the fields that users can set.
     pub(crate) fn described(&self) -> &'a Description {
         &self.fields.description
     }
 
-    /// What the rules say of values, defaults included; the findings have no places yet. Values that are none of the base
-    /// chart's are passed over.
+    /// Checks values, including their defaults, against the model's rules. The findings have no
+    /// source positions yet. Values that do not belong to the base chart are skipped.
     pub(crate) fn rules(
         &self,
         values: &Value,

@@ -1,9 +1,10 @@
-//! Amounts without a unit or with a wrong one, and what is meant by them.
+//! Suggests the intended quantity for one with a missing or wrong unit.
 
 /// The units of memory and disk that charts take.
 const UNITS: [&str; 3] = ["Mi", "Gi", "Ti"];
 
-/// What an amount of memory or disk is likely to mean: `2G`, `512MB`, `2 gi` and `1.5Gi` say enough, a number alone does not.
+/// Guesses the intended memory or storage quantity. `2G`, `512MB`, `2 gi` and `1.5Gi` give a
+/// suggestion, but a bare number does not.
 pub(super) fn bytes(written: &str) -> Option<String> {
     let (number, word) = split(written);
     let word = word.trim();
@@ -17,14 +18,14 @@ pub(super) fn bytes(written: &str) -> Option<String> {
     if let Ok(whole) = number.parse::<u32>() {
         return Some(format!("{whole}{}", UNITS[unit]));
     }
-    // A fraction is a whole number of the next smaller unit, or it is nothing.
+    // Suggest a fraction only if it is a whole number of the next smaller unit.
     let (whole, fraction) = number.split_once('.')?;
     let smaller = UNITS.get(unit.checked_sub(1)?)?;
     let parts = thousandths(whole, fraction)? * 1024;
     (parts % 1000 == 0).then(|| format!("{}{smaller}", parts / 1000))
 }
 
-/// What an amount of CPU is likely to mean: half a core is 500 thousandths.
+/// Guesses the intended CPU quantity, such as `500m` for `0.5`.
 pub(super) fn cpu(written: &str) -> Option<String> {
     let (number, unit) = split(written);
     match (number.split_once('.'), unit.trim()) {

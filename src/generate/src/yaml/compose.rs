@@ -1,4 +1,5 @@
-//! Makes a document from a text, as Helm would, and says what Helm would not: keys that stand twice, documents that are left out.
+//! Parses YAML into a document as Helm would, and reports what Helm accepts silently: duplicate
+//! keys and extra documents.
 
 use std::collections::BTreeMap;
 
@@ -11,26 +12,26 @@ use serde_yaml::granit_parser::{
 use super::document::{Content, Entry, Lines, Node, Scalar};
 use super::resolve;
 
-/// The most values of a document, those that aliases repeat included.
+/// The maximum number of values in a document, including those that aliases repeat.
 const MOST_VALUES: usize = 100_000;
 
-/// A text as a document, with everything that is wrong with it as YAML.
+/// A parsed YAML file, with its YAML errors.
 pub(crate) struct Composed {
-    /// The first document; nothing where the text is empty or cannot be read.
+    /// The first document, or a null node if the text is empty or cannot be parsed.
     pub root: Node,
     /// The later documents that are not empty.
     pub others: Vec<Node>,
-    /// What is wrong.
+    /// The YAML errors, such as invalid syntax and duplicate keys.
     pub findings: Vec<Finding>,
     /// Whether the text could not be read to its end.
     pub is_broken: bool,
 }
 
-/// Reads a text that has no byte order mark.
+/// Parses YAML text. The caller must remove any byte order mark.
 pub(crate) fn compose(text: &str) -> Composed {
     let lines = Lines::new(text);
     let mut events = Vec::new();
-    // Runs of comments are of any length, so they are not asked for.
+    // Comment events are turned off, because a run of comments can be arbitrarily long.
     let parser = Parser::new_from_str_with_options(text, options! { emit_comments: false });
     for next in parser {
         match next {
@@ -112,7 +113,8 @@ impl Composer<'_> {
         self.node(event, &span, path)
     }
 
-    /// The value that begins with an event; none at the end of what is around it.
+    /// Parses the node that starts with `event`. Returns `None` at the end of the enclosing
+    /// collection or document.
     fn node(&mut self, event: Event<'_>, span: &Span, path: &str) -> Option<Node> {
         self.count += 1;
         let (start, end) = bytes(span);
@@ -229,7 +231,7 @@ impl Composer<'_> {
         }
     }
 
-    /// The entries of a mapping and the byte behind it.
+    /// Parses the entries of a mapping, and returns them with the mapping's end offset.
     fn entries(&mut self, path: &str) -> Option<(Vec<Entry>, usize)> {
         let mut entries = Entries::default();
         // Merged keys may be overridden; only keys written in this mapping can be duplicates.
@@ -280,7 +282,8 @@ impl Composer<'_> {
         }
     }
 
-    /// Puts the entries of merged mappings where the merge key stands, as Helm does: what stands before them they replace.
+    /// Expands a merge key (`<<`) in place, as Helm does: merged entries replace earlier entries
+    /// with the same key.
     fn merge(&mut self, entries: &mut Entries, node: Node, path: &str, place: Place) {
         let mappings = match node.content {
             Content::List(nodes) => nodes,
@@ -347,7 +350,7 @@ impl Entries {
     }
 }
 
-/// The key that Helm makes of a value: other scalars become text.
+/// Returns a mapping key as Helm reads it: numbers and booleans become strings.
 fn key_of(node: &Node) -> Option<String> {
     match &node.scalar()?.value {
         Value::String(text) => Some(text.clone()),
@@ -413,7 +416,7 @@ fn no_break_space(place: Place) -> Finding {
     }
 }
 
-/// What stopped the parser, in words.
+/// Turns a YAML syntax error into a finding, with a specific hint for common causes.
 fn broken(text: &str, lines: &Lines<'_>, error: &ScanError) -> Finding {
     let at = error.marker().byte_offset().unwrap_or(text.len());
     let place = lines.character(at);
@@ -479,7 +482,7 @@ fn broken(text: &str, lines: &Lines<'_>, error: &ScanError) -> Finding {
     }
 }
 
-/// The tabs in the indentation of lines that hold more than space.
+/// Returns the positions of tabs in the indentation of lines that are not blank or comments.
 fn tabs(text: &str, lines: &Lines<'_>) -> Vec<Place> {
     let mut start = 0;
     let mut places = Vec::new();

@@ -1,58 +1,55 @@
-//! A YAML document as it stands in a text: values, and the place of each key and each value.
+//! A parsed YAML document that keeps the source position of each key and value.
 
 use midships_model::rules::Place;
 use serde_json::{Map, Value};
 
-/// A value, where it stands, and how it is written.
+/// A YAML value with its source position and original spelling.
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
-    /// Where the value stands; of a block of lines, what stands in the first one.
+    /// The source position. For a multi-line block, it covers only the first line.
     pub place: Place,
-    /// The value itself.
     pub content: Content,
 }
 
-/// What a value is made of.
+/// The content of a YAML node.
 #[derive(Clone, Debug)]
 pub(crate) enum Content {
-    /// Text, a number, a boolean or nothing.
+    /// A string, number, boolean or null.
     Scalar(Scalar),
-    /// Values one after another.
+    /// A YAML sequence.
     List(Vec<Node>),
-    /// Values by key, in the order of the text.
+    /// A YAML mapping, with its entries in source order.
     Mapping(Vec<Entry>),
 }
 
-/// A value without others in it.
+/// A YAML scalar, both as written and as Helm reads it.
 #[derive(Clone, Debug)]
 pub(crate) struct Scalar {
-    /// The text of it, without quotes.
+    /// The source text, without quotes.
     pub text: String,
-    /// What Helm takes it for.
+    /// The value that Helm reads.
     pub value: Value,
-    /// Whether it stands without quotes on its line, so that its form decides what it is.
+    /// Whether the scalar is unquoted and untagged, so that its spelling determines its type.
     pub is_plain: bool,
 }
 
-/// A key with its value.
+/// One key and value of a YAML mapping.
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
     /// The key as Helm sees it.
     pub key: String,
     /// The key as it is written.
     pub written: String,
-    /// Where the key stands.
+    /// The source position of the key.
     pub place: Place,
-    /// The value.
     pub node: Node,
 }
 
-/// A value that was looked for, with the entry that holds it unless it stands in a list.
+/// The result of looking up a path in a document.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Found<'a> {
-    /// The entry of which it is the value.
+    /// The mapping entry that holds the node; `None` for a list item or the root.
     pub entry: Option<&'a Entry>,
-    /// The value.
     pub node: &'a Node,
 }
 
@@ -70,7 +67,7 @@ impl Node {
         }
     }
 
-    /// How many values there are in it, itself among them.
+    /// Counts this node and all nodes below it.
     pub(crate) fn count(&self) -> usize {
         match &self.content {
             Content::Scalar(_) => 1,
@@ -84,7 +81,7 @@ impl Node {
         }
     }
 
-    /// The scalar that it is.
+    /// Returns the node's scalar, or `None` for a list or mapping.
     pub(crate) fn scalar(&self) -> Option<&Scalar> {
         match &self.content {
             Content::Scalar(scalar) => Some(scalar),
@@ -92,7 +89,7 @@ impl Node {
         }
     }
 
-    /// The entry of a key, if it is a mapping that has it.
+    /// Returns the entry for `key`, if this node is a mapping that has one.
     pub(crate) fn entry(&self, key: &str) -> Option<&Entry> {
         match &self.content {
             Content::Mapping(entries) => entries.iter().find(|entry| entry.key == key),
@@ -100,7 +97,7 @@ impl Node {
         }
     }
 
-    /// The value at some steps: keys, or numbers of entries of a list.
+    /// Looks up a node by path segments, each a mapping key or a list index.
     pub(crate) fn at(&self, steps: &[String]) -> Option<Found<'_>> {
         let mut found = Found {
             entry: None,
@@ -161,14 +158,13 @@ fn below<'a>(found: Found<'a>, path: &str) -> Option<Found<'a>> {
     }
 }
 
-/// The lines of a text: turns ranges of bytes into places.
+/// A line index that converts byte ranges into line and column positions.
 pub(crate) struct Lines<'a> {
     text: &'a str,
     starts: Vec<usize>,
 }
 
 impl<'a> Lines<'a> {
-    /// The lines of a text.
     pub(crate) fn new(text: &'a str) -> Self {
         let ends = text.match_indices('\n').map(|(index, _)| index + 1);
         Self {
@@ -177,7 +173,7 @@ impl<'a> Lines<'a> {
         }
     }
 
-    /// The place of a range of bytes.
+    /// Returns the source position of a byte range.
     pub(crate) fn place(&self, start: usize, end: usize) -> Place {
         let end = end.max(start).min(self.text.len());
         let start = start.min(end);
@@ -193,7 +189,8 @@ impl<'a> Lines<'a> {
         }
     }
 
-    /// The place from a byte to the end of its line, without the space and the comment there.
+    /// Returns the position from `start` to the end of its line, without trailing spaces and
+    /// comments.
     pub(crate) fn rest_of_line(&self, start: usize) -> Place {
         let rest = self.text.get(start..).unwrap_or_default();
         let line = rest.lines().next().unwrap_or_default();
@@ -201,7 +198,8 @@ impl<'a> Lines<'a> {
         self.place(start, start + line.trim_end().len())
     }
 
-    /// The place of the character at a byte, or of the end of the text.
+    /// Returns the position of the character at byte `start`. It is empty at the end of a line or
+    /// of the text.
     pub(crate) fn character(&self, start: usize) -> Place {
         let rest = self.text.get(start..).unwrap_or_default();
         let length = match rest.chars().next() {

@@ -1,4 +1,4 @@
-//! YAML, read and written: the only module that names the crate for it.
+//! Reads and writes YAML. This is the only module that uses the YAML library directly.
 
 mod compose;
 mod document;
@@ -15,13 +15,13 @@ pub use layers::ValuesFiles;
 pub(crate) use resolve::plain;
 pub use stream::{read_yaml, write_yaml};
 
-/// The value of a text as Helm reads it; of a text that cannot be read, `Null`.
+/// Parses YAML as Helm does. Returns `Null` for invalid YAML.
 #[cfg(test)]
 pub(crate) fn read(text: &str) -> Value {
     compose(text).root.value()
 }
 
-/// Writes a value that has no lines of its own: text, a number, or a collection within its brackets.
+/// Formats a value as one line of YAML, with collections in flow style.
 pub(crate) fn scalar(value: &Value) -> String {
     match value {
         Value::String(text) if is_plain(text) => text.clone(),
@@ -42,7 +42,7 @@ pub(crate) fn scalar(value: &Value) -> String {
     }
 }
 
-/// Whether text means itself without quotes, in YAML 1.1 and 1.2 alike.
+/// Whether a string needs no quotes in both YAML 1.1 and 1.2.
 fn is_plain(text: &str) -> bool {
     let word = text.to_ascii_lowercase();
     text.starts_with(|first: char| first.is_ascii_alphabetic())

@@ -1,8 +1,10 @@
-//! What an unquoted word of YAML is to Helm, which reads YAML 1.1 with additions of 1.2 and hands all numbers on as JSON does.
+//! Resolves the type of an unquoted YAML scalar as Helm does: YAML 1.1 with some additions from
+//! 1.2, and all numbers converted to JSON.
 
 use serde_json::{Number, Value};
 
-/// What a word without quotes means to Helm. None for a number that JSON does not have.
+/// Returns the value that Helm reads for an unquoted scalar, or `None` for infinity and NaN, which
+/// JSON cannot represent.
 pub(crate) fn plain(text: &str) -> Option<Value> {
     let value = match text {
         "" | "~" | "null" | "Null" | "NULL" => Value::Null,
@@ -64,7 +66,7 @@ fn integer(digits: &str) -> Option<Number> {
         .ok()
 }
 
-/// A whole number is written without a fraction in JSON, whatever it was in YAML.
+/// Converts a float to JSON. A whole number loses its fraction, however it was written in YAML.
 fn of_float(number: f64) -> Option<Value> {
     let text = format!("{number}");
     match text.parse::<i64>() {
