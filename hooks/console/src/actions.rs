@@ -9,7 +9,7 @@ use serde::Deserialize;
 use crate::caller::Caller;
 use crate::problem::Result;
 use crate::releases::Which;
-use crate::request::{At, Given, Name};
+use crate::request::{JsonBody, Name, PathParameters};
 use crate::starting::Carried;
 use crate::state::Shared;
 
@@ -26,8 +26,8 @@ pub(crate) struct ActionRequest {
 pub(crate) async fn start(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Given(request): Given<ActionRequest>,
+    PathParameters(which): PathParameters<Which>,
+    JsonBody(request): JsonBody<ActionRequest>,
 ) -> Result<Json<Carried>> {
     let (api, place) = (shared.cluster().asked_by(&caller), which.place());
     let pod = request.pod.as_ref().map(Name::as_str);

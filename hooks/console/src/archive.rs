@@ -20,9 +20,9 @@ use crate::caller::Caller;
 use crate::cluster;
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
-use crate::request::At;
-use crate::rotated::{Rotated, Source};
-use crate::state::{Shared, Watcher};
+use crate::request::PathParameters;
+use crate::rotated::{LogDirectory, Rotated};
+use crate::state::{Shared, StreamPermit};
 
 /// The number of lines that are taken from the end of each log.
 const LINES: i64 = 50_000;
@@ -54,16 +54,16 @@ enum PendingEntry {
     About(Vec<u8>),
     Log(LogSelector),
     /// A container whose rotated log files have yet to be listed on its node.
-    Older(Source),
-    Rotated(Source, Rotated),
+    Older(LogDirectory),
+    Rotated(LogDirectory, Rotated),
 }
 
 /// The containers of a release whose nodes may have older logs.
-fn sources(details: &Details, namespace: &str) -> Vec<Source> {
+fn sources(details: &Details, namespace: &str) -> Vec<LogDirectory> {
     let pods = details.pods.iter().flatten();
     let sources = pods.flat_map(|pod| {
         pod.containers.iter().filter_map(|container| {
-            Some(Source {
+            Some(LogDirectory {
                 node: pod.node.clone()?,
                 namespace: namespace.to_owned(),
                 pod: pod.name.clone(),
@@ -102,7 +102,7 @@ struct Archive {
     which: Which,
     builder: Builder<GzEncoder<Vec<u8>>>,
     left: VecDeque<PendingEntry>,
-    _place: Watcher,
+    _place: StreamPermit,
 }
 
 impl Archive {
@@ -140,7 +140,7 @@ impl Archive {
         cluster::text(answer.await?).await
     }
 
-    async fn read_rotated(&self, source: &Source, file: &Rotated) -> Result<Vec<u8>> {
+    async fn read_rotated(&self, source: &LogDirectory, file: &Rotated) -> Result<Vec<u8>> {
         let cluster = self.shared.cluster();
         let answer = source.read(cluster, &self.caller, file).await?;
         cluster::bytes(answer, LONGEST_LOG as usize).await
@@ -198,7 +198,7 @@ impl Archive {
 pub async fn archive(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Response> {
     let place = shared.watcher()?;
     let found = {

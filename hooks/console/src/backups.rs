@@ -23,7 +23,7 @@ use crate::cluster::{self, Cluster};
 use crate::jobs::{self, BATCH};
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
-use crate::request::{At, Given};
+use crate::request::{JsonBody, PathParameters};
 use crate::state::Shared;
 
 /// The container that runs `midships-hook backup`.
@@ -200,7 +200,7 @@ pub(crate) fn find_by_name<'a, T: ResourceExt>(objects: &'a [T], name: &str) -> 
 pub(crate) async fn status(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Json<Backups>> {
     let (cluster, place) = (shared.cluster(), which.place());
     let (templates, jobs) = templates_and_jobs(cluster, &caller, &place).await?;
@@ -275,8 +275,8 @@ fn unschedulable(pod: &Pod) -> Option<String> {
 pub(crate) async fn start(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Given(request): Given<BackupRequest>,
+    PathParameters(which): PathParameters<Which>,
+    JsonBody(request): JsonBody<BackupRequest>,
 ) -> Result<Json<BackupRun>> {
     request.validate()?;
     let (place, action) = (which.place(), request.action);

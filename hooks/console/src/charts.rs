@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::catalogue::{Catalogue, Chart};
 use crate::problem::{Problem, Result};
-use crate::request::{At, Given, Known, Name};
+use crate::request::{AuthenticatedCaller, JsonBody, Name, PathParameters};
 use crate::state::Shared;
 
 /// Selects a form file.
@@ -68,7 +68,10 @@ impl From<&Finding> for Wrong {
 ///
 /// # Errors
 /// When the token is not accepted.
-pub async fn charts(State(shared): State<Shared>, _: Known) -> Result<Json<Vec<Chart>>> {
+pub async fn charts(
+    State(shared): State<Shared>,
+    _: AuthenticatedCaller,
+) -> Result<Json<Vec<Chart>>> {
     shared.catalogue().list().await.map(Json)
 }
 
@@ -78,8 +81,8 @@ pub async fn charts(State(shared): State<Shared>, _: Known) -> Result<Json<Vec<C
 /// When there is no such file, or the token is not accepted.
 pub async fn file(
     State(shared): State<Shared>,
-    _: Known,
-    At(File { file }): At<File>,
+    _: AuthenticatedCaller,
+    PathParameters(File { file }): PathParameters<File>,
 ) -> Result<Response> {
     shared.catalogue().file(&file).await
 }
@@ -90,9 +93,9 @@ pub async fn file(
 /// When the chart is unknown, the old values are invalid, or the token is rejected.
 pub async fn changes(
     State(shared): State<Shared>,
-    _: Known,
-    At(Which { chart }): At<Which>,
-    Given(edited): Given<Edited>,
+    _: AuthenticatedCaller,
+    PathParameters(Which { chart }): PathParameters<Which>,
+    JsonBody(edited): JsonBody<Edited>,
 ) -> Result<Json<Preview>> {
     let offering = shared.catalogue().find(chart.as_str())?;
     // Validating large values takes milliseconds, which would block other requests on the single-threaded runtime.

@@ -120,8 +120,8 @@ impl Cluster {
 
     /// Binds the client to a caller's token.
     #[must_use]
-    pub fn asked_by<'a>(&'a self, caller: &'a Caller) -> Asking<'a> {
-        Asking {
+    pub fn asked_by<'a>(&'a self, caller: &'a Caller) -> CallerApi<'a> {
+        CallerApi {
             cluster: self,
             caller,
         }
@@ -297,12 +297,15 @@ fn permissions_key(review: SelfSubjectRulesReview, caller: &Caller) -> String {
 
 /// A [`Cluster`] bound to a caller's token, as the [`Api`] that release queries use.
 #[derive(Debug)]
-pub struct Asking<'a> {
+pub struct CallerApi<'a> {
     cluster: &'a Cluster,
     caller: &'a Caller,
 }
 
-impl Api for Asking<'_> {
+// Keeps the released name available.
+pub use self::CallerApi as Asking;
+
+impl Api for CallerApi<'_> {
     async fn ask<T: DeserializeOwned + Send>(
         &self,
         object: &str,

@@ -12,7 +12,7 @@ use crate::live;
 use crate::looks::WatchSubject;
 use crate::problem::Result;
 use crate::releases::Which;
-use crate::request::At;
+use crate::request::PathParameters;
 use crate::state::Shared;
 
 /// Lists the Events of a release's objects, newest first.
@@ -24,7 +24,7 @@ use crate::state::Shared;
 pub async fn events(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
     headers: HeaderMap,
 ) -> Result<Response> {
     if live::is_wanted(&headers) {

@@ -5,7 +5,7 @@ use axum::extract::State;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::request::Known;
+use crate::request::AuthenticatedCaller;
 use crate::state::Shared;
 
 /// The optional features of this console.
@@ -17,7 +17,10 @@ pub(crate) struct Features {
     monitoring: bool,
 }
 
-pub(crate) async fn features(State(shared): State<Shared>, _: Known) -> Json<Features> {
+pub(crate) async fn features(
+    State(shared): State<Shared>,
+    _: AuthenticatedCaller,
+) -> Json<Features> {
     Json(Features {
         terminal: shared.configuration().terminal.enabled,
         monitoring: shared.prometheus().is_some(),

@@ -12,7 +12,7 @@ use crate::caller::Caller;
 use crate::problem::Result;
 use crate::products::on_own_thread;
 use crate::releases::{self, Where, Which};
-use crate::request::{Asked, At, Label};
+use crate::request::{Label, PathParameters, QueryParameters};
 use crate::state::Shared;
 
 /// Filters releases.
@@ -31,12 +31,12 @@ pub(crate) struct Listed {
 pub(crate) async fn releases(
     State(shared): State<Shared>,
     caller: Caller,
-    Asked(Listed { namespace, check }): Asked<Listed>,
+    QueryParameters(Listed { namespace, check }): QueryParameters<Listed>,
 ) -> Result<Json<Summaries>> {
     let Json(listed) = releases::releases(
         State(shared.clone()),
         caller.clone(),
-        Asked(Where { namespace }),
+        QueryParameters(Where { namespace }),
     )
     .await?;
     let check = if check { Check::IfFast } else { Check::Never };
@@ -50,7 +50,7 @@ pub(crate) async fn releases(
 pub(crate) async fn inventory(
     State(shared): State<Shared>,
     caller: Caller,
-    asked: Asked<Where>,
+    asked: QueryParameters<Where>,
 ) -> Result<Json<Inventory>> {
     let Json(listed) = releases::releases(State(shared.clone()), caller.clone(), asked).await?;
     on_own_thread(move || async move {
@@ -63,7 +63,7 @@ pub(crate) async fn inventory(
 pub(crate) async fn diagnosis(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Json<Diagnosis>> {
     let examined = move || async move {
         Box::pin(examine(&shared.cluster().asked_by(&caller), &which.place())).await

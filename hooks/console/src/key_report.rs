@@ -14,7 +14,7 @@ use crate::backups::{Run, find_by_name, reading_job, replace, templates_and_jobs
 use crate::caller::Caller;
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
-use crate::request::{At, Count, Given};
+use crate::request::{Count, JsonBody, PathParameters};
 use crate::state::Shared;
 
 /// The last key report.
@@ -42,7 +42,7 @@ fn job_name(place: &Place) -> String {
 pub(crate) async fn status(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Json<KeyReport>> {
     let (cluster, place) = (shared.cluster(), which.place());
     let (templates, jobs) = templates_and_jobs(cluster, &caller, &place).await?;
@@ -58,8 +58,8 @@ pub(crate) async fn status(
 pub(crate) async fn start(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Given(request): Given<KeyReportRequest>,
+    PathParameters(which): PathParameters<Which>,
+    JsonBody(request): JsonBody<KeyReportRequest>,
 ) -> Result<Json<Run>> {
     let (cluster, place) = (shared.cluster(), which.place());
     if !desired(&cluster.asked_by(&caller), &place)

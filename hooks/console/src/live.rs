@@ -14,12 +14,12 @@ use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
 use crate::caller::Caller;
 use crate::event_list::list_events;
-pub use crate::looks::Looks;
 use crate::looks::{LatestPoll, PollKey, PollResult, WatchSubject};
+pub use crate::looks::{PollCache, PollCache as Looks};
 use crate::problem::Result;
 use crate::releases::Which;
-use crate::request::At;
-use crate::state::{Shared, Watcher};
+use crate::request::PathParameters;
+use crate::state::{Shared, StreamPermit};
 
 /// The interval between two polls.
 const PAUSE: Duration = Duration::from_secs(2);
@@ -51,7 +51,7 @@ struct WatchStream {
     /// The ID of the last event that was sent.
     seen: String,
     pause: Interval,
-    _place: Watcher,
+    _place: StreamPermit,
 }
 
 /// Reads the caller's RBAC permissions, and returns the poll result that all callers with the same permissions share.
@@ -135,7 +135,7 @@ impl WatchStream {
 pub async fn watch(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
     headers: HeaderMap,
 ) -> Result<Response> {
     stream_changes(shared, caller, which, WatchSubject::Release, &headers).await

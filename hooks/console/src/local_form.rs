@@ -12,7 +12,7 @@ use tokio::net::TcpListener;
 use crate::catalogue::Catalogue;
 use crate::charts::File;
 use crate::problem::{Problem, Result};
-use crate::request::{At, Given};
+use crate::request::{JsonBody, PathParameters};
 use crate::{listener, page, review, server};
 
 const MAX_CONNECTIONS: usize = 64;
@@ -66,9 +66,11 @@ pub async fn serve(
 
 fn application(catalogue: Catalogue) -> Router {
     let list = async |State(charts): CatalogueState| charts.list().await.map(Json);
-    let file =
-        async |State(charts): CatalogueState, At(File { file }): At<File>| charts.file(&file).await;
-    let check = async |State(charts): CatalogueState, At(which), Given(request)| {
+    let file = async |State(charts): CatalogueState,
+                      PathParameters(File { file }): PathParameters<File>| {
+        charts.file(&file).await
+    };
+    let check = async |State(charts): CatalogueState, PathParameters(which), JsonBody(request)| {
         review::run(&charts, which, request).await
     };
     let router = Router::new()

@@ -16,7 +16,7 @@ use crate::caller::Caller;
 use crate::live::{self, ADMISSION};
 use crate::pods::Whose;
 use crate::problem::{Problem, Result};
-use crate::request::{Asked, At, Count, Label};
+use crate::request::{Count, Label, PathParameters, QueryParameters};
 use crate::state::Shared;
 
 /// The default number of lines from the end of the log.
@@ -175,8 +175,8 @@ async fn open_stream(
 pub async fn log(
     State(shared): State<Shared>,
     caller: Caller,
-    At(whose): At<Whose>,
-    Asked(part): Asked<Part>,
+    PathParameters(whose): PathParameters<Whose>,
+    QueryParameters(part): QueryParameters<Part>,
     headers: HeaderMap,
 ) -> Result<Response> {
     let seen = live::last_seen(&headers)

@@ -39,9 +39,9 @@ pub(crate) type LatestPoll = tokio::sync::Mutex<Option<PollResult>>;
 
 /// The shared poll results. Each is kept as long as a caller watches it.
 #[derive(Debug, Default)]
-pub struct Looks(Mutex<HashMap<PollKey, Weak<LatestPoll>>>);
+pub struct PollCache(Mutex<HashMap<PollKey, Weak<LatestPoll>>>);
 
-impl Looks {
+impl PollCache {
     /// Returns the shared result for this key, and creates an empty one if no caller is watching yet.
     pub(crate) fn of(&self, sight: PollKey) -> Arc<LatestPoll> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);

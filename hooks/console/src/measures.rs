@@ -8,7 +8,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use prometheus_client::encoding::text::encode;
 
-pub use crate::metrics::Measures;
+pub use crate::metrics::{ServerMetrics, ServerMetrics as Measures};
 use crate::problem::{Problem, Result};
 use crate::state::Shared;
 

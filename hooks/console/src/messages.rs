@@ -15,7 +15,7 @@ use crate::caller::Caller;
 use crate::problem::{Problem, Result};
 use crate::products::{ConsumerGroupName, brokers, on_own_thread};
 use crate::releases::Which;
-use crate::request::{Asked, At, Count, Given};
+use crate::request::{Count, JsonBody, PathParameters, QueryParameters};
 use crate::state::Shared;
 
 fn limit(asked: Option<Count<1, 200>>) -> u64 {
@@ -77,8 +77,8 @@ impl MessageSearch {
 pub(crate) async fn find(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Asked(asked): Asked<MessageSearch>,
+    PathParameters(which): PathParameters<Which>,
+    QueryParameters(asked): QueryParameters<MessageSearch>,
 ) -> Result<Json<Value>> {
     let (pods, mut scope) = brokers(&shared, &caller, &which).await?;
     let search = asked.search()?;
@@ -103,8 +103,8 @@ pub(crate) struct DeadLetterList {
 pub(crate) async fn dead_letters(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Asked(asked): Asked<DeadLetterList>,
+    PathParameters(which): PathParameters<Which>,
+    QueryParameters(asked): QueryParameters<DeadLetterList>,
 ) -> Result<Json<Value>> {
     let (pods, scope) = brokers(&shared, &caller, &which).await?;
     let found = on_own_thread(move || async move {
@@ -176,8 +176,8 @@ async fn plan(
 pub(crate) async fn preview(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Asked(asked): Asked<OfGroup>,
+    PathParameters(which): PathParameters<Which>,
+    QueryParameters(asked): QueryParameters<OfGroup>,
 ) -> Result<Json<Value>> {
     Ok(Json(json!(
         plan(&shared, &caller, &which, asked.group).await?.preview()
@@ -188,8 +188,8 @@ pub(crate) async fn preview(
 pub(crate) async fn resend(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Given(ResendRequest { group, queues }): Given<ResendRequest>,
+    PathParameters(which): PathParameters<Which>,
+    JsonBody(ResendRequest { group, queues }): JsonBody<ResendRequest>,
 ) -> Result<Json<StartedResend>> {
     let plan = plan(&shared, &caller, &which, group)
         .await?

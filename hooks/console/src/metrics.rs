@@ -26,14 +26,14 @@ struct EndpointLabel {
 
 /// The server's Prometheus metrics: request counts, request durations and open streams.
 #[derive(Debug)]
-pub struct Measures {
+pub struct ServerMetrics {
     pub(crate) registry: Registry,
     requests: Family<RequestLabels, Counter>,
     seconds: Family<EndpointLabel, Histogram, fn() -> Histogram>,
     watchers: Gauge,
 }
 
-impl Default for Measures {
+impl Default for ServerMetrics {
     /// Registers all metrics, without any samples.
     fn default() -> Self {
         let mut registry = Registry::with_prefix("midships_console");
@@ -65,7 +65,7 @@ impl Default for Measures {
     }
 }
 
-impl Measures {
+impl ServerMetrics {
     /// Records a handled request.
     pub(crate) fn record(&self, endpoint: String, status: u16, took: Duration) {
         let labels = RequestLabels { endpoint, status };

@@ -18,7 +18,7 @@ use crate::caller::Caller;
 use crate::problem::{Problem, Result};
 use crate::prometheus::{ActiveAlert, Prometheus};
 use crate::releases::Which;
-use crate::request::At;
+use crate::request::PathParameters;
 use crate::state::Shared;
 
 const WINDOW_SECONDS: i64 = 3600;
@@ -99,7 +99,7 @@ fn prometheus(shared: &Shared) -> Result<&Prometheus> {
 pub(crate) async fn alerts(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Json<Vec<Alert>>> {
     let place = which.place();
     desired(&shared.cluster().asked_by(&caller), &place).await?;
@@ -126,7 +126,7 @@ pub(crate) async fn alerts(
 pub(crate) async fn metrics(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Json<MetricHistory>> {
     let place = which.place();
     let release = desired(&shared.cluster().asked_by(&caller), &place).await?;

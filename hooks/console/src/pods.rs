@@ -20,7 +20,7 @@ use crate::caller::Caller;
 use crate::cluster::Cluster;
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
-use crate::request::{Asked, At, Given, Label, Name};
+use crate::request::{JsonBody, Label, Name, PathParameters, QueryParameters};
 use crate::starting::{Carried, OperationJobs, Startable};
 use crate::state::Shared;
 
@@ -74,8 +74,8 @@ pub struct Going {
 pub async fn evict(
     State(shared): State<Shared>,
     caller: Caller,
-    At(whose): At<Whose>,
-    Asked(meant): Asked<Meant>,
+    PathParameters(whose): PathParameters<Whose>,
+    QueryParameters(meant): QueryParameters<Meant>,
 ) -> Result<Json<Going>> {
     let (name, api) = (whose.pod.as_str(), shared.cluster().asked_by(&caller));
     let object = format!("pod {name}");
@@ -116,8 +116,8 @@ pub struct Renewal {
 pub async fn restart(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Given(renewal): Given<Renewal>,
+    PathParameters(which): PathParameters<Which>,
+    JsonBody(renewal): JsonBody<Renewal>,
 ) -> Result<Json<Carried>> {
     let (cluster, place) = (shared.cluster(), which.place());
     let api = cluster.asked_by(&caller);

@@ -13,7 +13,7 @@ use snafu::{ResultExt, Snafu};
 
 use crate::mounted;
 use crate::problem::{Problem, Result};
-use crate::request::{Asked, At, Known, Label, Name};
+use crate::request::{AuthenticatedCaller, Label, Name, PathParameters, QueryParameters};
 pub use crate::state::Policies;
 use crate::state::Shared;
 
@@ -71,9 +71,9 @@ pub struct Place {
 /// When the policy is unknown, the body is not YAML, an object violates a rule, or the token is rejected.
 pub async fn render(
     State(shared): State<Shared>,
-    _: Known,
-    At(Which { policy }): At<Which>,
-    Asked(Place { namespace }): Asked<Place>,
+    _: AuthenticatedCaller,
+    PathParameters(Which { policy }): PathParameters<Which>,
+    QueryParameters(Place { namespace }): QueryParameters<Place>,
     manifests: Bytes,
 ) -> Result<Response> {
     let found = shared.policies().get(policy.as_str()).cloned();

@@ -18,7 +18,7 @@ use {midships_questions_redis as of_redis, midships_questions_rocketmq as of_roc
 use crate::caller::Caller;
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
-use crate::request::{Asked, At, Count};
+use crate::request::{Count, PathParameters, QueryParameters};
 use crate::state::Shared;
 
 /// The overall timeout of a query. Single servers that do not respond are reported in the result, next to those that do.
@@ -120,7 +120,7 @@ pub(crate) async fn on_own_thread<T: Send + 'static, F: Future<Output = T>>(
 pub async fn topology(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Json<Value>> {
     let query = move || async move {
         doctor::topology(&shared.cluster().asked_by(&caller), &which.place()).await
@@ -159,7 +159,7 @@ async fn report(query: Query, access: Access) -> Result<Json<Value>> {
 pub async fn topics(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Json<Value>> {
     let servers = servers(&shared, &caller, &which).await?;
     rocketmq(servers, |servers, scope| async move {
@@ -175,7 +175,7 @@ pub async fn topics(
 pub async fn groups(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Json<Value>> {
     let servers = servers(&shared, &caller, &which).await?;
     rocketmq(servers, |servers, scope| async move {
@@ -233,8 +233,8 @@ pub struct Whose {
 pub async fn offsets(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Asked(whose): Asked<Whose>,
+    PathParameters(which): PathParameters<Which>,
+    QueryParameters(whose): QueryParameters<Whose>,
 ) -> Result<Json<Value>> {
     let servers = servers(&shared, &caller, &which).await?;
     rocketmq(servers, |servers, mut scope| async move {
@@ -300,10 +300,10 @@ pub struct Wanted {
 pub async fn keys(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Asked(asked): Asked<Wanted>,
+    PathParameters(which): PathParameters<Which>,
+    QueryParameters(asked): QueryParameters<Wanted>,
 ) -> Result<Json<Value>> {
-    let wanted = of_redis::keys::Wanted {
+    let wanted = of_redis::keys::KeySearch {
         pattern: asked.pattern.map(|pattern| pattern.0),
         kind: None,
         limit: asked.limit.map_or(100, |limit| limit.0 as usize),
@@ -332,8 +332,8 @@ pub struct Key {
 pub async fn value(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Asked(asked): Asked<Key>,
+    PathParameters(which): PathParameters<Which>,
+    QueryParameters(asked): QueryParameters<Key>,
 ) -> Result<Json<Value>> {
     let wanted = asked.key.0;
     let limits = of_redis::value::Limits {

@@ -9,9 +9,9 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::caller::Caller;
-use crate::cluster::Asking;
+use crate::cluster::CallerApi;
 use crate::problem::Result;
-use crate::request::{Asked, At, Label};
+use crate::request::{Label, PathParameters, QueryParameters};
 use crate::state::Shared;
 
 /// Filters releases.
@@ -49,7 +49,7 @@ impl Which {
 pub async fn releases(
     State(shared): State<Shared>,
     caller: Caller,
-    Asked(asked): Asked<Where>,
+    QueryParameters(asked): QueryParameters<Where>,
 ) -> Result<Json<Releases>> {
     let api = shared.cluster().asked_by(&caller);
     if let Some(namespace) = &asked.namespace {
@@ -109,7 +109,7 @@ fn sorted(mut found: Releases) -> Json<Releases> {
     Json(found)
 }
 
-async fn find_releases(api: &Asking<'_>, namespace: Option<&str>) -> Result<Releases> {
+async fn find_releases(api: &CallerApi<'_>, namespace: Option<&str>) -> Result<Releases> {
     let found = midships_questions_releases::releases(api, namespace).await;
     Ok(found?)
 }
@@ -121,7 +121,7 @@ async fn find_releases(api: &Asking<'_>, namespace: Option<&str>) -> Result<Rele
 pub async fn release(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Json<Details>> {
     let api = shared.cluster().asked_by(&caller);
     let details = midships_questions_releases::details(&api, &which.place()).await?;

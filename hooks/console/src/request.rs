@@ -117,9 +117,12 @@ impl<const LEAST: u32, const MOST: u32> JsonSchema for Count<LEAST, MOST> {
 
 /// Extracts path parameters, like [`Path`], but rejects with a [`Problem`].
 #[derive(Clone, Copy, Debug)]
-pub struct At<T>(pub T);
+pub struct PathParameters<T>(pub T);
 
-impl<T: DeserializeOwned + Send, S: Send + Sync> FromRequestParts<S> for At<T> {
+// Keeps the released name available.
+pub use self::PathParameters as At;
+
+impl<T: DeserializeOwned + Send, S: Send + Sync> FromRequestParts<S> for PathParameters<T> {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
@@ -130,7 +133,7 @@ impl<T: DeserializeOwned + Send, S: Send + Sync> FromRequestParts<S> for At<T> {
     }
 }
 
-impl<T: JsonSchema> OperationInput for At<T> {
+impl<T: JsonSchema> OperationInput for PathParameters<T> {
     fn operation_input(context: &mut GenContext, operation: &mut Operation) {
         Path::<T>::operation_input(context, operation);
     }
@@ -138,9 +141,12 @@ impl<T: JsonSchema> OperationInput for At<T> {
 
 /// Extracts the query string, like [`Query`], but rejects with a [`Problem`].
 #[derive(Clone, Copy, Debug)]
-pub struct Asked<T>(pub T);
+pub struct QueryParameters<T>(pub T);
 
-impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for Asked<T> {
+// Keeps the released name available.
+pub use self::QueryParameters as Asked;
+
+impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for QueryParameters<T> {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
@@ -151,7 +157,7 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for Asked<T> {
     }
 }
 
-impl<T: JsonSchema> OperationInput for Asked<T> {
+impl<T: JsonSchema> OperationInput for QueryParameters<T> {
     fn operation_input(context: &mut GenContext, operation: &mut Operation) {
         Query::<T>::operation_input(context, operation);
     }
@@ -159,9 +165,12 @@ impl<T: JsonSchema> OperationInput for Asked<T> {
 
 /// Extracts a JSON body, like [`Json`], but rejects with a [`Problem`].
 #[derive(Clone, Copy, Debug)]
-pub struct Given<T>(pub T);
+pub struct JsonBody<T>(pub T);
 
-impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for Given<T> {
+// Keeps the released name available.
+pub use self::JsonBody as Given;
+
+impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for JsonBody<T> {
     type Rejection = Problem;
 
     async fn from_request(request: Request, state: &S) -> Result<Self, Problem> {
@@ -202,7 +211,7 @@ fn convert_whole_floats(value: &mut Value) -> usize {
     }
 }
 
-impl<T: JsonSchema> OperationInput for Given<T> {
+impl<T: JsonSchema> OperationInput for JsonBody<T> {
     fn operation_input(context: &mut GenContext, operation: &mut Operation) {
         Json::<T>::operation_input(context, operation);
     }
@@ -223,9 +232,12 @@ impl FromRequestParts<Shared> for Caller {
 ///
 /// An unauthenticated request is rejected before the rest of it is parsed.
 #[derive(Clone, Copy, Debug)]
-pub struct Known;
+pub struct AuthenticatedCaller;
 
-impl FromRequestParts<Shared> for Known {
+// Keeps the released name available.
+pub use self::AuthenticatedCaller as Known;
+
+impl FromRequestParts<Shared> for AuthenticatedCaller {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, state: &Shared) -> Result<Self, Problem> {
@@ -235,7 +247,7 @@ impl FromRequestParts<Shared> for Known {
     }
 }
 
-impl OperationInput for Known {
+impl OperationInput for AuthenticatedCaller {
     fn operation_input(context: &mut GenContext, operation: &mut Operation) {
         Caller::operation_input(context, operation);
     }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::catalogue::Catalogue;
 use crate::charts::Which;
 use crate::problem::{Problem, Result};
-use crate::request::{At, Given, Known, Label, Name};
+use crate::request::{AuthenticatedCaller, JsonBody, Label, Name, PathParameters};
 use crate::state::Shared;
 
 /// The values of an install or upgrade.
@@ -79,9 +79,9 @@ impl From<Finding> for FieldFinding {
 /// The console's endpoint, for signed-in callers.
 pub(crate) async fn check(
     State(shared): State<Shared>,
-    _: Known,
-    At(which): At<Which>,
-    Given(request): Given<CheckRequest>,
+    _: AuthenticatedCaller,
+    PathParameters(which): PathParameters<Which>,
+    JsonBody(request): JsonBody<CheckRequest>,
 ) -> Result<Json<CheckResult>> {
     run(shared.catalogue(), which, request).await
 }

@@ -16,7 +16,7 @@ use crate::caller::Caller;
 use crate::cluster::{self, Cluster};
 use crate::pods::Whose;
 use crate::problem::{Problem, Result};
-use crate::request::{At, Label};
+use crate::request::{Label, PathParameters};
 use crate::state::Shared;
 
 /// The suffix of the files that the kubelet has compressed.
@@ -84,7 +84,7 @@ impl JsonSchema for Rotated {
 
 /// Identifies the directory of a container's log files on its node.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Source {
+pub struct LogDirectory {
     /// The name of the node that runs the pod.
     pub node: String,
     /// The pod's namespace.
@@ -97,7 +97,10 @@ pub struct Source {
     pub container: String,
 }
 
-impl Source {
+// Keeps the released name available.
+pub use self::LogDirectory as Source;
+
+impl LogDirectory {
     /// Requests a file in the container's log directory through the node proxy. An empty `file` lists the directory.
     async fn ask(&self, cluster: &Cluster, caller: &Caller, file: &str) -> Result<Response<Body>> {
         let Self {
@@ -158,7 +161,7 @@ pub struct Of {
 }
 
 impl Of {
-    async fn source(self, cluster: &Cluster, caller: &Caller) -> Result<Source> {
+    async fn source(self, cluster: &Cluster, caller: &Caller) -> Result<LogDirectory> {
         let found = self.whose.find(cluster, caller).await?;
         let Whose { namespace, pod } = self.whose;
         let node = found.spec.and_then(|spec| spec.node_name);
@@ -167,7 +170,7 @@ impl Of {
                 "pod {pod} is not scheduled to a node yet"
             )));
         };
-        Ok(Source {
+        Ok(LogDirectory {
             node,
             namespace: namespace.to_string(),
             pod: pod.to_string(),
@@ -191,7 +194,7 @@ pub struct RotatedLogs {
 pub async fn list(
     State(shared): State<Shared>,
     caller: Caller,
-    At(of): At<Of>,
+    PathParameters(of): PathParameters<Of>,
 ) -> Result<Json<RotatedLogs>> {
     let source = of.source(shared.cluster(), &caller).await?;
     let files = source.files(shared.cluster(), &caller).await?;
@@ -214,7 +217,7 @@ pub struct Which {
 pub async fn log(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<axum::response::Response> {
     let source = which.of.source(shared.cluster(), &caller).await?;
     let answer = source.read(shared.cluster(), &caller, &which.log).await?;

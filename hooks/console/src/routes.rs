@@ -9,7 +9,7 @@ use midships_questions_releases::families::FAMILIES;
 
 use crate::caller::Caller;
 use crate::releases::{self, Which};
-use crate::request::At;
+use crate::request::PathParameters;
 use crate::state::Shared;
 use crate::{
     actions, archive, backups, charts, events, features, health, key_report, live, logs, messages,
@@ -436,7 +436,9 @@ fn family_routes() -> ApiRouter<Shared> {
     for family in FAMILIES {
         for listing in family.listings {
             let handler =
-                move |State(shared): State<Shared>, caller: Caller, At(which): At<Which>| {
+                move |State(shared): State<Shared>,
+                      caller: Caller,
+                      PathParameters(which): PathParameters<Which>| {
                     products::listing(shared, caller, which, family, listing)
                 };
             router = router.api_route(

@@ -23,13 +23,13 @@ use crate::catalogue::Catalogue;
 use crate::cluster::Cluster;
 use crate::configuration::Configuration;
 use crate::floods::{self, ClientRateLimiter};
-use crate::looks::Looks;
-use crate::metrics::Measures;
+use crate::looks::PollCache;
+use crate::metrics::ServerMetrics;
 use crate::problem::{Problem, Result};
 use crate::prometheus::Prometheus;
 use crate::routes::endpoints;
 use crate::state::{ClusterState, GlobalState, Policies};
-pub use crate::state::{Shared, Watcher};
+pub use crate::state::{Shared, StreamPermit, StreamPermit as Watcher};
 use crate::{listener, measures, page};
 
 /// The default security headers: browsers must not load resources for a response, frame it, sniff its type or cache it.
@@ -67,14 +67,14 @@ impl Shared {
         Ok(Self(Arc::new(ClusterState {
             prometheus: Prometheus::new(&configuration.prometheus)?,
             cluster,
-            looks: Looks::default(),
+            looks: PollCache::default(),
             sign_in: None,
             fleet: Vec::new(),
             common: Arc::new(GlobalState {
                 configuration,
                 catalogue,
                 policies,
-                measures: Measures::default(),
+                measures: ServerMetrics::default(),
                 watchers,
                 forwarded_token,
                 description: Bytes::from(description),

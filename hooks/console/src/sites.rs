@@ -12,7 +12,7 @@ use crate::caller::Caller;
 use crate::problem::{Problem, Result};
 use crate::products::on_own_thread;
 use crate::releases::{self, Where};
-use crate::request::{Asked, Given, Known};
+use crate::request::{AuthenticatedCaller, JsonBody, QueryParameters};
 use crate::state::Shared;
 
 /// Joining compares every site with every other.
@@ -30,7 +30,7 @@ pub(crate) struct SiteList {
 pub(crate) async fn survey(
     State(shared): State<Shared>,
     caller: Caller,
-    asked: Asked<Where>,
+    asked: QueryParameters<Where>,
 ) -> Result<Json<Survey>> {
     let Json(listed) = releases::releases(State(shared.clone()), caller.clone(), asked).await?;
     on_own_thread(move || async move {
@@ -47,8 +47,8 @@ pub(crate) async fn survey(
 
 /// Groups the posted sites by their links. It never contacts an address that they contain.
 pub(crate) async fn connect(
-    _: Known,
-    Given(SiteList { sites }): Given<SiteList>,
+    _: AuthenticatedCaller,
+    JsonBody(SiteList { sites }): JsonBody<SiteList>,
 ) -> Result<Json<Vec<Group>>> {
     if sites.len() > MOST_SITES {
         return Err(Problem::malformed(format!(

@@ -32,7 +32,7 @@ use crate::cluster::{self, Cluster};
 use crate::jobs::{self, BATCH};
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
-use crate::request::{At, Given, Label};
+use crate::request::{JsonBody, Label, PathParameters};
 use crate::state::Shared;
 
 /// The timeout of a dry run. Most of that time is spent starting its pod.
@@ -143,7 +143,7 @@ pub struct Plan {
 pub async fn offers(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Json<Vec<Offer>>> {
     let (place, api) = (which.place(), shared.cluster().asked_by(&caller));
     let (release, templates, jobs) = futures::join!(
@@ -184,8 +184,8 @@ pub async fn offers(
 pub async fn order(
     State(shared): State<Shared>,
     caller: Caller,
-    At(whose): At<Whose>,
-    Given(order): Given<Order>,
+    PathParameters(whose): PathParameters<Whose>,
+    JsonBody(order): JsonBody<Order>,
 ) -> Result<Json<Carried>> {
     let work = OperationJobs::find(shared.cluster(), &caller, whose).await?;
     let carried = match order.act {

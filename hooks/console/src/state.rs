@@ -13,8 +13,8 @@ use crate::catalogue::Catalogue;
 use crate::cluster::Cluster;
 use crate::configuration::Configuration;
 use crate::fleet::{ClusterListEntry, Fleet};
-use crate::looks::Looks;
-use crate::metrics::Measures;
+use crate::looks::PollCache;
+use crate::metrics::ServerMetrics;
 use crate::problem::{Problem, Result};
 use crate::prometheus::Prometheus;
 
@@ -27,7 +27,7 @@ pub struct Shared(pub(crate) Arc<ClusterState>);
 pub(crate) struct ClusterState {
     pub cluster: Cluster,
     pub prometheus: Option<Prometheus>,
-    pub looks: Looks,
+    pub looks: PollCache,
     /// The name of the cluster's sign-in. `None` if it accepts the token for the console's own cluster.
     pub sign_in: Option<String>,
     /// All clusters of a fleet, the console's own first. Only the root state has them.
@@ -41,7 +41,7 @@ pub(crate) struct GlobalState {
     pub configuration: Configuration,
     pub catalogue: Catalogue,
     pub policies: Policies,
-    pub measures: Measures,
+    pub measures: ServerMetrics,
     pub watchers: Arc<Semaphore>,
     pub forwarded_token: Option<HeaderName>,
     pub description: Bytes,
@@ -49,12 +49,12 @@ pub(crate) struct GlobalState {
 
 /// A permit for one open watch, log or terminal stream. Dropping it releases the permit.
 #[derive(Debug)]
-pub struct Watcher {
+pub struct StreamPermit {
     _place: OwnedSemaphorePermit,
     count: Gauge,
 }
 
-impl Drop for Watcher {
+impl Drop for StreamPermit {
     fn drop(&mut self) {
         self.count.dec();
     }
@@ -74,7 +74,7 @@ impl Shared {
         let parts = |cluster, prometheus, sign_in: &String| ClusterState {
             cluster,
             prometheus,
-            looks: Looks::default(),
+            looks: PollCache::default(),
             sign_in: (*sign_in != own).then(|| sign_in.clone()),
             fleet: Vec::new(),
             common: Arc::clone(&self.0.common),
@@ -130,13 +130,13 @@ impl Shared {
 
     /// The server's own Prometheus metrics.
     #[must_use]
-    pub fn measures(&self) -> &Measures {
+    pub fn measures(&self) -> &ServerMetrics {
         &self.0.common.measures
     }
 
     /// The poll results that the watchers of this cluster share.
     #[must_use]
-    pub fn looks(&self) -> &Looks {
+    pub fn looks(&self) -> &PollCache {
         &self.0.looks
     }
 
@@ -150,14 +150,14 @@ impl Shared {
     ///
     /// # Errors
     /// When the limit of open streams is reached.
-    pub fn watcher(&self) -> Result<Watcher> {
+    pub fn watcher(&self) -> Result<StreamPermit> {
         let place = self.0.common.watchers.clone().try_acquire_owned().map_err(|_| {
             let detail = "too many open watch, log and terminal streams; try again later, or raise `console.limits.watchers`";
             Problem::new(StatusCode::SERVICE_UNAVAILABLE, detail)
         })?;
         let count = self.measures().watchers().clone();
         count.inc();
-        Ok(Watcher {
+        Ok(StreamPermit {
             _place: place,
             count,
         })

@@ -21,7 +21,7 @@ use crate::cluster::Cluster;
 use crate::pods::Whose;
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
-use crate::request::{Asked, At, Count, Label, Name};
+use crate::request::{Count, Label, Name, PathParameters, QueryParameters};
 use crate::state::Shared;
 
 const TEXT: [(header::HeaderName, &str); 1] = [(header::CONTENT_TYPE, "text/plain; charset=utf-8")];
@@ -100,7 +100,7 @@ impl PodPath {
 pub(crate) async fn list_saved(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Json<SavedLogList>> {
     let saved = SavedLogs::read(&shared.cluster().asked_by(&caller), &which.place()).await?;
     Ok(Json(SavedLogList { logs: saved.list() }))
@@ -110,7 +110,7 @@ pub(crate) async fn list_saved(
 pub(crate) async fn saved(
     State(shared): State<Shared>,
     caller: Caller,
-    At(path): At<SavedLogPath>,
+    PathParameters(path): PathParameters<SavedLogPath>,
 ) -> Result<Response> {
     let api = shared.cluster().asked_by(&caller);
     let place = place(&path.namespace, &path.release);
@@ -123,7 +123,7 @@ pub(crate) async fn saved(
 pub(crate) async fn list_files(
     State(shared): State<Shared>,
     caller: Caller,
-    At(path): At<PodPath>,
+    PathParameters(path): PathParameters<PodPath>,
 ) -> Result<Json<LogFileList>> {
     let pod = path.find(shared.cluster(), &caller).await?;
     let files = match Directory::of(&pod) {
@@ -137,8 +137,8 @@ pub(crate) async fn list_files(
 pub(crate) async fn file(
     State(shared): State<Shared>,
     caller: Caller,
-    At(path): At<PodPath>,
-    Asked(options): Asked<FileOptions>,
+    PathParameters(path): PathParameters<PodPath>,
+    QueryParameters(options): QueryParameters<FileOptions>,
 ) -> Result<Response> {
     let watcher = shared.watcher()?;
     let place = place(&path.namespace, &path.release);

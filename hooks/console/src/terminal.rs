@@ -23,7 +23,7 @@ use crate::caller::Caller;
 use crate::cluster::Cluster;
 use crate::live::ADMISSION;
 use crate::problem::{Problem, Result};
-use crate::request::{Asked, At, Label, Name};
+use crate::request::{Label, Name, PathParameters, QueryParameters};
 use crate::state::Shared;
 
 /// The WebSocket subprotocol.
@@ -70,8 +70,8 @@ pub(crate) struct TerminalAccess {
 pub(crate) async fn open(
     State(shared): State<Shared>,
     caller: Caller,
-    At(target): At<Target>,
-    Asked(options): Asked<Options>,
+    PathParameters(target): PathParameters<Target>,
+    QueryParameters(options): QueryParameters<Options>,
     request: Request,
 ) -> Result<Response> {
     let (mut parts, _) = request.into_parts();

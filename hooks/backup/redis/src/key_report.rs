@@ -15,7 +15,7 @@ use serde::Serialize;
 use crate::PRODUCTS;
 use crate::backup::{check_count, unreadable};
 use crate::prefixes::PrefixTotals;
-pub use crate::prefixes::Sum;
+pub use crate::prefixes::{KeyTotals, KeyTotals as Sum};
 use crate::restore::MemoryOverhead;
 
 /// A key name can be megabytes long, so it is truncated to this many bytes.
@@ -34,13 +34,13 @@ pub struct Report {
     pub id: String,
     /// The totals of all keys.
     #[serde(flatten)]
-    pub total: Sum,
+    pub total: KeyTotals,
     /// The totals per type.
     pub types: Vec<Group>,
     /// The totals per prefix and type.
     pub prefixes: Vec<Group>,
     /// The keys with the most memory.
-    pub largest: Vec<Large>,
+    pub largest: Vec<LargeKey>,
 }
 
 /// The totals of all keys of one type, or of one type and prefix.
@@ -56,7 +56,7 @@ pub struct Group {
     pub kind: &'static str,
     /// The number of keys and their memory.
     #[serde(flatten)]
-    pub sum: Sum,
+    pub sum: KeyTotals,
     /// An upper bound for the memory that `sum` omits because there were too many prefixes to track. 0 means that `sum` is exact.
     pub uncounted_bytes: u64,
 }
@@ -65,7 +65,7 @@ pub struct Group {
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Large {
+pub struct LargeKey {
     /// Its estimated memory in a server. Keys are ordered by this first field.
     pub memory_bytes: u64,
     /// The key's name, escaped for printing.
@@ -86,6 +86,9 @@ pub struct Large {
     /// The name of the shard's RDB file that contains the key.
     pub file: String,
 }
+
+// Keeps the released name available.
+pub use self::LargeKey as Large;
 
 impl Report {
     /// Reads every key, and lists at most `limit` keys and prefixes. A prefix ends at the `depth`th of any of the `separators` in a
@@ -164,11 +167,11 @@ struct KeyStatistics<'a> {
     limit: usize,
     separators: &'a [u8],
     depth: usize,
-    total: Sum,
-    types: BTreeMap<&'static str, Sum>,
+    total: KeyTotals,
+    types: BTreeMap<&'static str, KeyTotals>,
     /// Each name is an index into [`TYPES`], followed by the prefix.
     prefixes: PrefixTotals,
-    largest: BinaryHeap<Reverse<Large>>,
+    largest: BinaryHeap<Reverse<LargeKey>>,
 }
 
 impl KeyStatistics<'_> {
@@ -212,7 +215,7 @@ impl KeyStatistics<'_> {
                     .peek()
                     .is_some_and(|least| least.0.memory_bytes < memory_bytes)
             {
-                self.largest.push(Reverse(Large {
+                self.largest.push(Reverse(LargeKey {
                     memory_bytes,
                     key: escaped(&name[..name.len().min(LONGEST_NAME)]),
                     is_key_cut: name.len() > LONGEST_NAME,

@@ -20,7 +20,10 @@ use crate::topology::{Server, Servers, Shard};
 
 /// Running servers to copy.
 #[derive(Debug)]
-pub struct Live(Servers);
+pub struct LiveSource(Servers);
+
+// Keeps the released name available.
+pub use self::LiveSource as Live;
 
 /// The number of write commands that each master has executed, by run ID.
 ///
@@ -41,7 +44,7 @@ impl Activity {
     }
 }
 
-impl Live {
+impl LiveSource {
     /// Finds the source's masters from the address of any of its servers.
     ///
     /// # Errors

@@ -11,14 +11,14 @@ const CAPACITY: usize = 32_768;
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Sum {
+pub struct KeyTotals {
     /// The number of keys.
     pub keys: u64,
     /// Their estimated memory in a server.
     pub memory_bytes: u64,
 }
 
-impl Sum {
+impl KeyTotals {
     pub(crate) fn add(&mut self, memory: u64) {
         self.keys += 1;
         self.memory_bytes = self.memory_bytes.saturating_add(memory);
@@ -28,7 +28,7 @@ impl Sum {
 #[derive(Default)]
 pub(crate) struct PrefixTotals {
     /// Each name's sum, and an upper bound for the bytes that it had before it entered the table.
-    sums: HashMap<Box<[u8]>, (Sum, u64)>,
+    sums: HashMap<Box<[u8]>, (KeyTotals, u64)>,
     /// An upper bound for the bytes of any name that is not in the table.
     floor: u64,
 }
@@ -39,12 +39,12 @@ impl PrefixTotals {
             return sum.add(memory);
         }
         if self.sums.len() == CAPACITY {
-            let most = |(sum, missed): &(Sum, u64)| sum.memory_bytes.saturating_add(*missed);
+            let most = |(sum, missed): &(KeyTotals, u64)| sum.memory_bytes.saturating_add(*missed);
             let mut weights: Vec<_> = self.sums.values().map(most).collect();
             self.floor = *weights.select_nth_unstable(CAPACITY / 2).1;
             self.sums.retain(|_, entry| most(entry) > self.floor);
         }
-        let sum = Sum {
+        let sum = KeyTotals {
             keys: 1,
             memory_bytes: memory,
         };
@@ -52,7 +52,7 @@ impl PrefixTotals {
     }
 
     /// The names with the most memory, each with its sum and an upper bound for the bytes that the sum omits.
-    pub fn heaviest(self, limit: usize) -> impl Iterator<Item = (Box<[u8]>, (Sum, u64))> {
+    pub fn heaviest(self, limit: usize) -> impl Iterator<Item = (Box<[u8]>, (KeyTotals, u64))> {
         let mut all: Vec<_> = self.sums.into_iter().collect();
         all.sort_unstable_by(|(one, (first, _)), (other, (second, _))| {
             (second.memory_bytes, one).cmp(&(first.memory_bytes, other))

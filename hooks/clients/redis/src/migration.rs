@@ -52,7 +52,7 @@ const NAMES_TOLD: usize = 5;
 
 /// The source or the target master of a slot migration.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Party {
+pub struct MigrationPeer {
     /// The cluster node ID.
     pub id: NodeId,
     /// The address at which this process connects to the master, as `host:port`.
@@ -63,13 +63,16 @@ pub struct Party {
     pub port: u16,
 }
 
+// Keeps the released name available.
+pub use self::MigrationPeer as Party;
+
 /// A set of slots to migrate from one master to another.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Task {
     /// The source master.
-    pub from: Party,
+    pub from: MigrationPeer,
     /// The target master.
-    pub to: Party,
+    pub to: MigrationPeer,
     /// The slots to migrate.
     pub slots: Slots,
     /// The subset of `slots` that is already migrating. These are finished first.
@@ -82,7 +85,7 @@ pub struct Task {
 
 /// The progress of a slot migration.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Moved {
+pub struct MigrationProgress {
     /// The slots that the target now owns.
     pub slots: Slots,
     /// The number of migrated keys, including those of unfinished slots.
@@ -91,7 +94,10 @@ pub struct Moved {
     pub bytes: u64,
 }
 
-impl Moved {
+// Keeps the released name available.
+pub use self::MigrationProgress as Moved;
+
+impl MigrationProgress {
     /// Adds the progress in `more` to this total.
     pub fn add(&mut self, more: &Self) {
         self.slots = self.slots.or(&more.slots);
@@ -168,14 +174,14 @@ pub async fn carry(
     tasks: &[Task],
     time: Duration,
     tally: &Tally,
-) -> Result<Moved, MoveError> {
+) -> Result<MigrationProgress, MoveError> {
     let end = Instant::now() + time;
     // The mutex is fair, so no source can starve another that has half-migrated slots to finish.
     let targets = tasks.iter().map(|task| (&task.to.id, Mutex::new(())));
     let turns: BTreeMap<&NodeId, Mutex<()>> = targets.collect();
     let of_sources = tasks.chunk_by(|one, other| one.from == other.from);
     let carried = of_sources.map(async |tasks| {
-        let mut moved = Moved::default();
+        let mut moved = MigrationProgress::default();
         for task in tasks {
             if let Some(turn) = turns.get(&task.to.id)
                 && Instant::now() < end
@@ -185,7 +191,7 @@ pub async fn carry(
         }
         Ok::<_, MoveError>(moved)
     });
-    let mut all = Moved::default();
+    let mut all = MigrationProgress::default();
     for moved in try_join_all(carried).await? {
         all.add(&moved);
     }
@@ -198,7 +204,7 @@ async fn migrate_task(
     turn: &Mutex<()>,
     end: Instant,
     tally: &Tally,
-) -> Result<Moved, MoveError> {
+) -> Result<MigrationProgress, MoveError> {
     let mut migrator = SlotMigrator::new(client, task, tally).await?;
     let new = task.slots.without(&task.under_way);
     // Include slots that are already migrating: a source that was killed restarts from its disk,
@@ -209,7 +215,7 @@ async fn migrate_task(
     for slots in [&task.under_way, &new] {
         left.extend(counts(&mut migrator.from, slots).await?);
     }
-    let mut moved = Moved::default();
+    let mut moved = MigrationProgress::default();
     while !left.is_empty() {
         let _turn = turn.lock().await;
         if Instant::now() >= end {
@@ -358,7 +364,7 @@ impl<'a> SlotMigrator<'a> {
         &mut self,
         slots: &Slots,
         half_moved: &Slots,
-    ) -> Result<Moved, MoveError> {
+    ) -> Result<MigrationProgress, MoveError> {
         let (from, to) = (self.task.from.id.as_str(), self.task.to.id.as_str());
         let begun = Instant::now();
         // Open the target first, or it would reject the clients that the source redirects to it.
@@ -407,7 +413,7 @@ impl<'a> SlotMigrator<'a> {
             }
         }
         let slots = slots.clone();
-        Ok(Moved { slots, keys, bytes })
+        Ok(MigrationProgress { slots, keys, bytes })
     }
 
     /// Waits until the source has learned through gossip that it no longer owns `slots`.
@@ -527,7 +533,7 @@ impl<'a> SlotMigrator<'a> {
 /// Builds a `MIGRATE` command. `REPLACE` is safe because a key that already exists on the target
 /// came from this source, or has been compared and preserved.
 fn migrate(
-    Party { host, port, .. }: &Party,
+    MigrationPeer { host, port, .. }: &MigrationPeer,
     credentials: Option<&Credentials>,
     keys: &[Key],
 ) -> Pipeline {

@@ -1,6 +1,6 @@
 //! The types and formatting that the query results of all products share.
 //!
-//! Every result implements [`Told`], which renders it as text and lists its [`Problem`]s. Start reading there. [`table()`] lays out
+//! Every result implements [`QueryResult`], which renders it as text and lists its [`Problem`]s. Start reading there. [`table()`] lays out
 //! the text, [`moment`] formats times, and [`printable()`] escapes application data for a terminal.
 
 mod kind;
@@ -18,13 +18,16 @@ pub use table::{Column, NOTHING, or_nothing, table, with_problems};
 pub use time::moment;
 
 /// A query result that can be printed as text, and that lists its problems.
-pub trait Told {
+pub trait QueryResult {
     /// Renders the result as human-readable text.
     fn text(&self) -> String;
 
     /// The failed requests and unhealthy states that the query found.
     fn problems(&self) -> &[Problem];
 }
+
+// Keeps the released name available.
+pub use self::QueryResult as Told;
 
 /// A failed request or an unhealthy state. It displays as the object followed by the reason.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize)]

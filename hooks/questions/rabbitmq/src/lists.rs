@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_answers::{Column, NOTHING, Problem, Told, printable, table, with_problems};
+use midships_answers::{Column, NOTHING, Problem, QueryResult, printable, table, with_problems};
 use midships_client_rabbitmq::Client;
 use midships_client_rabbitmq::export::without_uris;
 use serde::Serialize;
@@ -250,7 +250,7 @@ fn describe_shovel(entry: &mut Value, statuses: &[Value]) -> Option<Problem> {
     })
 }
 
-impl Told for List {
+impl QueryResult for List {
     fn text(&self) -> String {
         with_problems(self.table.clone(), &self.problems)
     }

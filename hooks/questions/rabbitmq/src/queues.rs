@@ -1,7 +1,9 @@
 //! Queues and streams with their depth, consumers and replicas.
 
 use futures::future::select_ok;
-use midships_answers::{Column, Problem, ProblemKind, Told, or_nothing, table, with_problems};
+use midships_answers::{
+    Column, Problem, ProblemKind, QueryResult, or_nothing, table, with_problems,
+};
 use midships_client_rabbitmq::{self as client, Client, Node, QueueType};
 use serde::Serialize;
 
@@ -239,7 +241,7 @@ pub(crate) fn failed(endpoint: &Endpoint, error: &client::Error) -> Problem {
     Problem::new(&endpoint.name, format!("could not be queried: {error}"))
 }
 
-impl Told for Queues {
+impl QueryResult for Queues {
     fn text(&self) -> String {
         let columns = [
             Column::Text("VHOST"),

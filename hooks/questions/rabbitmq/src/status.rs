@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::{join_all, try_join};
 use midships_answers::{
-    Column, NOTHING, Problem, ProblemKind, Told, or_nothing, table, with_problems,
+    Column, NOTHING, Problem, ProblemKind, QueryResult, or_nothing, table, with_problems,
 };
 use midships_client_rabbitmq::{Client, Node, Overview};
 use serde::Serialize;
@@ -274,7 +274,7 @@ impl Status {
     }
 }
 
-impl Told for Status {
+impl QueryResult for Status {
     fn text(&self) -> String {
         let columns = [
             Column::Text("NODE"),

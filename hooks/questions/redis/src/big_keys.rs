@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_answers::{Column, Problem, Told, table, with_problems};
+use midships_answers::{Column, Problem, QueryResult, table, with_problems};
 use serde::Serialize;
 
 use crate::Scope;
@@ -13,7 +13,7 @@ use crate::figures;
 use crate::landscape::Discovery;
 use crate::query::Query;
 use crate::reading::{count, text};
-use crate::scan::{KeyBatch, KeyspaceScan, Looked, Rate, Watching};
+use crate::scan::{KeyBatch, KeyspaceScan, ProgressCallback, Rate, ScanProgress};
 
 /// The maximum number of distinct prefixes. Further ones are counted together.
 const MOST_PREFIXES: usize = 10_000;
@@ -36,11 +36,11 @@ pub struct Sample {
 #[serde(rename_all = "camelCase")]
 pub struct BigKeys {
     /// The totals per type, by descending memory usage.
-    pub types: Vec<OfType>,
+    pub types: Vec<TypeSummary>,
     /// The prefixes that use the most memory.
-    pub prefixes: Vec<OfPrefix>,
+    pub prefixes: Vec<PrefixSummary>,
     /// How many keys were sampled, and how many exist.
-    pub looked: Looked,
+    pub looked: ScanProgress,
     /// The queries that failed.
     pub problems: Vec<Problem>,
 }
@@ -48,7 +48,7 @@ pub struct BigKeys {
 /// The sampled keys of one Redis type.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct OfType {
+pub struct TypeSummary {
     /// The type, such as `hash`.
     #[serde(rename = "type")]
     pub kind: String,
@@ -59,6 +59,9 @@ pub struct OfType {
     /// The biggest of them.
     pub biggest: Vec<BigKey>,
 }
+
+// Keeps the released name available.
+pub use self::TypeSummary as OfType;
 
 /// One of the biggest sampled keys.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -75,7 +78,7 @@ pub struct BigKey {
 /// The sampled keys that share a prefix.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct OfPrefix {
+pub struct PrefixSummary {
     /// The prefix, including the separator. `None` groups the keys without a prefix, and those
     /// beyond the limit of distinct prefixes.
     pub prefix: Option<Bytes>,
@@ -85,10 +88,13 @@ pub struct OfPrefix {
     pub memory_bytes: u64,
 }
 
+// Keeps the released name available.
+pub use self::PrefixSummary as OfPrefix;
+
 /// The running totals of a sample.
 #[derive(Default)]
 struct SampleTotals {
-    types: BTreeMap<String, OfType>,
+    types: BTreeMap<String, TypeSummary>,
     prefixes: BTreeMap<Option<Bytes>, (u64, u64)>,
     problems: BTreeSet<Problem>,
 }
@@ -99,7 +105,7 @@ impl BigKeys {
         servers: &S,
         scope: &Scope,
         sample: &Sample,
-        watching: Watching<'_>,
+        watching: ProgressCallback<'_>,
     ) -> Self {
         let asking = QuerySession::new(servers);
         let (places, problems) = Discovery::ask(&asking, scope).await.keyspace_servers(scope);
@@ -184,15 +190,15 @@ impl SampleTotals {
         }
     }
 
-    fn into_report(self, looked: Looked, sample: &Sample) -> BigKeys {
+    fn into_report(self, looked: ScanProgress, sample: &Sample) -> BigKeys {
         let types = self.types.into_iter();
-        let mut types: Vec<OfType> = types
-            .map(|(kind, of_type)| OfType { kind, ..of_type })
+        let mut types: Vec<TypeSummary> = types
+            .map(|(kind, of_type)| TypeSummary { kind, ..of_type })
             .collect();
         types.sort_by_key(|of_type| Reverse(of_type.memory_bytes));
         let prefixes = self.prefixes.into_iter();
-        let mut prefixes: Vec<OfPrefix> = prefixes
-            .map(|(prefix, (keys, memory_bytes))| OfPrefix {
+        let mut prefixes: Vec<PrefixSummary> = prefixes
+            .map(|(prefix, (keys, memory_bytes))| PrefixSummary {
                 prefix,
                 keys,
                 memory_bytes,
@@ -222,7 +228,7 @@ fn prefix(key: &Bytes, separator: &Bytes) -> Option<Bytes> {
 /// The maximum number of characters of a key in a table.
 const SHOWN: usize = 120;
 
-impl Told for BigKeys {
+impl QueryResult for BigKeys {
     fn text(&self) -> String {
         let all: u64 = self.types.iter().map(|of_type| of_type.memory_bytes).sum();
         let types = self.types.iter().map(|of_type| {
@@ -252,7 +258,7 @@ impl Told for BigKeys {
         });
         let (types, biggest, prefixes): (Vec<_>, Vec<_>, Vec<_>) =
             (types.collect(), biggest.collect(), prefixes.collect());
-        let Looked { keys, of } = self.looked;
+        let ScanProgress { keys, of } = self.looked;
         let text = [
             table(
                 [

@@ -1,6 +1,6 @@
 //! The only writes that a user can request: deleting an existing key, or setting its expiry.
 
-use midships_answers::{Problem, Told, with_problems};
+use midships_answers::{Problem, QueryResult, with_problems};
 use midships_client_redis::CallError;
 use midships_client_redis::connection::Answer;
 use redis::{Pipeline, Value};
@@ -41,7 +41,7 @@ impl Change {
 }
 
 /// Extends [`Servers`] with writes.
-pub trait Changing: Servers {
+pub trait WritableServers: Servers {
     /// Sends a change to one server, without retrying.
     ///
     /// # Errors
@@ -53,7 +53,10 @@ pub trait Changing: Servers {
     ) -> impl Future<Output = Result<Answer, CallError>>;
 }
 
-impl Changing for Network {
+// Keeps the released name available.
+pub use self::WritableServers as Changing;
+
+impl WritableServers for Network {
     async fn change(&self, address: &str, change: &Change) -> Result<Answer, CallError> {
         let mut commands = Pipeline::new();
         change.add_to(&mut commands);
@@ -65,7 +68,7 @@ impl Changing for Network {
 /// The outcome of a [`Change`].
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Changed {
+pub struct ChangeOutcome {
     /// The key to change.
     pub key: Bytes,
     /// The server that received the command.
@@ -81,9 +84,12 @@ pub struct Changed {
     pub problems: Vec<Problem>,
 }
 
-impl Changed {
+// Keeps the released name available.
+pub use self::ChangeOutcome as Changed;
+
+impl ChangeOutcome {
     /// Checks that the key exists, and then changes it.
-    pub async fn make<S: Changing>(servers: &S, scope: &Scope, change: &Change) -> Self {
+    pub async fn make<S: WritableServers>(servers: &S, scope: &Scope, change: &Change) -> Self {
         let mut changed = Self {
             key: change.key().clone(),
             ..Self::default()
@@ -94,7 +100,7 @@ impl Changed {
         changed
     }
 
-    async fn execute<S: Changing>(
+    async fn execute<S: WritableServers>(
         &mut self,
         servers: &S,
         scope: &Scope,
@@ -140,7 +146,7 @@ impl Changed {
     }
 }
 
-impl Told for Changed {
+impl QueryResult for ChangeOutcome {
     fn text(&self) -> String {
         let mut text = String::new();
         if let (Some(done), Some(kind), Some(server)) = (&self.done, &self.kind, &self.server) {

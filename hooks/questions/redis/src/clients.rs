@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
+use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
 use serde::Serialize;
 
 use crate::Scope;
@@ -20,7 +20,7 @@ pub struct Clients {
     /// The connections grouped by host, name and kind, largest group first.
     pub totals: Vec<Total>,
     /// The connections, by descending output buffer size and then by descending idle time.
-    pub connections: Vec<Connected>,
+    pub connections: Vec<ClientConnection>,
     /// The total number of connections, including those beyond the limit.
     pub number: usize,
     /// The queries that failed.
@@ -66,7 +66,7 @@ pub enum ConnectionKind {
 /// One connection, from a line of `CLIENT LIST`.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Connected {
+pub struct ClientConnection {
     /// The address of the server.
     pub server: String,
     /// The client ID on that server.
@@ -94,6 +94,9 @@ pub struct Connected {
     /// The name and version of the client library, since Redis 7.2.
     pub library: Option<String>,
 }
+
+// Keeps the released name available.
+pub use self::ClientConnection as Connected;
 
 impl Clients {
     /// Lists the connections of all servers, and keeps the first `limit`.
@@ -139,7 +142,7 @@ impl Clients {
 
 /// Parses `CLIENT LIST` output, without the connection whose ID is `own`.
 #[must_use]
-pub fn tabulate(server: &str, lines: &str, own: i64) -> Vec<Connected> {
+pub fn tabulate(server: &str, lines: &str, own: i64) -> Vec<ClientConnection> {
     let connections = lines.lines().map(|line| parse_line(server, line));
     let own = u64::try_from(own).unwrap_or_default();
     connections.filter(|one| one.number != own).collect()
@@ -147,7 +150,7 @@ pub fn tabulate(server: &str, lines: &str, own: i64) -> Vec<Connected> {
 
 /// Parses a line such as `id=3 addr=127.0.0.1:4711 name=`. Fields that a version lacks are empty or
 /// zero.
-fn parse_line(server: &str, line: &str) -> Connected {
+fn parse_line(server: &str, line: &str) -> ClientConnection {
     let pairs = line.split(' ').filter_map(|pair| pair.split_once('='));
     let fields: BTreeMap<&str, &str> = pairs.collect();
     let word = |key: &str| {
@@ -159,7 +162,7 @@ fn parse_line(server: &str, line: &str) -> Connected {
         Some(version) => format!("{name} {version}"),
         None => name,
     });
-    Connected {
+    ClientConnection {
         server: server.to_owned(),
         number: number("id").unwrap_or_default(),
         address: word("addr").unwrap_or_default(),
@@ -192,7 +195,7 @@ fn kind(flags: &str) -> ConnectionKind {
     found.map_or(ConnectionKind::Client, |(_, kind)| kind)
 }
 
-fn totals(connections: &[Connected]) -> Vec<Total> {
+fn totals(connections: &[ClientConnection]) -> Vec<Total> {
     let mut totals: BTreeMap<(&str, Option<&String>, ConnectionKind), Total> = BTreeMap::new();
     for one in connections {
         let host = one
@@ -230,7 +233,7 @@ impl ConnectionKind {
     }
 }
 
-impl Told for Clients {
+impl QueryResult for Clients {
     fn text(&self) -> String {
         let columns = [
             Column::Text("HOST"),
@@ -284,7 +287,7 @@ impl Told for Clients {
     }
 }
 
-fn row(one: &Connected) -> [String; 12] {
+fn row(one: &ClientConnection) -> [String; 12] {
     [
         one.server.clone(),
         one.address.clone(),

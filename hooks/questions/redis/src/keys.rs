@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
+use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
 use serde::Serialize;
 use tokio::time::Instant;
 
@@ -14,11 +14,11 @@ use crate::figures;
 use crate::landscape::Discovery;
 use crate::query::Query;
 use crate::reading::{number, read, text};
-use crate::scan::{KeyBatch, KeyspaceScan, Looked, Rate, Watching};
+use crate::scan::{KeyBatch, KeyspaceScan, ProgressCallback, Rate, ScanProgress};
 
 /// The filter and the limits of a key search.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Wanted {
+pub struct KeySearch {
     /// A glob-style pattern for `SCAN MATCH`. `None` matches all keys.
     pub pattern: Option<Bytes>,
     /// The required type, such as `hash`. `None` matches any type.
@@ -31,6 +31,9 @@ pub struct Wanted {
     pub time: Duration,
 }
 
+// Keeps the released name available.
+pub use self::KeySearch as Wanted;
+
 /// The result of a key search.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -38,7 +41,7 @@ pub struct Keys {
     /// The matching keys, in scan order.
     pub keys: Vec<Key>,
     /// How many keys were scanned, and how many exist.
-    pub looked: Looked,
+    pub looked: ScanProgress,
     /// Whether the search stopped at a limit, so that more keys may match.
     pub is_limited: bool,
     /// The queries that failed.
@@ -65,8 +68,8 @@ impl Keys {
     pub async fn ask<S: Servers>(
         servers: &S,
         scope: &Scope,
-        wanted: &Wanted,
-        watching: Watching<'_>,
+        wanted: &KeySearch,
+        watching: ProgressCallback<'_>,
     ) -> Self {
         let begun = Instant::now();
         let asking = QuerySession::new(servers);
@@ -150,7 +153,7 @@ async fn fetch_metadata<S: Servers>(
 /// The maximum number of characters of a key in a table.
 const SHOWN: usize = 200;
 
-impl Told for Keys {
+impl QueryResult for Keys {
     fn text(&self) -> String {
         let columns = [
             Column::Text("TYPE"),
@@ -159,7 +162,7 @@ impl Told for Keys {
             Column::Text("KEY"),
         ];
         let rows: Vec<_> = self.keys.iter().map(row).collect();
-        let Looked { keys, of } = self.looked;
+        let ScanProgress { keys, of } = self.looked;
         let end = if self.is_limited {
             "; more keys may match, raise --limit to see them"
         } else {

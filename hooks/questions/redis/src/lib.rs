@@ -4,7 +4,7 @@
 //! Each report is a module with one result type, such as [`Topology`], [`Keys`] or [`SlowLog`]. Its
 //! `ask` function discovers the servers from a [`Scope`] and queries them through [`Servers`],
 //! which accepts only the read-only commands of [`Query`]. The result prints as text through
-//! [`Told`], or as JSON through serde. Failed queries are part of the result, as [`Problem`]s.
+//! [`QueryResult`], or as JSON through serde. Failed queries are part of the result, as [`Problem`]s.
 //!
 //! Start with [`slow_log`], which is short and typical. The only writes are in [`change`].
 
@@ -32,13 +32,17 @@ pub mod value;
 pub use ask::{Network, Servers};
 pub use big_keys::BigKeys;
 pub use bytes::Bytes;
-pub use change::{Change, Changed, Changing};
+pub use change::{
+    Change, ChangeOutcome, ChangeOutcome as Changed, WritableServers, WritableServers as Changing,
+};
 pub use clients::Clients;
 pub use keys::Keys;
 pub use landscape::Kind;
-pub use midships_answers::{Problem, Told};
+pub use midships_answers::{Problem, QueryResult, Told};
 pub use query::Query;
-pub use scan::{Looked, Rate, Watching};
+pub use scan::{
+    ProgressCallback, ProgressCallback as Watching, Rate, ScanProgress, ScanProgress as Looked,
+};
 pub use slots::Distribution;
 pub use slow_log::SlowLog;
 pub use topology::Topology;

@@ -45,14 +45,14 @@ impl Rate {
 /// The progress of a scan.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, serde::Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Looked {
+pub struct ScanProgress {
     /// The approximate number of keys scanned.
     pub keys: u64,
     /// The total number of keys.
     pub of: u64,
 }
 
-impl Looked {
+impl ScanProgress {
     /// Whether the scan has covered every key.
     #[must_use]
     pub fn is_all(self) -> bool {
@@ -61,7 +61,7 @@ impl Looked {
 }
 
 /// A callback that receives the progress of a scan.
-pub type Watching<'a> = &'a dyn Fn(Looked);
+pub type ProgressCallback<'a> = &'a dyn Fn(ScanProgress);
 
 /// One batch of keys from one master.
 pub(crate) struct KeyBatch {
@@ -85,14 +85,14 @@ struct MasterCursor {
 /// A scan over the keys of all masters.
 pub(crate) struct KeyspaceScan<'a, S> {
     asking: &'a QuerySession<'a, S>,
-    watching: Watching<'a>,
+    watching: ProgressCallback<'a>,
     pattern: Option<Bytes>,
     rate: Rate,
     begun: Instant,
     /// The number of keys that count against the rate limit so far.
     paid: u64,
     ahead: VecDeque<MasterCursor>,
-    looked: Looked,
+    looked: ScanProgress,
     problems: Vec<Problem>,
 }
 
@@ -105,7 +105,7 @@ impl<'a, S: Servers> KeyspaceScan<'a, S> {
         pattern: Option<Bytes>,
         rate: Rate,
         quota: Option<u64>,
-        watching: Watching<'a>,
+        watching: ProgressCallback<'a>,
     ) -> Self {
         let questions: Vec<_> = places
             .iter()
@@ -142,7 +142,7 @@ impl<'a, S: Servers> KeyspaceScan<'a, S> {
             begun: Instant::now(),
             paid: 0,
             ahead,
-            looked: Looked { keys: 0, of },
+            looked: ScanProgress { keys: 0, of },
             problems,
         }
     }
@@ -182,7 +182,7 @@ impl<'a, S: Servers> KeyspaceScan<'a, S> {
     }
 
     /// The final progress, and the problems that occurred.
-    pub(crate) fn end(self) -> (Looked, Vec<Problem>) {
+    pub(crate) fn end(self) -> (ScanProgress, Vec<Problem>) {
         (self.looked, self.problems)
     }
 }

@@ -13,7 +13,7 @@ use serde_json::Value as Json;
 use crate::Scope;
 use crate::ask::Servers;
 use crate::bytes::Bytes;
-use crate::change::{Change, Changing};
+use crate::change::{Change, WritableServers};
 use crate::query::Query;
 
 /// The versions of which there are recordings.
@@ -176,7 +176,7 @@ impl Servers for Simulation {
     }
 }
 
-impl Changing for Simulation {
+impl WritableServers for Simulation {
     async fn change(&self, address: &str, change: &Change) -> Result<Answer, CallError> {
         let mut servers = self.servers.borrow_mut();
         let server = servers.get_mut(address).unwrap();

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
+use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
 use midships_client_redis::{SLOTS, Slot, Slots};
 use serde::Serialize;
 
@@ -172,7 +172,7 @@ async fn counts<S: Servers>(
     Ok(counts)
 }
 
-impl Told for Distribution {
+impl QueryResult for Distribution {
     fn text(&self) -> String {
         let columns = [
             Column::Text("MASTER"),

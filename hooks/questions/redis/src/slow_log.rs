@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use midships_answers::{Column, Problem, Told, moment, or_nothing, table, with_problems};
+use midships_answers::{Column, Problem, QueryResult, moment, or_nothing, table, with_problems};
 use redis::Value;
 use serde::Serialize;
 
@@ -146,7 +146,7 @@ fn without_secrets(mut words: Vec<Bytes>) -> Vec<Bytes> {
 const SHOWN: usize = 40;
 const WORDS_SHOWN: usize = 8;
 
-impl Told for SlowLog {
+impl QueryResult for SlowLog {
     fn text(&self) -> String {
         let columns = [
             Column::Text("TIME"),

@@ -8,12 +8,12 @@ use midships_client_redis::Slot;
 use redis::Value as Raw;
 
 use crate::big_keys::Sample;
-use crate::keys::Wanted;
+use crate::keys::KeySearch;
 use crate::simulation::{Simulation, StoredKey, VERSIONS, scope};
 use crate::value::{Content, Limits};
 use crate::{
-    BigKeys, Bytes, Change, Changed, Clients, Distribution, Keys, Looked, Query, Rate, Scope,
-    SlowLog, Told, Topology, Value,
+    BigKeys, Bytes, Change, ChangeOutcome, Clients, Distribution, Keys, Query, QueryResult, Rate,
+    ScanProgress, Scope, SlowLog, Topology, Value,
 };
 
 const FIRST: &str = "127.0.0.1:7770";
@@ -32,7 +32,7 @@ fn topology(simulation: &Simulation, server: &str) -> Topology {
 }
 
 /// The problems as lines.
-fn problems(told: &impl Told) -> Vec<String> {
+fn problems(told: &impl QueryResult) -> Vec<String> {
     told.problems().iter().map(ToString::to_string).collect()
 }
 
@@ -415,8 +415,8 @@ fn filled() -> Simulation {
     cluster
 }
 
-fn wanted(pattern: &str) -> Wanted {
-    Wanted {
+fn wanted(pattern: &str) -> KeySearch {
+    KeySearch {
         pattern: Some(pattern.into()),
         kind: None,
         limit: 1_000,
@@ -425,7 +425,7 @@ fn wanted(pattern: &str) -> Wanted {
     }
 }
 
-fn keys(cluster: &Simulation, wanted: &Wanted) -> Keys {
+fn keys(cluster: &Simulation, wanted: &KeySearch) -> Keys {
     block_on(Keys::ask(cluster, &scope(FIRST), wanted, &|_| {}))
 }
 
@@ -434,15 +434,15 @@ fn keys_of_all_masters_are_found() {
     let cluster = filled();
     let users = keys(&cluster, &wanted("user:*"));
     assert_eq!(users.keys.len(), 100);
-    assert_eq!(users.looked, Looked { keys: 103, of: 103 });
+    assert_eq!(users.looked, ScanProgress { keys: 103, of: 103 });
     assert!(!users.is_limited && problems(&users).is_empty());
-    let few = Wanted {
+    let few = KeySearch {
         limit: 3,
         ..wanted("user:*")
     };
     let few = keys(&cluster, &few);
     assert!(few.is_limited && few.keys.len() == 3 && few.text().contains("raise --limit"));
-    let hashes = Wanted {
+    let hashes = KeySearch {
         pattern: None,
         kind: Some("hash".to_owned()),
         ..wanted("*")
@@ -497,11 +497,11 @@ fn keys_of_a_master_that_is_away_are_missed() {
 #[test]
 fn progress_is_told_while_one_looks() {
     let looked = std::cell::RefCell::new(Vec::new());
-    let slow = Wanted {
+    let slow = KeySearch {
         rate: Rate::of(FAST),
         ..wanted("*")
     };
-    let watching = |far: Looked| looked.borrow_mut().push(far.keys);
+    let watching = |far: ScanProgress| looked.borrow_mut().push(far.keys);
     block_on(Keys::ask(&filled(), &scope(FIRST), &slow, &watching));
     let looked = looked.into_inner();
     assert_eq!(
@@ -530,7 +530,7 @@ fn the_biggest_keys_of_a_sample_are_told() {
         ..sample
     };
     let part = block_on(BigKeys::ask(&filled(), &scope(FIRST), &part, &|_| {}));
-    let Looked { keys, of } = part.looked;
+    let ScanProgress { keys, of } = part.looked;
     assert!((3..=5).contains(&keys) && of == 103, "{keys} of {of}");
     assert!(part.text().contains("of 103 keys ("));
 }
@@ -628,7 +628,7 @@ fn a_key_on_its_way_is_asked_for_where_it_is() {
     assert_eq!(told.content, None::<Content>);
 
     let change = Change::Delete("user:1".into());
-    let refused = block_on(Changed::make(&cluster, &scope(FIRST), &change));
+    let refused = block_on(ChangeOutcome::make(&cluster, &scope(FIRST), &change));
     assert!(problems(&refused)[0].contains("is migrating to another master"));
 
     for server in cluster.servers.borrow_mut().values_mut() {
@@ -678,7 +678,7 @@ fn slow_commands_and_clients_are_told() {
 #[test]
 fn a_key_that_exists_is_changed_and_no_other() {
     let cluster = filled();
-    let make = |change: Change| block_on(Changed::make(&cluster, &scope(FIRST), &change));
+    let make = |change: Change| block_on(ChangeOutcome::make(&cluster, &scope(FIRST), &change));
     let expire = make(Change::Expire("session:1".into(), 30));
     assert_eq!(problems(&expire), Vec::<String>::new());
     assert_snapshot!("expire-text", expire.text());

@@ -7,12 +7,12 @@ mod server;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
+use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
 use midships_client_redis::{Information, Node, Role, SLOTS, Slots};
 use serde::Serialize;
 
 use self::server::find_discovered;
-pub use self::server::{Part, Server, State};
+pub use self::server::{ReplicationRole, ReplicationRole as Part, Server, State};
 use crate::Scope;
 use crate::ask::{QuerySession, Servers};
 use crate::figures;
@@ -88,7 +88,7 @@ impl Topology {
         problems.extend(health::server_problems(landscape, &servers));
         let slots_served = landscape.reference().map(|_| {
             let up = servers.iter().filter(|server| {
-                server.part == Part::Master
+                server.part == ReplicationRole::Master
                     && matches!(server.state, State::Well | State::Suspected)
             });
             up.filter_map(|server| server.slots.as_ref())
@@ -113,8 +113,8 @@ impl Topology {
         };
         let servers = format!(
             "{} and {}",
-            pluralize(number(Part::Master), "master"),
-            pluralize(number(Part::Replica), "replica")
+            pluralize(number(ReplicationRole::Master), "master"),
+            pluralize(number(ReplicationRole::Replica), "replica")
         );
         match self.kind {
             Some(Kind::Cluster) => format!(
@@ -157,9 +157,9 @@ fn cluster_servers(landscape: &Discovery) -> Vec<Server> {
     };
     let server = |node: &&Node| {
         let (part, master) = match &node.role {
-            Role::Master => (Part::Master, None),
-            Role::Replica { of } => (Part::Replica, of.as_ref()),
-            Role::Unknown => (Part::Unknown, None),
+            Role::Master => (ReplicationRole::Master, None),
+            Role::Replica { of } => (ReplicationRole::Replica, of.as_ref()),
+            Role::Unknown => (ReplicationRole::Unknown, None),
         };
         let master = master.map(|id| match nodes.get(id.as_str()) {
             Some(master) => told(master),
@@ -170,8 +170,8 @@ fn cluster_servers(landscape: &Discovery) -> Vec<Server> {
             id: Some(node.id.to_string()),
             part,
             master,
-            slot_count: (part == Part::Master).then(|| node.slots.len()),
-            slots: (part == Part::Master).then(|| node.slots.clone()),
+            slot_count: (part == ReplicationRole::Master).then(|| node.slots.len()),
+            slots: (part == ReplicationRole::Master).then(|| node.slots.clone()),
             epoch: Some(node.epoch),
             ..Server::default()
         }
@@ -189,9 +189,9 @@ fn non_cluster_servers(landscape: &Discovery) -> Vec<Server> {
         let server = Server {
             address: found.address().to_owned(),
             part: if found.is_master() {
-                Part::Master
+                ReplicationRole::Master
             } else {
-                Part::Replica
+                ReplicationRole::Replica
             },
             master: master.filter(|_| !found.is_master()),
             ..Server::default()
@@ -203,11 +203,23 @@ fn non_cluster_servers(landscape: &Discovery) -> Vec<Server> {
             add_monitored(landscape, &mut servers, watched.0, watched.1);
         }
         if let Some(master) = found.master() {
-            add_reported(landscape, &mut servers, &master, Part::Master, None);
+            add_reported(
+                landscape,
+                &mut servers,
+                &master,
+                ReplicationRole::Master,
+                None,
+            );
         }
         for (replica, _) in found.replicas() {
             let master = Some(found.address().to_owned());
-            add_reported(landscape, &mut servers, &replica, Part::Replica, master);
+            add_reported(
+                landscape,
+                &mut servers,
+                &replica,
+                ReplicationRole::Replica,
+                master,
+            );
         }
     }
     servers.into_values().collect()
@@ -221,14 +233,20 @@ fn add_monitored(
 ) {
     let master = address_in(&watched.master).map(|master| display_address(landscape, master));
     if let Some(master) = &master {
-        add_reported(landscape, servers, master, Part::Master, None);
+        add_reported(landscape, servers, master, ReplicationRole::Master, None);
     }
     let replicas = watched.replicas.iter().filter_map(address_in);
     let replicas: Vec<String> = replicas
         .map(|replica| display_address(landscape, replica))
         .collect();
     for replica in &replicas {
-        add_reported(landscape, servers, replica, Part::Replica, master.clone());
+        add_reported(
+            landscape,
+            servers,
+            replica,
+            ReplicationRole::Replica,
+            master.clone(),
+        );
     }
     for address in master.iter().chain(&replicas) {
         if let Some(server) = servers.get_mut(address) {
@@ -242,7 +260,7 @@ fn add_reported(
     landscape: &Discovery,
     servers: &mut BTreeMap<String, Server>,
     known: &str,
-    part: Part,
+    part: ReplicationRole,
     master: Option<String>,
 ) {
     let address = display_address(landscape, known.to_owned());
@@ -273,7 +291,7 @@ fn measure(landscape: &Discovery, servers: &mut [Server]) {
         if let Some(found) = find_discovered(landscape, server) {
             apply_info(server, &found.information);
         }
-        if server.part == Part::Replica {
+        if server.part == ReplicationRole::Replica {
             let master = server
                 .master
                 .as_ref()
@@ -301,7 +319,7 @@ fn apply_info(server: &mut Server, information: &Information) {
     server.maximum_memory_bytes = information.value("maxmemory");
     server.keys = Some(keys(information));
     server.clients = information.value("connected_clients");
-    if server.part == Part::Replica {
+    if server.part == ReplicationRole::Replica {
         server.offset = information.value("slave_repl_offset");
         let link = information.text("master_link_status");
         server.is_linked = link.map(|link| link == "up");
@@ -369,15 +387,18 @@ fn sentinels(landscape: &Discovery) -> Vec<Sentinel> {
 /// master come last.
 fn sort_servers(servers: Vec<Server>) -> Vec<Server> {
     let mut firsts: BTreeMap<String, Option<u16>> = BTreeMap::new();
-    for server in servers.iter().filter(|server| server.part == Part::Master) {
+    for server in servers
+        .iter()
+        .filter(|server| server.part == ReplicationRole::Master)
+    {
         let first = server.slots.as_ref().and_then(|slots| slots.iter().next());
         firsts.insert(server.address.clone(), first.map(u16::from));
     }
     let place = |server: &Server| {
         let master = match server.part {
-            Part::Master => Some(server.address.clone()),
-            Part::Replica => server.master.clone(),
-            Part::Unknown => None,
+            ReplicationRole::Master => Some(server.address.clone()),
+            ReplicationRole::Replica => server.master.clone(),
+            ReplicationRole::Unknown => None,
         };
         let first = master
             .as_ref()
@@ -398,7 +419,7 @@ fn sort_servers(servers: Vec<Server>) -> Vec<Server> {
     servers
 }
 
-impl Told for Topology {
+impl QueryResult for Topology {
     fn text(&self) -> String {
         let mut text = self.summary();
         if !self.servers.is_empty() {

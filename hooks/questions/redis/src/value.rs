@@ -1,6 +1,6 @@
 //! Reads the metadata of a key and the start of its value.
 
-use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
+use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
 use midships_client_redis::connection::Answer;
 use redis::Value as Raw;
 use serde::Serialize;
@@ -65,7 +65,7 @@ pub enum Content {
     /// Some members of a set.
     Set(Vec<Bytes>),
     /// The members of a sorted set with the lowest scores.
-    SortedSet(Vec<Scored>),
+    SortedSet(Vec<ScoredMember>),
     /// The first entries of a stream.
     Stream(Vec<Entry>),
 }
@@ -83,12 +83,15 @@ pub struct Field {
 /// A member of a sorted set.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Scored {
+pub struct ScoredMember {
     /// The member's name.
     pub member: Bytes,
     /// Its score, as the server writes it.
     pub score: String,
 }
+
+// Keeps the released name available.
+pub use self::ScoredMember as Scored;
 
 /// An entry of a stream.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -269,11 +272,11 @@ fn pairs(elements: &[Bytes]) -> Vec<Field> {
         .collect()
 }
 
-fn scored(value: &Raw) -> Option<Vec<Scored>> {
+fn scored(value: &Raw) -> Option<Vec<ScoredMember>> {
     let pairs = list(value)?.chunks_exact(2);
     pairs
         .map(|pair| {
-            Some(Scored {
+            Some(ScoredMember {
                 member: bytes(&pair[0])?,
                 score: text(&pair[1])?,
             })
@@ -294,7 +297,7 @@ fn entry(value: &Raw) -> Option<Entry> {
 /// The maximum number of characters of an element in a table.
 const SHOWN: usize = 500;
 
-impl Told for Value {
+impl QueryResult for Value {
     fn text(&self) -> String {
         let text = match &self.kind {
             Some(kind) => format!("{}\n{}", self.metadata_text(kind), self.content_text()),
@@ -375,7 +378,7 @@ fn format_content(content: &Content) -> String {
             table([Column::Text("MEMBER")], &rows)
         }
         Content::SortedSet(members) => {
-            let row = |member: &Scored| [member.score.clone(), cell(&member.member)];
+            let row = |member: &ScoredMember| [member.score.clone(), cell(&member.member)];
             let rows: Vec<_> = members.iter().map(row).collect();
             table([Column::Number("SCORE"), Column::Text("MEMBER")], &rows)
         }

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
 use crate::landscape::{Broker, NameServer, Topology};
-use crate::{Scope, Told};
+use crate::{QueryResult, Scope};
 
 /// The result of the cluster query: name servers, and the state of their brokers.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -222,7 +222,7 @@ pub(crate) fn permission_text(bits: u32) -> String {
     }
 }
 
-impl Told for Clusters {
+impl QueryResult for Clusters {
     fn text(&self) -> String {
         let columns = [
             Column::Text("CLUSTER"),

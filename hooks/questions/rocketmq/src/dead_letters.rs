@@ -6,7 +6,7 @@
 use std::ops::Range;
 
 use futures::future::LocalBoxFuture;
-use midships_answers::{Column, Problem, Told, printable, table, with_problems};
+use midships_answers::{Column, Problem, QueryResult, printable, table, with_problems};
 use midships_client_rocketmq::StoredMessage;
 use midships_client_rocketmq::request::TOOLS_GROUP;
 use midships_client_rocketmq::system::{DEAD_LETTER_PREFIX, RETRY_PREFIX};
@@ -22,7 +22,7 @@ pub const READABLE: u32 = 4;
 /// The dead letters in one queue of one broker.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Parked {
+pub struct DeadLetterQueue {
     /// The queue ID.
     pub queue: u32,
     /// The offsets of all dead letters that are still stored.
@@ -30,6 +30,9 @@ pub struct Parked {
     /// The offsets of the dead letters that have not been resent.
     pub waiting: Range<u64>,
 }
+
+// Keeps the released name available.
+pub use self::DeadLetterQueue as Parked;
 
 /// The dead-letter topic of a group.
 #[must_use]
@@ -41,7 +44,7 @@ pub fn topic_of(group: &str) -> String {
 ///
 /// # Errors
 /// When the master does not respond.
-pub async fn parked(master: &Master<'_>, group: &str) -> Result<Vec<Parked>, Problem> {
+pub async fn parked(master: &Master<'_>, group: &str) -> Result<Vec<DeadLetterQueue>, Problem> {
     let topic = topic_of(group);
     let queues = master.queues(&topic).await?.into_iter();
     let parked = queues.map(|(queue, stored)| {
@@ -50,7 +53,7 @@ pub async fn parked(master: &Master<'_>, group: &str) -> Result<Vec<Parked>, Pro
             .offset(TOOLS_GROUP, &topic, queue)
             .filter(|offset| *offset <= stored.end);
         let waiting = resent.unwrap_or(0).max(stored.start)..stored.end;
-        Parked {
+        DeadLetterQueue {
             queue,
             stored,
             waiting,
@@ -147,7 +150,7 @@ impl DeadLetters {
         with_content: bool,
     ) -> Result<(), Problem> {
         let topic = topic_of(&self.group);
-        for Parked {
+        for DeadLetterQueue {
             queue,
             stored,
             waiting,
@@ -179,7 +182,7 @@ impl DeadLetters {
     }
 }
 
-impl Told for DeadLetters {
+impl QueryResult for DeadLetters {
     fn text(&self) -> String {
         let Self {
             group,

@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::ask::{QuerySession, Servers};
 use crate::holdings::BrokerTables;
 use crate::progress::ConsumptionData;
-use crate::{Scope, Told};
+use crate::{QueryResult, Scope};
 
 /// The result of the consumer group query.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
@@ -170,7 +170,7 @@ fn at_brokers(holdings: &[BrokerTables], group: &str) -> Vec<GroupAtBroker> {
         .collect()
 }
 
-impl Told for Groups {
+impl QueryResult for Groups {
     fn text(&self) -> String {
         let columns = [
             Column::Text("GROUP"),

@@ -2,7 +2,7 @@
 //!
 //! Each query has its own module: [`Clusters`], [`Topics`], [`Groups`], [`Progress`], [`Offsets`], [`search::Messages`] and
 //! [`dead_letters::DeadLetters`]. Its `ask` function sends requests within a [`Scope`], through [`Servers`] or
-//! [`masters::Brokers`], and builds a result from the responses. The result prints as text through [`Told`], or as JSON through
+//! [`masters::Brokers`], and builds a result from the responses. The result prints as text through [`QueryResult`], or as JSON through
 //! serde.
 //!
 //! A query never fails as a whole. Failed requests are listed in the result's `problems`. Start reading at [`Clusters::ask`].
@@ -29,7 +29,7 @@ pub use ask::Servers;
 pub use clusters::Clusters;
 pub use groups::Groups;
 pub use landscape::NameServer;
-pub use midships_answers::{Problem, Told};
+pub use midships_answers::{Problem, QueryResult, Told};
 pub use offsets::Offsets;
 pub use progress::Progress;
 pub use topics::Topics;

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::ask::{QuerySession, Servers};
 use crate::progress::{ConsumptionData, QueueLag};
-use crate::{Scope, Told};
+use crate::{QueryResult, Scope};
 
 /// The result of the consumer offset query.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
@@ -91,7 +91,7 @@ impl Offsets {
     }
 }
 
-impl Told for Offsets {
+impl QueryResult for Offsets {
     fn text(&self) -> String {
         let columns = [
             Column::Text("GROUP"),

@@ -11,7 +11,7 @@ use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
 use crate::holdings::{BrokerTables, fetch_tables};
 use crate::landscape::Topology;
 use crate::places::{OffsetRange, OffsetRanges, fetch_ranges, queues};
-use crate::{Scope, Told};
+use crate::{QueryResult, Scope};
 
 /// The result of the consumer lag query.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
@@ -274,7 +274,7 @@ fn lags<'a>(
     })
 }
 
-impl Told for Progress {
+impl QueryResult for Progress {
     fn text(&self) -> String {
         let mut of_topics = Vec::new();
         let mut of_queues = Vec::new();

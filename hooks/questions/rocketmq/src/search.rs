@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::{LocalBoxFuture, join_all};
 use futures::{StreamExt, TryStreamExt, stream};
-use midships_answers::{Column, NOTHING, Problem, Told, printable, table, with_problems};
+use midships_answers::{Column, NOTHING, Problem, QueryResult, printable, table, with_problems};
 use midships_client_rocketmq::system::{
     DEAD_LETTER_PREFIX, RETRY_PREFIX, is_system_group, is_system_topic,
 };
@@ -55,7 +55,7 @@ pub enum Consumption {
 /// A message that was found.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[non_exhaustive]
-pub struct Found {
+pub struct FoundMessage {
     /// The message's position and metadata.
     #[serde(flatten)]
     pub message: Message,
@@ -63,13 +63,16 @@ pub struct Found {
     pub groups: BTreeMap<String, Consumption>,
 }
 
+// Keeps the released name available.
+pub use self::FoundMessage as Found;
+
 /// The result of a search.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct Messages {
     /// The messages, oldest first.
-    pub messages: Vec<Found>,
+    pub messages: Vec<FoundMessage>,
     /// Whether more may match: the limit was reached, or a broker's index returned as many as it can.
     pub is_cut_off: bool,
     /// Failed requests, and other reasons why the search may be incomplete.
@@ -125,7 +128,7 @@ impl Messages {
                     result.problems.push(problem);
                     BTreeMap::new()
                 });
-                result.messages.push(Found { message, groups });
+                result.messages.push(FoundMessage { message, groups });
             }
             result.problems.dedup();
             let upper = search.id.as_deref().map(str::to_ascii_uppercase);
@@ -306,9 +309,9 @@ async fn as_dead_letter(
     Ok(state)
 }
 
-impl Told for Messages {
+impl QueryResult for Messages {
     fn text(&self) -> String {
-        let row = |Found { message, groups }: &Found| {
+        let row = |FoundMessage { message, groups }: &FoundMessage| {
             let states = groups.iter().map(|(group, state)| match state {
                 Consumption::Consumed => format!("{group}: consumed"),
                 Consumption::Waiting => format!("{group}: waiting"),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use insta::{assert_json_snapshot, assert_snapshot};
 
 use crate::simulation::{Simulation, scope, shop};
-use crate::{Clusters, Groups, Offsets, Progress, Scope, Told, Topics};
+use crate::{Clusters, Groups, Offsets, Progress, QueryResult, Scope, Topics};
 
 fn block_on<T>(answer: impl Future<Output = T>) -> T {
     let runtime = tokio::runtime::Builder::new_current_thread().build();
@@ -149,7 +149,7 @@ fn what_the_product_makes_is_shown_on_request() {
 }
 
 /// What is wrong, as it is printed.
-fn problems(told: &impl Told) -> Vec<String> {
+fn problems(told: &impl QueryResult) -> Vec<String> {
     told.problems().iter().map(ToString::to_string).collect()
 }
 

@@ -12,7 +12,7 @@ use crate::clusters::permission_text;
 use crate::holdings::{BrokerTables, fetch_tables};
 use crate::landscape::Topology;
 use crate::places::{OffsetRange, fetch_ranges};
-use crate::{Scope, Told};
+use crate::{QueryResult, Scope};
 
 /// The namespace in the name servers' key-value store that lists ordered topics. RocketMQ 4.x has no other record of them.
 const ORDERED_TOPICS: &str = "ORDER_TOPIC_CONFIG";
@@ -235,7 +235,7 @@ fn messages(place: &OffsetRange) -> Option<i64> {
         .map(|minimum| (place.maximum - minimum).max(0))
 }
 
-impl Told for Topics {
+impl QueryResult for Topics {
     fn text(&self) -> String {
         let columns = [
             Column::Text("TOPIC"),

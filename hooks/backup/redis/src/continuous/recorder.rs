@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::continuous::now;
-use midships_backup::continuous::recorder::{Pacing, Writer};
+use midships_backup::continuous::recorder::{FullCopyBackoff, Writer};
 pub use midships_backup::continuous::recorder::{Settings, Status};
 use midships_engine::task::Control;
 
@@ -29,11 +29,11 @@ const RETRY: Duration = Duration::from_secs(1);
 /// Records until [`Site::is_stopping`] returns true. Every failure is reported in the status and retried.
 pub fn run(control: &Control, site: &dyn Site) {
     let reporter = Reporter::new(site);
-    let (mut may_resume, mut pacing) = (true, Pacing::new(site.settings().tick));
+    let (mut may_resume, mut pacing) = (true, FullCopyBackoff::new(site.settings().tick));
     while !site.is_stopping() {
         if handover::wait_while_standby(control, &reporter) {
             // The other site learns of a promotion from the next chain, so start that chain without a backoff.
-            (may_resume, pacing) = (false, Pacing::new(site.settings().tick));
+            (may_resume, pacing) = (false, FullCopyBackoff::new(site.settings().tick));
             continue;
         }
         let started = start(control, &reporter, may_resume, &mut pacing);
@@ -54,7 +54,7 @@ fn start<'a>(
     control: &Control,
     reporter: &'a Reporter,
     may_resume: bool,
-    pacing: &mut Pacing,
+    pacing: &mut FullCopyBackoff,
 ) -> Result<Option<ReplicationSession<'a>>> {
     let (site, destination) = (reporter.site, reporter.destination()?);
     if may_resume && let Some(writer) = Writer::resume(reporter, pacing)? {
@@ -69,7 +69,7 @@ fn start<'a>(
     // A log is useless without a base, so replication does not start until the backoff allows a snapshot.
     while let Some(wait) = pacing.wait(now()) {
         if handover::wait_while_standby(control, reporter) {
-            *pacing = Pacing::new(site.settings().tick);
+            *pacing = FullCopyBackoff::new(site.settings().tick);
             return Ok(None);
         }
         backlogs::adjust_all(reporter)?;

@@ -37,7 +37,7 @@ use crate::usage::{self, detail};
 
 /// The server program, scratch directory and server configuration for a replay.
 #[derive(Clone, Copy, Debug)]
-pub struct Workshop<'a> {
+pub struct ReplayEnvironment<'a> {
     /// The path of the Redis or Valkey server binary.
     pub program: &'a Path,
     /// A directory with room for the log after the base, and for the compressed result.
@@ -46,15 +46,21 @@ pub struct Workshop<'a> {
     pub release: Option<Release<'a>>,
 }
 
+// Keeps the released name available.
+pub use self::ReplayEnvironment as Workshop;
+
 /// Optional settings for a replay.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
-pub struct Choices<'a> {
+pub struct ReplayOptions<'a> {
     /// The socket of [`crate::sandbox::serve`]. If set, the sandbox starts the server instead of this process.
     pub sandbox: Option<&'a Path>,
     /// Accept a result that lacks the commands that the server rejected.
     pub skip_failed_commands: bool,
 }
+
+// Keeps the released name available.
+pub use self::ReplayOptions as Choices;
 
 /// The rebuilt data of a point, as a temporary backup. Dropping it deletes the files.
 pub struct Replayed {
@@ -105,8 +111,13 @@ impl Recording {
     ///
     /// # Errors
     /// When the chain is damaged, or the temporary server cannot load it or rejects a command.
-    pub fn replay(&self, control: &Control, point: Point, workshop: Workshop) -> Result<Replayed> {
-        self.replay_with(control, point, workshop, Choices::default())
+    pub fn replay(
+        &self,
+        control: &Control,
+        point: Point,
+        workshop: ReplayEnvironment,
+    ) -> Result<Replayed> {
+        self.replay_with(control, point, workshop, ReplayOptions::default())
     }
 
     /// Like [`Recording::replay`], with optional settings.
@@ -117,8 +128,8 @@ impl Recording {
         &self,
         control: &Control,
         point: Point,
-        workshop: Workshop,
-        choices: Choices,
+        workshop: ReplayEnvironment,
+        choices: ReplayOptions,
     ) -> Result<Replayed> {
         let (chain, base) = self.origin(point)?;
         let source = Source::backup(
@@ -236,7 +247,7 @@ fn save(
 }
 
 /// The temporary server's configuration. It lifts the release's current limits, which may be stricter than during the recording.
-fn settings(workshop: Workshop, directory: Option<&Path>, base: &Object) -> Vec<String> {
+fn settings(workshop: ReplayEnvironment, directory: Option<&Path>, base: &Object) -> Vec<String> {
     let mut lines = workshop
         .release
         .map_or_else(|| drill::bundled_modules().collect(), Release::settings);

@@ -12,7 +12,7 @@ mod schedule;
 mod uploads;
 mod writer;
 
-pub use self::pacing::{Pacing, microseconds};
+pub use self::pacing::{FullCopyBackoff, FullCopyBackoff as Pacing, microseconds};
 pub use self::queue::{Queue, State};
 pub use self::reporter::{Handover, Host, MAX_TEST_BYTES, RESTORED, Reporter, Settings, Status};
-pub use self::writer::{Trimming, Writer};
+pub use self::writer::{RetentionSchedule, RetentionSchedule as Trimming, Writer};

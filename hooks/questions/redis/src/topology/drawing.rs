@@ -1,7 +1,7 @@
 //! Renders a topology in Graphviz's DOT language.
 
 use crate::figures;
-use crate::topology::{Part, Server, State, Topology};
+use crate::topology::{ReplicationRole, Server, State, Topology};
 
 impl Topology {
     /// Renders the topology in Graphviz's DOT language. Edges lead from each replica to its master,
@@ -19,7 +19,7 @@ impl Topology {
             let line = format!(
                 "  {} [shape={}, color={color}, label={}];\n",
                 quoted(&server.address),
-                if server.part == Part::Master {
+                if server.part == ReplicationRole::Master {
                     "box"
                 } else {
                     "ellipse"

@@ -5,7 +5,7 @@ use midships_client_redis::{Health, Information, Migration, Nodes};
 
 use crate::figures;
 use crate::landscape::{DiscoveredServer, Discovery, address, display_address};
-use crate::topology::server::{Part, Server, State, find_discovered};
+use crate::topology::server::{ReplicationRole, Server, State, find_discovered};
 
 /// The percentage of `maxmemory` at which memory usage is reported as a problem.
 const MUCH_MEMORY_PERCENT: u64 = 90;
@@ -95,7 +95,7 @@ pub(super) fn server_problems(landscape: &Discovery, servers: &[Server]) -> Vec<
 }
 
 fn replication_problem(server: &Server) -> Option<Problem> {
-    if server.part != Part::Replica {
+    if server.part != ReplicationRole::Replica {
         return None;
     }
     let Some(master) = &server.master else {
@@ -177,7 +177,9 @@ fn without_replica(servers: &[Server]) -> Vec<Problem> {
         })
     };
     let masters = || {
-        let masters = servers.iter().filter(|server| server.part == Part::Master);
+        let masters = servers
+            .iter()
+            .filter(|server| server.part == ReplicationRole::Master);
         masters.filter(|server| match server.slot_count {
             Some(slots) => slots > 0,
             // A master that has been failed over no longer has replicas.

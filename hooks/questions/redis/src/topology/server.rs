@@ -9,7 +9,7 @@ use crate::landscape::{DiscoveredServer, Discovery};
 /// The replication role of a server.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub enum Part {
+pub enum ReplicationRole {
     /// It accepts writes.
     Master,
     /// It replicates from a master.
@@ -47,7 +47,7 @@ pub struct Server {
     /// The name under which Sentinels monitor its master.
     pub set: Option<String>,
     /// Its replication role.
-    pub part: Part,
+    pub part: ReplicationRole,
     /// The address of its master, if it is a replica.
     pub master: Option<String>,
     /// Its health.
@@ -88,7 +88,7 @@ pub struct Server {
     pub operations_per_second: Option<u64>,
 }
 
-impl Part {
+impl ReplicationRole {
     pub(super) fn word(self) -> &'static str {
         match self {
             Self::Master => "master",

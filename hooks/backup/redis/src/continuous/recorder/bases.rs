@@ -4,7 +4,9 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{Pacing, Trimming, Writer, microseconds};
+use midships_backup::continuous::recorder::{
+    FullCopyBackoff, RetentionSchedule, Writer, microseconds,
+};
 use midships_backup::continuous::{Base, Cursor, now};
 use midships_backup::manifest::{Contents, Object};
 use midships_engine::task::{Control, Task};
@@ -28,7 +30,7 @@ pub(super) struct BaseBackupTaker<'a> {
 
 impl BaseBackupTaker<'_> {
     /// Returns when the chain ends or is closed.
-    pub fn run(&self, pacing: &mut Pacing) {
+    pub fn run(&self, pacing: &mut FullCopyBackoff) {
         let settings = self.reporter.site.settings();
         let task = Task {
             name: "take_base",
@@ -36,7 +38,7 @@ impl BaseBackupTaker<'_> {
             log: settings.log,
         };
         let (mut newest, mut long_log) = (self.writer.newest_base, LONG_LOG);
-        let mut trimming = Trimming::default();
+        let mut trimming = RetentionSchedule::default();
         loop {
             sleep(POLL);
             let mut state = self.writer.queue.state();
@@ -67,7 +69,7 @@ impl BaseBackupTaker<'_> {
             if let Some(&(ready, memory)) = taken.get() {
                 self.writer.queue.state().ready.get_or_insert(ready);
                 (newest, long_log) = (Some(ready), LONG_LOG.max(4 * memory));
-                trimming = Trimming::default();
+                trimming = RetentionSchedule::default();
             }
             if !is_scheduled || taken.get().is_none() {
                 pacing.note(now());

@@ -4,7 +4,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{Pacing, Writer, microseconds};
+use midships_backup::continuous::recorder::{FullCopyBackoff, Writer, microseconds};
 use midships_backup::continuous::{Cursor, Head, now};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
@@ -88,7 +88,7 @@ impl<'a> ReplicationSession<'a> {
     }
 
     /// Returns when the chain has ended or the recorder stops, and the queue is stored.
-    pub fn run(&self, control: &Control, pacing: &mut Pacing) {
+    pub fn run(&self, control: &Control, pacing: &mut FullCopyBackoff) {
         let Self { reporter, writer } = self;
         let shards = writer.queue.state().head.cursors.len();
         let taps: Vec<_> = (0..shards)

@@ -14,13 +14,13 @@ pub fn microseconds(duration: Duration) -> i64 {
 
 /// The backoff state, which is kept across chains. Times are Unix microseconds.
 #[derive(Debug)]
-pub struct Pacing {
+pub struct FullCopyBackoff {
     tick: Duration,
     pause: Duration,
     not_before: i64,
 }
 
-impl Pacing {
+impl FullCopyBackoff {
     /// Creates a backoff that allows the first attempt immediately.
     #[must_use]
     pub fn new(tick: Duration) -> Self {
@@ -59,7 +59,7 @@ mod tests {
 
     #[test]
     fn constant_demand_gets_few_bases_and_calm_ends_the_backoff() {
-        let mut pacing = Pacing::new(Duration::from_secs(3));
+        let mut pacing = FullCopyBackoff::new(Duration::from_secs(3));
         let mut granted = |seconds: std::ops::Range<i64>| -> Vec<_> {
             let mut take = |time| {
                 pacing

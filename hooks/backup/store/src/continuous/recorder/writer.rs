@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::pacing::{Pacing, microseconds};
+use super::pacing::{FullCopyBackoff, microseconds};
 use super::queue::Queue;
 use super::reporter::Reporter;
 use crate::Result;
@@ -18,7 +18,7 @@ const TRIM_RETRY: Duration = Duration::from_mins(10);
 
 /// Tracks when retention is applied next. The default is as soon as possible.
 #[derive(Debug, Default)]
-pub struct Trimming {
+pub struct RetentionSchedule {
     is_done: bool,
     not_before: Option<Instant>,
 }
@@ -60,12 +60,12 @@ impl<'a> Writer<'a> {
     ///
     /// # Errors
     /// When the store or the local disk fails.
-    pub fn resume(reporter: &'a Reporter, pacing: &mut Pacing) -> Result<Option<Self>> {
+    pub fn resume(reporter: &'a Reporter, pacing: &mut FullCopyBackoff) -> Result<Option<Self>> {
         let destination = reporter.destination()?;
         let mut timeline = Archive::beside(&destination.store)?.timeline()?;
         reporter.timeline(&timeline);
         let is_own = |head: &Head| head.installation == destination.installation;
-        *pacing = Pacing::new(reporter.settings().tick);
+        *pacing = FullCopyBackoff::new(reporter.settings().tick);
         let own = timeline.chains.iter().filter(|chain| is_own(&chain.head));
         for base in own.filter_map(|chain| chain.bases.first()) {
             pacing.note(base.ready);
@@ -200,7 +200,7 @@ impl<'a> Writer<'a> {
 
     /// Applies retention once, as soon as the store has a window for the base that became usable at
     /// `ready`.
-    pub fn trim(&self, ready: Option<i64>, trimming: &mut Trimming) {
+    pub fn trim(&self, ready: Option<i64>, trimming: &mut RetentionSchedule) {
         let has_window = ready.is_some_and(|ready| self.queue.state().has_window(ready));
         if !has_window || trimming.is_done || trimming.not_before > Some(Instant::now()) {
             return;
