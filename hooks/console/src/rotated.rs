@@ -41,6 +41,11 @@ impl Rotated {
         self.0.strip_suffix(COMPRESSED).is_some()
     }
 
+    /// The container's restart count, which starts the name.
+    fn restart_count(&self) -> Option<u32> {
+        self.0.split_once('.')?.0.parse().ok()
+    }
+
     fn is_good(text: &str) -> bool {
         let text = text.strip_suffix(COMPRESSED).unwrap_or(text);
         let is_number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
@@ -130,11 +135,7 @@ impl LogDirectory {
             Err(problem) if problem.status == 404 => return Ok(Vec::new()),
             Err(problem) => return Err(problem),
         };
-        // The kubelet returns an HTML list of links, with the file names in quotes.
-        let names = listed.split('"').map(str::to_owned);
-        let mut files: Vec<_> = names.filter_map(|name| name.try_into().ok()).collect();
-        files.sort_unstable();
-        Ok(files)
+        Ok(parse_listing(&listed))
     }
 
     /// Streams a rotated log file as it is stored on the node.
@@ -149,6 +150,16 @@ impl LogDirectory {
     ) -> Result<Response<Body>> {
         self.ask(cluster, caller, file.as_str()).await
     }
+}
+
+/// Extracts the rotated files from the kubelet's listing of a log directory, oldest first.
+fn parse_listing(listing: &str) -> Vec<Rotated> {
+    // The kubelet returns an HTML list of links, with the file names in quotes.
+    let names = listing.split('"').map(str::to_owned);
+    let mut files: Vec<Rotated> = names.filter_map(|name| name.try_into().ok()).collect();
+    // Compare restart counts as numbers: as text, 10 would precede 9. Timestamps have a fixed width.
+    files.sort_by_cached_key(|file| (file.restart_count(), file.clone()));
+    files
 }
 
 /// Selects a container.
@@ -233,6 +244,26 @@ pub async fn log(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn files_are_sorted_by_restart_count_and_then_by_time() {
+        let listing = r#"<pre>
+<a href="10.log">10.log</a>
+<a href="10.log.20261223-150000">10.log.20261223-150000</a>
+<a href="10.log.20261223-140000.gz">10.log.20261223-140000.gz</a>
+<a href="9.log.20261223-130000.gz">9.log.20261223-130000.gz</a>
+</pre>"#;
+        let files = parse_listing(listing);
+        let names: Vec<&str> = files.iter().map(Rotated::as_str).collect();
+        assert_eq!(
+            names,
+            [
+                "9.log.20261223-130000.gz",
+                "10.log.20261223-140000.gz",
+                "10.log.20261223-150000",
+            ]
+        );
+    }
 
     #[test]
     fn only_names_that_nodes_give_are_names() {
