@@ -221,7 +221,7 @@ impl Client {
     }
 }
 
-/// The fault of a write that expects an object to have this `resourceVersion`.
+/// Classifies the error of a write that required the object to have this `resourceVersion`.
 fn precondition_fault(error: &Error, version: &str) -> CommandFault {
     match error {
         Error::Refused { code: 404, .. } => declined(error, "not found".to_owned()),

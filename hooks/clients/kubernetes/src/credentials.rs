@@ -13,6 +13,7 @@ use tokio::process::Command;
 
 use crate::kubeconfig::Selection;
 
+/// The output of a kubeconfig exec plugin.
 #[derive(Deserialize)]
 struct ExecCredential {
     status: ExecStatus,

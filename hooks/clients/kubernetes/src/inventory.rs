@@ -26,7 +26,8 @@ use crate::resources::preconditions;
 pub const DATA_NODES_VARIABLE: &str = "MIDSHIPS_DATA_NODES";
 /// A node label that no node has. It distinguishes the hook's node affinity from a user's.
 const PIN_MARKER: &str = "midships/host-path-pin";
-/// `GENERATION REVISION`: at that generation, the pod template differs from that revision only in the pin.
+/// The StatefulSet annotation with the value `GENERATION REVISION`. At that generation, the pod
+/// template differs from that revision only in the hook's node pinning.
 const EQUIVALENT_ANNOTATION: &str = "midships/revision-before-pin";
 /// The last time at which a PVC was known to be unused, in milliseconds since the Unix epoch.
 const UNUSED_ANNOTATION: &str = "midships/unused-at";
@@ -40,13 +41,13 @@ const RECENT: Moment = 3_600_000;
 /// The objects of one release.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Inventory {
-    /// Its StatefulSets.
+    /// The StatefulSets that have the release's label.
     pub workloads: Vec<Workload>,
-    /// Its pods.
+    /// The pods that have the release's label.
     pub members: Vec<Member>,
-    /// Its PVCs.
+    /// The PVCs that have the release's label.
     pub volumes: Vec<Volume>,
-    /// When they were listed.
+    /// When these objects were listed.
     pub observed: Moment,
 }
 
@@ -67,19 +68,19 @@ pub struct Workload {
     pub deletes_claims: bool,
     /// The required node affinity of its pod template.
     pub affinity: Affinity,
-    /// A revision that differs from the current one only in the pin.
+    /// An earlier revision that differs from the current one only in the hook's node pinning.
     pub revision_before_pin: Option<String>,
 }
 
 /// The required node affinity of a pod template.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub enum Affinity {
-    /// There is none.
+    /// The pod template has no required node affinity.
     #[default]
     None,
     /// The hook restricted the pods to these nodes.
     Pinned(BTreeSet<String>),
-    /// The user set one.
+    /// The user has configured a node affinity, which the hook leaves unchanged.
     Custom,
 }
 
@@ -107,7 +108,8 @@ pub struct Volume {
     pub unused_at: Option<Moment>,
 }
 
-/// A write that follows from an inventory. Each has a precondition, so a repeated or late one is harmless.
+/// A write to Kubernetes that is decided from an [`Inventory`]. Each has a precondition, so a
+/// repeated or late write is harmless.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Change {
     /// Deletes a StatefulSet and its pods.
@@ -369,7 +371,7 @@ impl Client {
         })
     }
 
-    /// Makes one change once.
+    /// Sends one change to the API server, without retrying.
     ///
     /// # Errors
     /// As [`Client::perform`].

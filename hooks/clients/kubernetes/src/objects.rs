@@ -37,9 +37,9 @@ pub enum Query {
         /// The release's full name.
         cluster: String,
     },
-    /// One `ConfigMap`.
+    /// Gets one `ConfigMap` by name. A missing one is not an error.
     ConfigMap {
-        /// Its name.
+        /// The object's name in the client's namespace.
         name: String,
     },
     /// The PVCs of a release, selected by [`CLUSTER_LABEL`].
@@ -69,7 +69,7 @@ pub struct Pod {
     pub name: String,
     /// Its UID, which distinguishes it from a replacement with the same name.
     pub uid: String,
-    /// Its labels.
+    /// The object's `metadata.labels`.
     pub labels: BTreeMap<String, String>,
     /// Its IP address, once assigned.
     pub ip: Option<String>,
@@ -116,11 +116,11 @@ impl Pod {
 /// The fields of a StatefulSet that operations use.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StatefulSet {
-    /// Its name.
+    /// The object's name in the client's namespace.
     pub name: String,
-    /// Its UID.
+    /// The object's UID, which changes if it is deleted and recreated.
     pub uid: String,
-    /// Its labels.
+    /// The object's `metadata.labels`.
     pub labels: BTreeMap<String, String>,
     /// Its `spec.replicas`, which defaults to 1.
     pub replicas: i64,
@@ -186,7 +186,7 @@ const DATA: &str = "data";
 /// The fields of a ConfigMap that operations use.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConfigMap {
-    /// Its name.
+    /// The object's name in the client's namespace.
     pub name: String,
     /// Its `resourceVersion`, for the precondition of [`Command::SetConfigMapKey`].
     pub version: String,
@@ -199,7 +199,7 @@ pub struct ConfigMap {
 pub struct Claim {
     /// Its name: the claim template's name, followed by the pod's.
     pub name: String,
-    /// Its UID.
+    /// The object's UID, which changes if it is deleted and recreated.
     pub uid: String,
     /// Its `resourceVersion`, for the precondition of [`Command::GrowClaim`].
     pub version: String,

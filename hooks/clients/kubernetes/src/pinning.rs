@@ -31,9 +31,10 @@ pub struct Policy {
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Relocation {
-    /// Nothing. For the pre-upgrade phase, which must not wait for pods.
+    /// Leave the pod where it is. For the pre-upgrade phase, which must not wait for pods.
     Never,
-    /// Evict it. For the `RollingUpdate` strategy, where a narrower affinity would restart its siblings.
+    /// Evict the pod. For the `RollingUpdate` strategy, where a narrower affinity would restart the
+    /// StatefulSet's other pods.
     Evict,
     /// Narrow the affinity to the right node until the pod has been recreated there.
     #[default]

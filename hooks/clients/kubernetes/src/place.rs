@@ -19,9 +19,9 @@ pub const WITHOUT_OPERATIONS: &str = "-desired";
 /// The namespace and full name that identify a release.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Place {
-    /// Its namespace.
+    /// The namespace in which the release is installed.
     pub namespace: String,
-    /// The prefix of the names of its objects.
+    /// The release's full name, which is the prefix of its objects' names.
     pub full_name: String,
 }
 

@@ -15,12 +15,12 @@ pub enum Run {
     Pending(String),
     /// Its container runs or has ended.
     Started {
-        /// The log so far.
+        /// The container's log up to now.
         log: String,
-        /// `None` while it runs.
+        /// The container's exit code; `None` while it runs.
         exit_code: Option<i32>,
     },
-    /// It ended without a result.
+    /// The Job ended without an exit code from its container.
     Lost,
 }
 
