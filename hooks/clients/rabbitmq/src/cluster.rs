@@ -54,7 +54,7 @@ fn number<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<u6
 #[derive(Clone, Debug, Default, Eq, PartialEq, Deserialize)]
 #[serde(default)]
 pub struct Overview {
-    /// Its name.
+    /// The name by which RabbitMQ identifies it.
     pub node: String,
     /// The name of its cluster.
     pub cluster_name: String,
@@ -78,10 +78,10 @@ pub struct Totals {
     pub connections: u64,
 }
 
-/// A feature flag.
+/// A RabbitMQ feature flag and its state in the cluster.
 #[derive(Clone, Debug, Eq, PartialEq, Deserialize)]
 pub struct FeatureFlag {
-    /// Its name.
+    /// The name by which RabbitMQ identifies it.
     pub name: String,
     /// `enabled`, `disabled`, `state_changing` or `unavailable`.
     pub state: String,

@@ -23,32 +23,32 @@ pub const MIGRATION_PREFIX: &str = "midships-migration-";
 pub enum Id {
     /// A global runtime parameter.
     Parameter(String),
-    /// A virtual host.
+    /// A virtual host, by name.
     Vhost(String),
-    /// A user.
+    /// A user, by name.
     User(String),
-    /// A user's permissions.
+    /// A user's permissions, by virtual host and user name.
     Permission(String, String),
-    /// A federation upstream.
+    /// A federation upstream, by virtual host and name.
     Upstream(String, String),
-    /// A policy.
+    /// A policy, by virtual host and name.
     Policy(String, String),
-    /// An exchange.
+    /// An exchange, by virtual host and name.
     Exchange(String, String),
-    /// A queue or stream.
+    /// A queue or stream, by virtual host and name.
     Queue(String, String),
-    /// A binding.
+    /// A binding, by all of its properties.
     Binding(Box<Binding>),
     /// A user's permissions on a topic exchange: virtual host, user and exchange.
     TopicPermission(String, String, String),
-    /// A shovel.
+    /// A dynamic shovel, by virtual host and name.
     Shovel(String, String),
 }
 
 /// A binding has no name: all its properties identify it.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
 pub struct Binding {
-    /// The virtual host.
+    /// The virtual host of the source and the destination.
     pub vhost: String,
     /// The source exchange.
     pub source: String,
@@ -56,7 +56,7 @@ pub struct Binding {
     pub destination: String,
     /// Whether the destination is a queue.
     pub to_queue: bool,
-    /// The routing key.
+    /// The key or pattern that the source exchange matches messages against.
     pub routing_key: String,
     /// The arguments as JSON with sorted keys.
     pub arguments: String,

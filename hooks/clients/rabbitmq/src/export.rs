@@ -25,7 +25,7 @@ pub struct Export<'a> {
     /// An object with everything except the bindings.
     #[serde(flatten)]
     pub sections: Value,
-    /// The bindings.
+    /// The entries of the `bindings` section, as unparsed JSON.
     pub bindings: Vec<&'a RawValue>,
 }
 

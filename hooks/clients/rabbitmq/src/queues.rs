@@ -29,11 +29,11 @@ pub enum QueueType {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Deserialize)]
 #[serde(from = "Value")]
 pub struct Queue {
-    /// Its virtual host.
+    /// The virtual host that contains the queue.
     pub vhost: String,
-    /// Its name.
+    /// The queue's name, which is unique within its virtual host.
     pub name: String,
-    /// Its type.
+    /// Whether it is a classic queue, a quorum queue or a stream.
     pub kind: QueueType,
     /// For example `running`, `minority` or `down`.
     pub state: String,
