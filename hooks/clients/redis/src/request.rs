@@ -152,34 +152,34 @@ pub enum Request {
 /// A server's response to a [`Request`].
 #[derive(Clone, Debug)]
 pub enum Answer {
-    /// To [`Request::Nodes`].
+    /// The response to [`Request::Nodes`]: the server's view of the cluster.
     Nodes(Nodes),
-    /// To [`Request::Cluster`], [`Request::Information`] and [`Request::RoleStatus`].
+    /// The response to [`Request::Cluster`], [`Request::Information`] and [`Request::RoleStatus`].
     Information(Information),
-    /// To [`Request::Keys`].
+    /// The response to [`Request::Keys`]: the number of keys.
     Keys(u64),
-    /// To [`Request::KeyCounts`]: keys per slot, without the empty slots.
+    /// The response to [`Request::KeyCounts`]: keys per slot, without the empty slots.
     KeyCounts(Vec<(Slot, u64)>),
-    /// To [`Request::SlotMigrations`], newest first. `None` if the server does not support atomic
+    /// The response to [`Request::SlotMigrations`], newest first. `None` if the server does not support atomic
     /// slot migration.
     SlotMigrations(Option<Vec<SlotMigration>>),
-    /// To [`Request::Configuration`]. Settings that the server does not know are omitted.
+    /// The response to [`Request::Configuration`]. Settings that the server does not know are omitted.
     Configuration(BTreeMap<String, String>),
-    /// To [`Request::Passwords`].
+    /// The response to [`Request::Passwords`]: the state of the password rotation.
     Passwords(Passwords),
-    /// To [`Request::Replicas`]: the Sentinel's fields for each replica.
+    /// The response to [`Request::Replicas`]: the Sentinel's fields for each replica.
     Replicas(Vec<Information>),
-    /// To [`Request::SlotSizes`]: bytes per slot, without the empty slots.
+    /// The response to [`Request::SlotSizes`]: bytes per slot, without the empty slots.
     SlotSizes(Vec<(Slot, u64)>),
-    /// To [`Request::Users`].
+    /// The response to [`Request::Users`]: the names of the ACL users.
     Users(BTreeSet<String>),
-    /// To [`Request::Libraries`]: the SHA-256 of each library's code, by name.
+    /// The response to [`Request::Libraries`]: the SHA-256 of each library's code, by name.
     Libraries(BTreeMap<String, [u8; 32]>),
-    /// To every request that changes the server, and to [`Request::Quorum`].
+    /// The response to every request that changes the server, and to [`Request::Quorum`].
     Done,
-    /// To [`Request::SlotMigrations`], from Redis 8.4 and later.
+    /// The response to [`Request::SlotMigrations`], from Redis 8.4 and later.
     SlotImports(SlotImports),
-    /// To [`Request::Users`], from a server that has users from `authentication.users`.
+    /// The response to [`Request::Users`], from a server that has users from `authentication.users`.
     DeclaredUsers {
         /// The users that the chart manages.
         declared: BTreeSet<String>,

@@ -25,7 +25,8 @@ pub struct RoleChange {
     pub settings: BTreeMap<&'static str, String>,
 }
 
-/// `INFO` with the settings above. One connection reads them all, because a proxy may route another one elsewhere.
+/// Reads `INFO` and the settings that mark a standby or a write fence. One connection reads them
+/// all, because a proxy may route a second connection to another server.
 pub(crate) async fn status(server: &mut Connection) -> Result<Information, CallError> {
     let mut commands = Pipeline::new();
     for setting in [ANNOUNCED_IP, MIN_REPLICAS, MAX_LAG] {

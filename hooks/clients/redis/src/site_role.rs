@@ -72,7 +72,8 @@ pub async fn give(server: &mut Connection, run_id: &str, order: &Order) -> Resul
     };
     // The start script of the next container reads the order from the configuration file, so that must be writable.
     server.ask(&["CONFIG", "REWRITE"]).await?;
-    // These are sent together. If the shutdown fails, the server itself withdraws the order, whatever has become of this process.
+    // Send the order, the shutdown and the order's withdrawal in one pipeline. If the shutdown
+    // fails, the server then withdraws the order even if this process has died.
     store_address(&mut commands, &format!("{ORDER}{word}"));
     add(&mut commands, &["SHUTDOWN", save, "NOW"]);
     let announced = status.text(ANNOUNCED_IP).filter(|_| !has_order(&status));
