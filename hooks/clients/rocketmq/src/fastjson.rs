@@ -28,9 +28,9 @@ pub enum Value {
     Integer(i64),
     /// Any other number, as it was written.
     Decimal(String),
-    /// A string.
+    /// A JSON string, with its escape sequences resolved.
     Text(String),
-    /// An array.
+    /// A JSON array, with its items in input order.
     Array(Vec<Value>),
     /// An object's entries in input order. If a key repeats, the last entry wins.
     Object(Vec<(Key, Value)>),

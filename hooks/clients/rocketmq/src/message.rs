@@ -21,9 +21,9 @@ pub struct Message {
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct StoredMessage {
-    /// Its topic.
+    /// The topic in which the message is stored.
     pub topic: String,
-    /// Its queue ID.
+    /// The ID of the queue that holds the message, starting at 0.
     pub queue: u32,
     /// Its offset in the queue.
     pub offset: u64,
@@ -46,7 +46,7 @@ pub struct StoredMessage {
 }
 
 impl StoredMessage {
-    /// A property, or an empty string.
+    /// The value of a message property, or an empty string if the message lacks it.
     #[must_use]
     pub fn property(&self, name: &str) -> &str {
         self.properties.get(name).map_or("", String::as_str)
@@ -55,7 +55,7 @@ impl StoredMessage {
 
 /// Separates the name of a property from its value.
 pub(crate) const NAME_END: char = '\u{1}';
-/// Ends a property.
+/// The separator that follows each property's value.
 pub(crate) const PROPERTY_END: char = '\u{2}';
 
 /// The magic number of a record with a one-byte topic length, the only format up to 4.x.
@@ -98,9 +98,9 @@ pub(crate) fn read_stored(mut bytes: &[u8]) -> Option<Vec<StoredMessage>> {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Record<'a> {
-    /// Its topic.
+    /// The topic in which the message is stored.
     pub topic: Cow<'a, str>,
-    /// Its queue ID.
+    /// The ID of the queue that holds the message, starting at 0.
     pub queue: u32,
     /// Its offset in the queue.
     pub offset: u64,
@@ -168,7 +168,7 @@ impl<'a> Record<'a> {
         })
     }
 
-    /// A property, or an empty string.
+    /// The value of a message property, or an empty string if the message lacks it.
     #[must_use]
     pub fn property(&self, name: &str) -> &'a str {
         let mut properties = self

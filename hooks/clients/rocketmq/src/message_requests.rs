@@ -19,23 +19,23 @@ const CLIENT_VERSION: i32 = 393;
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum MessageRequest {
-    /// 11: the messages of a queue from an offset on. It commits nothing, and does not wait.
+    /// Request code 11: the messages of a queue from an offset on. It commits nothing, and does not wait.
     Pull {
-        /// The topic.
+        /// The name of the topic on this broker.
         topic: String,
-        /// The queue ID.
+        /// The ID of the topic's queue on this broker, starting at 0.
         queue: u32,
-        /// The first offset.
+        /// The queue offset of the first message to return.
         offset: u64,
         /// The maximum number of messages.
         count: u64,
     },
-    /// 12: looks up a key or a message ID in the index. The result also includes messages whose key
+    /// Request code 12: looks up a key or a message ID in the index. The result also includes messages whose key
     /// has the same hash.
     Query {
-        /// The topic.
+        /// The name of the topic on this broker.
         topic: String,
-        /// The key.
+        /// The message key or message ID to look up.
         key: String,
         /// The earliest store time, in Unix milliseconds.
         since: i64,
@@ -44,30 +44,30 @@ pub enum MessageRequest {
         /// The maximum number of messages, newest first. Brokers allow [`MOST_BY_KEY`].
         count: usize,
     },
-    /// 33: the message at an offset of the commit log.
+    /// Request code 33: the message at an offset of the commit log.
     View {
         /// The commit log offset.
         log_offset: u64,
     },
-    /// 29: an offset near a store time. Before 5.0.0 it is that of the nearest message, which may be earlier.
+    /// Request code 29: an offset near a store time. Before 5.0.0 it is that of the nearest message, which may be earlier.
     Search {
-        /// The topic.
+        /// The name of the topic on this broker.
         topic: String,
-        /// The queue ID.
+        /// The ID of the topic's queue on this broker, starting at 0.
         queue: u32,
         /// The time, in Unix milliseconds.
         time: i64,
     },
-    /// 310: stores a copy of a message in its topic and queue, with the failure count reset to 0.
+    /// Request code 310: stores a copy of a message in its topic and queue, with the failure count reset to 0.
     Send(Box<StoredMessage>),
-    /// 307: whether a connected client consumes in order. The broker asks the client.
+    /// Request code 307: whether a connected client consumes in order. The broker asks the client.
     IsOrdered {
         /// The consumer group.
         group: String,
         /// The client ID.
         client: String,
     },
-    /// 222: resets a group's offset in one queue, and clears the broker's delivery progress for the
+    /// Request code 222: resets a group's offset in one queue, and clears the broker's delivery progress for the
     /// group's pop consumers.
     ///
     /// Send it only to a broker with `useServerSideResetOffset`. Others ignore the queue and the
@@ -75,27 +75,27 @@ pub enum MessageRequest {
     ResetOffset {
         /// The consumer group, which must exist on the broker.
         group: String,
-        /// The topic.
+        /// The name of the topic on this broker.
         topic: String,
-        /// The queue ID.
+        /// The ID of the topic's queue on this broker, starting at 0.
         queue: u32,
         /// The offset of the message that is consumed next.
         offset: u64,
     },
-    /// 30 and 31: one end of a queue, or 0 if the queue has never had a message.
+    /// Request codes 30 and 31: one end of a queue, or 0 if the queue has never had a message.
     Bound {
         /// The topic, which need not be configured.
         topic: String,
-        /// The queue ID.
+        /// The ID of the topic's queue on this broker, starting at 0.
         queue: u32,
         /// Whether to return the offset of the next message instead of the first.
         is_end: bool,
     },
-    /// 32: when the first message of a queue was stored.
+    /// Request code 32: when the first message of a queue was stored.
     FirstStored {
         /// The topic, which need not be configured.
         topic: String,
-        /// The queue ID.
+        /// The ID of the topic's queue on this broker, starting at 0.
         queue: u32,
     },
 }
@@ -104,15 +104,16 @@ pub enum MessageRequest {
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum MessageReply {
-    /// For `Pull`, `Query` and `View`.
+    /// The messages that a `Pull`, `Query` or `View` request found.
     Messages(Vec<StoredMessage>),
-    /// For `Search` and `Bound`.
+    /// The queue offset that a `Search` or `Bound` request found.
     Offset(u64),
-    /// For `Send` and `ResetOffset`.
+    /// The broker has accepted a `Send` or `ResetOffset` request.
     Stored,
-    /// For `IsOrdered`.
+    /// Whether the client of an `IsOrdered` request consumes in order.
     IsOrdered(bool),
-    /// For `FirstStored`: Unix milliseconds, or -1 if the queue has no message.
+    /// The store time that a `FirstStored` request found, in Unix milliseconds, or -1 if the queue
+    /// has no message.
     Time(i64),
 }
 
@@ -195,7 +196,7 @@ impl MessageRequest {
                     ("queueId", queue),
                     ("queueOffset", offset),
                     ("maxMsgNums", count),
-                    // The request carries the subscription.
+                    // This flag tells the broker to use the subscription in the request.
                     ("sysFlag", &4),
                     ("commitOffset", &0),
                     ("suspendTimeoutMillis", &0),
@@ -257,7 +258,8 @@ impl MessageRequest {
                     ("topic", topic),
                     ("queueId", queue),
                     ("offset", offset),
-                    // Both are required, and unused if there is an offset.
+                    // The broker requires the next two fields, but ignores them if the request has
+                    // an offset.
                     ("timestamp", &-1),
                     ("isForce", &true),
                 ],

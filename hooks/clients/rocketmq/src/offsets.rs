@@ -19,7 +19,7 @@ const TABLE: &str = "offsetTable";
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct TopicStatistics {
-    /// The queues, sorted.
+    /// The offset range of each queue, sorted by broker, topic and queue ID.
     pub queues: Vec<QueueExtent>,
     /// All other fields of the response, unchanged.
     pub other: Map<String, serde_json::Value>,

@@ -21,74 +21,74 @@ use crate::version::ProductVersion;
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum Request {
-    /// 106, to a name server: the brokers that are registered there.
+    /// Request code 106, to a name server: the brokers that are registered there.
     ClusterInfo,
-    /// 206, to a name server: the names of all topics, including system topics.
+    /// Request code 206, to a name server: the names of all topics, including system topics.
     TopicList,
-    /// 105, to a name server: which brokers have queues of a topic.
+    /// Request code 105, to a name server: which brokers have queues of a topic.
     TopicRoute {
         /// The topic's name.
         topic: String,
     },
-    /// 219, to a name server: all entries of a key-value namespace. Name servers do not replicate
+    /// Request code 219, to a name server: all entries of a key-value namespace. Name servers do not replicate
     /// them.
     KeyValues {
         /// The namespace. Ordered topics use `ORDER_TOPIC_CONFIG`.
         namespace: String,
     },
-    /// 100, to a name server: sets a key of a namespace.
+    /// Request code 100, to a name server: sets a key of a namespace.
     PutKeyValue {
-        /// The namespace.
+        /// The name server's key-value namespace, such as `ORDER_TOPIC_CONFIG`.
         namespace: String,
-        /// The key.
+        /// The key within the namespace.
         key: String,
-        /// Its new value.
+        /// The value to store under the key.
         value: String,
     },
-    /// 102, to a name server: removes a key from a namespace. Succeeds if the key does not exist.
+    /// Request code 102, to a name server: removes a key from a namespace. Succeeds if the key does not exist.
     DeleteKeyValue {
-        /// The namespace.
+        /// The name server's key-value namespace, such as `ORDER_TOPIC_CONFIG`.
         namespace: String,
-        /// The key.
+        /// The key within the namespace.
         key: String,
     },
-    /// 319, to a name server: its current configuration.
+    /// Request code 319, to a name server: its current configuration.
     NameServerConfiguration,
-    /// 318, to a name server: sets configuration properties until its next restart.
+    /// Request code 318, to a name server: sets configuration properties until its next restart.
     UpdateNameServerConfiguration {
         /// The new values by property.
         properties: BTreeMap<String, String>,
     },
-    /// 26, to a broker: its current in-memory configuration.
+    /// Request code 26, to a broker: its current in-memory configuration.
     BrokerConfiguration,
-    /// 25, to a broker: sets configuration properties. The broker silently accepts unknown ones, so
+    /// Request code 25, to a broker: sets configuration properties. The broker silently accepts unknown ones, so
     /// read the configuration back to verify.
     UpdateBrokerConfiguration {
         /// The new values by property.
         properties: BTreeMap<String, String>,
     },
-    /// 28, to a broker: its runtime statistics and status.
+    /// Request code 28, to a broker: its runtime statistics and status.
     RuntimeInformation,
-    /// 21, to a broker: the configuration of all its topics.
+    /// Request code 21, to a broker: the configuration of all its topics.
     TopicConfigurations,
-    /// 201, to a broker: the configuration of all its subscription groups.
+    /// Request code 201, to a broker: the configuration of all its subscription groups.
     SubscriptionGroups,
-    /// 202, to a broker: the offset range of each queue of a topic. Before 5.0.0 it covers only
+    /// Request code 202, to a broker: the offset range of each queue of a topic. Before 5.0.0 it covers only
     /// write queues. Fails with code 17 if the broker does not have the topic.
     TopicStatistics {
         /// The topic's name.
         topic: String,
     },
-    /// 208, to a broker: a consumer group's progress in the broker's read queues.
+    /// Request code 208, to a broker: a consumer group's progress in the broker's read queues.
     ConsumeStatistics {
         /// The subscription group's name.
         group: String,
         /// The topic, or `None` for all topics in which the group has an offset on this broker.
         topic: Option<String>,
     },
-    /// 43, to a broker: the offsets of all groups.
+    /// Request code 43, to a broker: the offsets of all groups.
     ConsumerOffsets,
-    /// 14, to a broker: a group's offset in a queue. Before 5.0.0, a broker may return 0 if it has
+    /// Request code 14, to a broker: a group's offset in a queue. Before 5.0.0, a broker may return 0 if it has
     /// none.
     ConsumerOffset {
         /// The subscription group's name.
@@ -98,7 +98,7 @@ pub enum Request {
         /// The queue ID, starting at 0.
         queue: u32,
     },
-    /// 15, to a broker: sets a group's offset in a queue. Since 5.0.0, the topic and the group must
+    /// Request code 15, to a broker: sets a group's offset in a queue. Since 5.0.0, the topic and the group must
     /// exist.
     PutConsumerOffset {
         /// The subscription group's name.
@@ -110,36 +110,36 @@ pub enum Request {
         /// The offset of the next message to consume.
         offset: u64,
     },
-    /// 300, to a broker: the groups that subscribe to a topic or have an offset in it.
+    /// Request code 300, to a broker: the groups that subscribe to a topic or have an offset in it.
     TopicGroups {
         /// The topic's name.
         topic: String,
     },
-    /// 203, to a broker: the connected members of a consumer group.
+    /// Request code 203, to a broker: the connected members of a consumer group.
     ConsumerConnections {
         /// The subscription group's name.
         group: String,
     },
-    /// 204, to a broker: the connected members of a producer group.
+    /// Request code 204, to a broker: the connected members of a producer group.
     ProducerConnections {
         /// The producer group's name.
         group: String,
         /// One of the group's topics. Brokers require the field, but ignore its value.
         topic: String,
     },
-    /// 45, to a broker: the delivery offset of each delay level.
+    /// Request code 45, to a broker: the delivery offset of each delay level.
     DelayOffsets,
-    /// 61, to a broker since 5.0.0: the number of pending timer messages per topic.
+    /// Request code 61, to a broker since 5.0.0: the number of pending timer messages per topic.
     TimerMetrics,
-    /// 907, to a broker since 5.0.0: the replication progress of a master's replicas, or of a
+    /// Request code 907, to a broker since 5.0.0: the replication progress of a master's replicas, or of a
     /// replica itself.
     ReplicationStatus,
-    /// 200, to a broker: creates a subscription group, or replaces its whole configuration.
+    /// Request code 200, to a broker: creates a subscription group, or replaces its whole configuration.
     PutSubscriptionGroup {
         /// The complete configuration, including the pass-through fields.
         group: SubscriptionGroup,
     },
-    /// 207, to a broker: deletes a subscription group. Succeeds if the group does not exist.
+    /// Request code 207, to a broker: deletes a subscription group. Succeeds if the group does not exist.
     DeleteSubscriptionGroup {
         /// The subscription group's name.
         group: String,
@@ -148,7 +148,7 @@ pub enum Request {
         /// recreates it on brokers that create groups automatically.
         with_offsets: bool,
     },
-    /// 17, to a broker: creates a topic or replaces its whole configuration, and registers it with
+    /// Request code 17, to a broker: creates a topic or replaces its whole configuration, and registers it with
     /// the name servers.
     ///
     /// Of the pass-through fields, the request can carry only `topicFilterType`, `topicSysFlag` and
@@ -160,7 +160,7 @@ pub enum Request {
         /// kept. The broker rejects the removal of an attribute that the topic does not have.
         without_attributes: BTreeSet<String>,
     },
-    /// 18, to a broker since 5.3.0: like `PutTopic` for several topics, but cannot remove
+    /// Request code 18, to a broker since 5.3.0: like `PutTopic` for several topics, but cannot remove
     /// attributes. The broker saves its table and registers with the name servers only once.
     ///
     /// If any topic already has the requested configuration, the broker changes none of them but
@@ -170,26 +170,26 @@ pub enum Request {
         /// The desired configuration of each topic.
         configurations: Vec<TopicConfiguration>,
     },
-    /// 215, to a broker: deletes a topic. Succeeds if the topic does not exist. Name servers keep
+    /// Request code 215, to a broker: deletes a topic. Succeeds if the topic does not exist. Name servers keep
     /// listing it.
     DeleteTopic {
         /// The topic's name.
         topic: String,
     },
-    /// 216, to a name server: deletes a topic's route. Before 4.9.4, this affects all clusters.
+    /// Request code 216, to a name server: deletes a topic's route. Before 4.9.4, this affects all clusters.
     ForgetTopic {
         /// The topic's name.
         topic: String,
         /// The cluster to remove from the route.
         cluster: String,
     },
-    /// 1006, to a controller since 5.0.0: the master and in-sync set of broker groups. Only the
+    /// Request code 1006, to a controller since 5.0.0: the master and in-sync set of broker groups. Only the
     /// leader returns them.
     Elections {
         /// The broker names of the groups.
         groups: BTreeSet<String>,
     },
-    /// 1002, to the controller leader: makes a broker the master of its group. The broker must be
+    /// Request code 1002, to the controller leader: makes a broker the master of its group. The broker must be
     /// in sync, and is then the only member of the in-sync set until the others catch up.
     ElectMaster {
         /// The cluster's name.
@@ -200,7 +200,7 @@ pub enum Request {
         /// that is not alive.
         id: i64,
     },
-    /// 1011, to the controller leader: deregisters removed brokers from a group. The controller
+    /// Request code 1011, to the controller leader: deregisters removed brokers from a group. The controller
     /// keeps any broker that still sends heartbeats.
     ForgetBrokers {
         /// The cluster's name.
@@ -210,7 +210,7 @@ pub enum Request {
         /// The brokers' controller-assigned IDs.
         ids: BTreeSet<i64>,
     },
-    /// 310, to a broker: stores a message in a topic's first queue.
+    /// Request code 310, to a broker: stores a message in a topic's first queue.
     SendMessage {
         /// The topic's name.
         topic: String,
@@ -219,7 +219,7 @@ pub enum Request {
         /// When the message was produced, in Unix milliseconds.
         born: u64,
     },
-    /// 11, to a broker: pulls at most one message from a topic's first queue, as the consumer group
+    /// Request code 11, to a broker: pulls at most one message from a topic's first queue, as the consumer group
     /// of RocketMQ's admin tools.
     PullMessage {
         /// The topic's name.
