@@ -25,10 +25,10 @@ const MAX_WINDOW_LOG: u32 = 25;
 /// A compression format.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum Compression {
-    /// Zstandard.
+    /// Zstandard, as the `zstd` program writes it.
     #[default]
     Zstd,
-    /// Gzip.
+    /// Deflate in the format of the `gzip` program.
     Gzip,
     /// No compression.
     None,

@@ -111,10 +111,11 @@ pub struct Head {
     /// The state that the standby of a Redis Cluster needs for a role change.
     #[serde(skip_serializing_if = "is_default")]
     site: SiteState,
-    /// One per cursor if the shards are RocketMQ broker groups.
+    /// For RocketMQ, the index of each broker group's commit log, in the order of `cursors`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     logs: Vec<LogIndex>,
-    /// One per cursor of a Redis Cluster. Absent in heads from version 0.5.0 and earlier.
+    /// For a Redis Cluster, the key count of each shard, in the order of `cursors`. Absent in heads
+    /// from version 0.5.0 and earlier.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     shards: Vec<KeyCount>,
     /// How much longer than one tick the recorder may take to store the next head.
@@ -231,7 +232,7 @@ impl Head {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Base {
-    /// Its manifest.
+    /// The manifest of the base's backup.
     pub manifest: Manifest,
     /// The earliest time that it can be restored to.
     pub ready: i64,
@@ -266,7 +267,7 @@ impl Base {
     }
 }
 
-/// A log and its bases.
+/// An unbroken log of all shards, with the base backups from which it can be replayed.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Chain {
@@ -334,7 +335,7 @@ impl Timeline {
             .filter_map(|chain| Some((chain, chain.window()?)))
     }
 
-    /// The gaps, oldest first.
+    /// The periods between or after the windows, which cannot be restored, oldest first.
     #[must_use]
     pub fn gaps(&self) -> Vec<Gap> {
         let starts = self.windows().skip(1).map(|(_, (from, _))| Some(from));

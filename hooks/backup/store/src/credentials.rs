@@ -27,7 +27,7 @@ type BoxedError = Box<dyn std::error::Error + Send + Sync>;
 /// Explicit S3 credentials. There is deliberately no variant for anonymous access or for discovery.
 #[derive(Clone, Debug)]
 pub enum Credentials {
-    /// Access keys.
+    /// A static access key ID and secret access key.
     Keys(Arc<StaticCredentialProvider<AwsCredential>>),
     /// A role that is assumed with a token.
     WebIdentity(Role),
@@ -113,18 +113,21 @@ struct TemporaryKeys {
     expires: Timestamp,
 }
 
+/// The response of STS to `AssumeRoleWithWebIdentity`.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Response {
     assume_role_with_web_identity_result: Assumed,
 }
 
+/// The `AssumeRoleWithWebIdentityResult` element of an STS response.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Assumed {
     credentials: Session,
 }
 
+/// The temporary access keys in an STS response.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Session {

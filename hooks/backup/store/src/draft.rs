@@ -17,7 +17,7 @@ use crate::upload::Upload;
 pub struct Destination {
     /// The release's directory.
     pub store: Store,
-    /// Compression and encryption.
+    /// How the backup's objects are compressed and encrypted.
     pub encoding: Encoding,
     /// See [`Manifest::installation`].
     pub installation: String,

@@ -26,10 +26,10 @@ pub(crate) enum RestorePointKind {
 pub(crate) struct RestorePoint {
     pub kind: RestorePointKind,
     pub id: String,
-    /// In Unix microseconds.
+    /// The time of the data, in Unix microseconds.
     pub time: i64,
     pub items: Option<u64>,
-    /// Why it is known to be damaged.
+    /// Why the data is known to be damaged, if it is.
     pub flaw: Option<&'static str>,
     /// Whether it holds data that a restore was meant to replace. Such a state is not used for size
     /// comparisons.

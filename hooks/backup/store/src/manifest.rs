@@ -21,7 +21,7 @@ pub const DURING_RESTORE: &str = "during-restore";
 pub const BEFORE_RESTORE: &str = "before-restore";
 const ID_TIME: &str = "%Y%m%dT%H%M%SZ";
 
-/// A complete backup.
+/// The description of a complete backup. It is written after all of the backup's objects.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Manifest {
@@ -37,7 +37,7 @@ pub struct Manifest {
     pub trigger: String,
     /// Whether the objects are encrypted with age.
     pub encrypted: bool,
-    /// What was backed up.
+    /// The product, the server version and the files of the backup.
     #[serde(flatten)]
     pub contents: Contents,
 }
@@ -51,7 +51,7 @@ pub struct Contents {
     pub version: String,
     /// Whether all objects show the same instant.
     pub consistent: bool,
-    /// The files.
+    /// The backup's files, such as one RDB file per shard.
     pub objects: Vec<Object>,
 }
 
@@ -80,6 +80,7 @@ impl Manifest {
     /// # Errors
     /// When it is damaged or has a newer format. `origin` names it in the message.
     pub fn parse(bytes: &[u8], origin: &str) -> Result<Self> {
+        /// Only the format number of a manifest, which is checked before the rest is parsed.
         #[derive(Deserialize)]
         struct Tag {
             format: u32,

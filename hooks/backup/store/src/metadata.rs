@@ -19,7 +19,7 @@ const MAX_BYTES: u64 = 64 << 20;
 pub struct Document {
     /// Its file name, such as `topics.json`.
     pub name: String,
-    /// Its content.
+    /// The document's bytes, before compression and encryption.
     pub content: Vec<u8>,
     /// The number of definitions in it.
     pub items: u64,
@@ -32,7 +32,7 @@ pub struct Export {
     pub product: String,
     /// The server version.
     pub version: String,
-    /// At least one document.
+    /// The exported documents, of which there must be at least one.
     pub documents: Vec<Document>,
 }
 

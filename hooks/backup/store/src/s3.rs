@@ -24,7 +24,7 @@ const LONGEST_UPLOAD: Duration = Duration::from_hours(2);
 /// An S3-compatible bucket.
 #[derive(Clone, Debug)]
 pub struct Bucket {
-    /// Its name.
+    /// The bucket's name, without a path or endpoint.
     pub name: String,
     /// The URL of the API, without the bucket.
     pub endpoint: String,
@@ -32,7 +32,7 @@ pub struct Bucket {
     pub region: String,
     /// Whether the bucket is part of the host name instead of the path.
     pub is_virtual_host: bool,
-    /// The credentials.
+    /// The access keys, or the role to assume, that sign each request.
     pub credentials: Credentials,
     /// PEM certificates to trust in addition to the public CAs.
     pub authorities: Vec<u8>,
@@ -122,7 +122,8 @@ impl Bucket {
                 max_backoff: Duration::from_secs(5),
                 base: 3.0,
             },
-            // This counts from the start of a request, and a long download must still be resumed.
+            // The retry timeout counts from the start of a request, so it must be long enough to
+            // resume a long download.
             retry_timeout: Duration::from_hours(24),
         };
         let mut builder = AmazonS3Builder::new();

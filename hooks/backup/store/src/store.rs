@@ -125,7 +125,7 @@ impl Store {
         }
     }
 
-    /// A subdirectory.
+    /// A handle for the subdirectory with this name, which need not exist yet.
     #[must_use]
     pub fn child(&self, path: &str) -> Self {
         Self {
@@ -184,7 +184,7 @@ impl Store {
             .collect())
     }
 
-    /// The direct children.
+    /// Lists the files and subdirectories directly in this directory.
     pub(crate) fn entries(&self) -> Result<Vec<Entry>> {
         if let Some(volume) = &self.volume {
             // The backend would also open subdirectories, and `lost+found` is not readable.

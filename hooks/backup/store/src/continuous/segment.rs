@@ -99,7 +99,7 @@ fn digest(number: u64) -> Context {
     digest
 }
 
-/// Hashes what is read through it.
+/// A reader that adds every byte that it returns to a checksum.
 struct HashingReader<R>(R, Context);
 
 impl<R: Read> Read for HashingReader<R> {

@@ -23,7 +23,7 @@ pub struct FramePlace {
     pub time: i64,
     /// The replication offset before the first byte.
     pub offset: u64,
-    /// The number of bytes.
+    /// The length of the frame's stream data, in bytes.
     pub length: usize,
     position: u64,
 }

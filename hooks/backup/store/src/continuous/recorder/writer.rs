@@ -164,7 +164,7 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Reports what the store has after the last upload.
+    /// Updates the status with the windows that the store holds after the last upload.
     pub fn finish(&self) {
         if let Ok(timeline) = self.archive().and_then(|archive| archive.timeline()) {
             self.reporter.timeline(&timeline);
