@@ -18,9 +18,9 @@ const SEPARATE_FIELDS: u8 = 1;
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Converted {
-    /// Its RDB type.
+    /// The RDB type byte after the conversion.
     pub kind: u8,
-    /// Its serialized form.
+    /// The converted value in RDB format, without the type byte and the `DUMP` footer.
     pub value: Vec<u8>,
     /// See [`crate::Skeleton::drops_producers`].
     pub drops_producers: bool,

@@ -61,7 +61,7 @@ impl Shape {
 pub enum Element<'a> {
     /// Starts a record of this many words.
     Record(u64),
-    /// A whole word.
+    /// One complete argument of the current record.
     Word(&'a [u8]),
     /// Starts a word of this length, which follows in chunks.
     Long(u64),
@@ -82,9 +82,9 @@ pub enum Element<'a> {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Skeleton {
-    /// Its RDB type.
+    /// The RDB type byte of the serialized stream.
     pub kind: u8,
-    /// Its serialized form.
+    /// The stream's metadata, serialized as an RDB value without entries.
     pub value: Vec<u8>,
     /// The arguments of `XSETID` after the key.
     pub counters: Vec<String>,

@@ -12,7 +12,7 @@ pub enum Error {
     /// Reading the source or writing the output failed.
     #[snafu(transparent)]
     Io {
-        /// The cause.
+        /// The I/O error of the source or the output.
         source: io::Error,
     },
     /// The header is missing.

@@ -19,7 +19,7 @@ pub(crate) enum PackedFormat {
 
 enum PackedEntry {
     Integer(i64),
-    /// This many bytes follow.
+    /// A string entry, whose content of this length follows the header.
     Bytes(u64),
 }
 

@@ -7,7 +7,7 @@ use crate::input::{CopyingCursor, MAX_STRING};
 use crate::output::{put_length, put_string};
 use crate::packed::{PackedEntries, PackedFormat};
 
-// The RDB types of the revisions, named after what each added.
+// The RDB type bytes of the stream format's revisions, each named after the feature that it added.
 const ORIGINAL: u8 = 15;
 const COUNTERS: u8 = 19;
 const ACTIVE_TIME: u8 = 21;

@@ -130,7 +130,7 @@ impl<'t, 'c, 'a> StringReader<'t, 'c, 'a> {
         Ok((self.unsigned(width)? << unused).cast_signed() >> unused)
     }
 
-    /// Whether the file stores it as a number. Valid before anything is consumed.
+    /// Whether the file stores the string as a number. Call it before consuming any bytes.
     pub fn is_integer(&self) -> bool {
         !self.buffer.is_empty()
     }

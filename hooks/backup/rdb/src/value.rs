@@ -12,7 +12,7 @@ const STREAM_ID: u64 = 16;
 /// The size and properties of a value, determined while it is skipped or copied.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Value {
-    /// Its serialized length.
+    /// The length of the serialized value, in bytes.
     pub bytes: u64,
     /// Its estimated memory, without the overhead of the key and of hash table entries.
     pub memory: u64,
@@ -214,7 +214,8 @@ fn element(
 fn stream(input: &mut CopyingCursor, revision: u8, length: &mut Option<u64>) -> Result<u64> {
     let mut memory = list(input, |input| Ok(string(input)? + string(input)?))?;
     add(length, input.length()?);
-    // The last ID; then the first ID, the highest deleted ID and the number of entries ever added.
+    // Skip the stream's last ID. Later revisions also have the first ID, the highest deleted ID
+    // and the number of entries ever added.
     input.skip_lengths(if revision >= 2 { 7 } else { 2 })?;
     memory += list(input, |input| consumer_group(input, revision))?;
     if revision >= 4 {
@@ -234,7 +235,7 @@ fn stream(input: &mut CopyingCursor, revision: u8, length: &mut Option<u64>) -> 
 fn consumer_group(input: &mut CopyingCursor, revision: u8) -> Result<u64> {
     let ids = |input: &mut CopyingCursor| list(input, |input| input.skip(STREAM_ID).map(|()| 32));
     input.skip_string()?;
-    // The last delivered ID; then the number of entries read.
+    // Skip the group's last delivered ID. Later revisions also have the number of entries read.
     input.skip_lengths(if revision >= 2 { 3 } else { 2 })?;
     let pending = list(input, |input| {
         input.skip(STREAM_ID + TIME)?;
