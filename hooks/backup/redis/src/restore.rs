@@ -139,7 +139,7 @@ impl Report {
     }
 }
 
-/// A restore request.
+/// A restore of RDB files into running servers. Start it with [`Restore::run`].
 pub struct Restore<'a> {
     /// The cancellation, progress and log of the task that runs the restore.
     pub control: &'a Control,

@@ -116,9 +116,9 @@ fn next_line(stream: &mut Connection, control: &Control) -> Result<String> {
 
 /// How a transfer ends.
 enum TransferEnd {
-    /// After this many more bytes.
+    /// The transfer ends after this many more bytes.
     Length(usize),
-    /// With this marker, when the server does not know the length in advance.
+    /// The transfer ends with this marker, because the server does not know the length in advance.
     Marker(Vec<u8>),
 }
 

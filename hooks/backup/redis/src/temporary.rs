@@ -28,9 +28,9 @@ const SAME_SERVER: &str = "use a target or a --server-program with the recorded 
 /// Where a temporary server runs.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum ServerHost<'a> {
-    /// As a child of this process, from this program.
+    /// The server runs as a child of this process, from the binary at this path.
     Program(&'a Path),
-    /// Behind this socket of [`sandbox::serve`].
+    /// The server runs in the sandbox that [`sandbox::serve`] provides on this Unix socket.
     Sandbox(&'a Path),
 }
 
@@ -135,7 +135,7 @@ pub(crate) struct TemporaryServer {
 }
 
 impl TemporaryServer {
-    /// Returns when the server responds.
+    /// Starts a server, and waits until it responds.
     pub fn start(control: &Control, host: ServerHost, settings: &[String]) -> Result<Self> {
         let attempt = || Self::try_start(control, host, settings);
         // Any connection on this machine can take the free port before the server does.

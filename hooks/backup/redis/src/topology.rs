@@ -41,7 +41,7 @@ pub(crate) fn status(connection: &mut Connection) -> Result<Information> {
 /// The servers of one deployment.
 #[derive(Clone, Debug)]
 pub struct Servers {
-    /// Credentials and TLS.
+    /// The credentials and TLS settings for connecting to the servers.
     pub client: Client,
     /// The addresses of the master and its replicas. For a cluster, one node is enough.
     pub addresses: Vec<String>,
@@ -62,7 +62,7 @@ pub(crate) struct Shard {
     pub head: Server,
     /// The connected replicas, most advanced first.
     pub replicas: Vec<Server>,
-    /// `None` without cluster mode.
+    /// The shard's hash slots; `None` without cluster mode.
     pub slots: Option<Slots>,
 }
 

@@ -86,7 +86,7 @@ fn no_room(error: io::Error) -> Problem {
     )
 }
 
-/// The scripts of all shards, up to a point.
+/// Writes the replay script of each shard, up to the recovery point.
 struct ScriptWriters(Vec<ScriptWriter>, Point);
 
 impl CommandVisitor for ScriptWriters {

@@ -38,7 +38,7 @@ pub(super) fn require_complete(control: &Control, source: &Source, object: &Obje
         .iter()
         .find(|entry| entry.name == name)
         .and_then(|entry| entry.file);
-    // Other listed files are other shards.
+    // The source's other files hold other shards, so they do not indicate an AOF.
     entries.retain(|entry| {
         source
             .objects

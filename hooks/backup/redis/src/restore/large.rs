@@ -15,18 +15,19 @@ use super::target::Target;
 use crate::backup::unreadable;
 use crate::pattern::quoted_key_name;
 
-/// Larger values are not buffered.
+/// The size in bytes above which a value is streamed instead of buffered in memory.
 pub(super) const LARGE: u64 = 1 << 20;
 /// The memory budget for the stream skeletons (streams without their entries) of all files.
 const SKELETON_BYTES: usize = 32 << 20;
 pub(super) const DROPS_PRODUCERS: &str =
     "the target has no idempotent stream producers, so their duplicate detection is not restored";
 
+/// A value above the `LARGE` limit, and how the second pass writes it.
 pub(super) struct LargeValue {
-    /// Its serialized length.
+    /// The length of the serialized value, in bytes.
     pub bytes: u64,
     pub master: usize,
-    /// `None` for a value that goes into one `RESTORE`.
+    /// The data type of a value that is written in pieces; `None` if it goes into one `RESTORE`.
     pub shape: Option<Shape>,
     pub skeleton: Option<Skeleton>,
     /// Whether the value is known to be writable without a trial decoding.

@@ -162,7 +162,7 @@ impl<'p, 'a> PiecewiseWriter<'p, 'a> {
                 }
                 self.count += words;
                 self.records += 1;
-                // XADD takes one entry.
+                // `XADD` adds only one entry, so each stream entry needs its own command.
                 if self.shape == Shape::Stream {
                     self.send_words()?;
                 }

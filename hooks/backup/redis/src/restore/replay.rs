@@ -92,6 +92,7 @@ pub(super) fn discard_pieces(
     Ok(())
 }
 
+/// Writes the keys of one RDB file to the target's masters.
 struct Replay<'a> {
     target: &'a Target<'a>,
     file: &'a InspectedFile,

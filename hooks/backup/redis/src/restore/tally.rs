@@ -7,7 +7,7 @@ use midships_rdb::{Key, Value, allocation};
 /// Allowance for the difference between this clock and the servers'.
 const CLOCK_SKEW_MILLISECONDS: i64 = 60_000;
 
-/// Unix milliseconds.
+/// The current time in Unix milliseconds.
 pub(super) fn now() -> i64 {
     jiff::Timestamp::now().as_millisecond()
 }
@@ -46,7 +46,7 @@ impl MemoryOverhead {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct MasterTotals {
-    /// Estimated bytes.
+    /// The estimated memory of the keys, in bytes.
     pub memory: u64,
     /// The length of the largest value that is sent in one piece.
     pub buffered: u64,
@@ -71,7 +71,7 @@ pub(super) struct RestoreTotals {
     pub began: i64,
     pub live: u64,
     pub expired: u64,
-    /// One per master.
+    /// The totals of each master of the target.
     pub shares: Vec<MasterTotals>,
 }
 

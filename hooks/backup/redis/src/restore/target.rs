@@ -18,6 +18,7 @@ use crate::{gate, pattern, threads};
 pub const KEEP_DATA: &str = "its data may be newer than the source, so restore into an empty release; `overwrite` would discard that data";
 pub(super) const MORE_MEMORY: &str = "raise server.resources.limits.memory or memory.percent of the target, or add shards, then retry";
 
+/// The masters that a restore writes to, with their limits and capabilities.
 pub(super) struct Target<'a> {
     control: &'a Control,
     pub servers: &'a Servers,

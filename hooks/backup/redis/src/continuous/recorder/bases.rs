@@ -1,4 +1,4 @@
-//! Takes a chain's bases, and applies the retention after each.
+//! Takes the base backups (full snapshots) of a chain, and applies the retention policy after each.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -29,7 +29,7 @@ pub(super) struct BaseBackupTaker<'a> {
 }
 
 impl BaseBackupTaker<'_> {
-    /// Returns when the chain ends or is closed.
+    /// Takes base backups as they become due, until the chain ends or its queue is closed.
     pub fn run(&self, pacing: &mut FullCopyBackoff) {
         let settings = self.reporter.site.settings();
         let task = Task {

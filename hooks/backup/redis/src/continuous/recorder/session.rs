@@ -21,6 +21,7 @@ use crate::topology::{Server, Shard};
 /// How long the taps may take to reach the offsets that the masters had at the start of a tick.
 const CATCH_UP: Duration = Duration::from_secs(1);
 
+/// Records one chain: runs the recorder of each shard, and checks the log against the servers.
 pub(super) struct ReplicationSession<'a> {
     pub reporter: &'a Reporter<'a>,
     pub writer: Writer<'a>,
@@ -87,7 +88,8 @@ impl<'a> ReplicationSession<'a> {
         Ok(Self { reporter, writer })
     }
 
-    /// Returns when the chain has ended or the recorder stops, and the queue is stored.
+    /// Records until the chain ends or the recorder stops. Returns once the queued segments are
+    /// uploaded.
     pub fn run(&self, control: &Control, pacing: &mut FullCopyBackoff) {
         let Self { reporter, writer } = self;
         let shards = writer.queue.state().head.cursors.len();

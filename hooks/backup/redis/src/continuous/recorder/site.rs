@@ -68,7 +68,7 @@ impl Host for HostAdapter<'_> {
     }
 }
 
-/// The shared reporter, with access to the servers.
+/// Wraps the product-independent status reporter, and adds access to the Redis servers.
 pub(super) struct Reporter<'a> {
     pub site: &'a dyn Site,
     shared: recorder::Reporter<'a>,

@@ -21,7 +21,7 @@ use crate::topology::{GOOD_REPLICAS, Server, Servers, Shard, status};
 /// A server that does not respond within this time is skipped.
 pub(super) const PATIENCE: Duration = Duration::from_millis(1_500);
 const POLL: Duration = Duration::from_millis(100);
-/// Collects small writes into one frame.
+/// The delay that lets small writes accumulate into one frame.
 const BATCH: Duration = Duration::from_millis(4);
 const ACK_INTERVAL: Duration = Duration::from_millis(500);
 /// The source buffers unread bytes in memory, so the tap disconnects when its lag exceeds the largest of this size, a tenth of
@@ -80,6 +80,7 @@ struct SourceSelection {
     is_alone: bool,
 }
 
+/// A tap: the replication connection that appends one shard's stream to the local queue.
 pub(super) struct ShardRecorder<'a> {
     reporter: &'a Reporter<'a>,
     queue: &'a Queue,
@@ -152,7 +153,8 @@ impl<'a> ShardRecorder<'a> {
         true
     }
 
-    /// Reads until the chain ends or is closed.
+    /// Appends the shard's replication stream to the queue, until the chain ends or the queue is
+    /// closed.
     pub fn run(&self) {
         let (mut buffer, mut detached) = (vec![0; Frame::MAX_BYTES], Instant::now());
         let mut last = String::new();

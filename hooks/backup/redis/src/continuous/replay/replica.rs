@@ -37,7 +37,7 @@ fn unusable(error: io::Error) -> Problem {
     Problem::new("the replay", error, "retry")
 }
 
-/// One shard of a base.
+/// One shard's snapshot in the base backup from which a replay starts.
 #[derive(Clone, Copy)]
 pub(super) struct BaseShard<'a> {
     pub source: &'a Source,

@@ -19,11 +19,11 @@ const MAX_SCRIPT_WORDS: u64 = 7_000;
 #[derive(Debug, Eq, PartialEq)]
 pub(super) enum CommandPart {
     New(Vec<u8>),
-    /// Bytes of the recorded command.
+    /// A byte range that is copied from the recorded command.
     Recorded(Range<u64>),
 }
 
-/// The commands to send in place of one.
+/// The commands that are sent in place of one recorded command, each as a list of parts.
 pub(super) type ReplacementCommands = Vec<Vec<CommandPart>>;
 
 fn new(words: &[&[u8]]) -> CommandPart {

@@ -17,7 +17,7 @@ const LIVE: i64 = 60_000_000;
 #[derive(Default)]
 pub(super) struct ChainChoice<'a> {
     pub chain: Option<&'a Arc<Chain>>,
-    /// The time that the shards must reach.
+    /// The time in the recording up to which every shard must apply the log.
     pub goal: i64,
     /// Why a newer chain is not followed.
     pub declined: Option<Trouble>,

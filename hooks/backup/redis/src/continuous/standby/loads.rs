@@ -32,7 +32,7 @@ fn needs(
         || server.link.diverged.is_some_and(|time| time < base.ready)
 }
 
-/// Fills in the loads and the commits of a plan.
+/// Decides which servers receive a base at this tick, and which of them may drop their old data.
 pub(super) fn assign(seen: &Observation, plan: &mut LinkInstructions) {
     let chain = plan.chain.clone();
     let Some(base) = base_at(&chain, plan.goal).filter(|_| seen.recording.problem.is_none()) else {
@@ -48,7 +48,8 @@ pub(super) fn assign(seen: &Observation, plan: &mut LinkInstructions) {
         let mut lacking: Vec<_> = responding()
             .filter(|(_, server, _)| needs(seen, plan, base, server))
             .collect();
-        // The server with the least to lose goes first.
+        // Prefer a server that has already staged a base, then one without keys, then the least
+        // advanced, because it has the least data to lose.
         lacking.sort_by_key(|(_, server, data)| {
             (
                 server.link.staged.is_none(),

@@ -22,7 +22,7 @@ const RECONNECT: u32 = 5;
 /// The data of a standby server that is not loading.
 pub(super) struct DatasetState {
     pub info: Information,
-    /// `None` for data that no feeder has sent.
+    /// The recorded stream that the data came from; `None` for data that no feeder has sent.
     pub stream: Option<Stream>,
     pub offset: u64,
     pub size: Size,
@@ -30,7 +30,7 @@ pub(super) struct DatasetState {
 
 pub(super) struct ObservedServer<'a> {
     pub member: &'a Member,
-    /// `None` while it is down, loading, or a cluster node.
+    /// The server's data; `None` while the server is down, is loading, or runs in cluster mode.
     pub data: Option<DatasetState>,
     pub link: LinkProgress,
 }
@@ -120,7 +120,7 @@ pub(super) struct Observation<'a> {
     pub record: &'a Record,
     /// The chain of the previous plan, which has passed the checks.
     pub approved: Option<&'a str>,
-    /// The previous status.
+    /// The standby's status from the previous tick.
     pub status: &'a Status,
 }
 

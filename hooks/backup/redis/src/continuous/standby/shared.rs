@@ -19,7 +19,7 @@ use crate::usage::detail;
 /// The last known state of the primary's recording.
 #[derive(Clone, Default)]
 pub(super) struct RecordingState {
-    /// Oldest first.
+    /// The primary's chains, oldest first.
     pub chains: Vec<Arc<Chain>>,
     pub presence: Option<Presence>,
     pub identities: Identities,
@@ -76,7 +76,7 @@ pub(super) struct AppliedPosition {
 /// The state of one server's link.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LinkProgress {
-    /// `None` while the server is not connected.
+    /// The server's replication connection; `None` while the server is not connected.
     pub socket: Option<Arc<TcpStream>>,
     /// Since when the server has been disconnected.
     pub unlinked: Option<Instant>,
@@ -96,9 +96,9 @@ pub(super) struct LinkProgress {
 pub(super) struct SharedState<'a> {
     pub site: &'a dyn Site,
     pub log: SegmentCache,
-    /// `None` until the first attempt to read it has ended.
+    /// The primary's recording; `None` until the first attempt to read it has ended.
     pub recording: Mutex<Option<Arc<RecordingState>>>,
-    /// One per member.
+    /// The state of each standby server's link, by member index.
     pub links: Mutex<Vec<LinkProgress>>,
     plan: Mutex<Option<Arc<LinkInstructions>>>,
     wants_listing: AtomicBool,

@@ -35,7 +35,7 @@ impl Member {
     }
 }
 
-/// The feeder's configuration.
+/// The standby's servers, the feeder's address and the replication timing.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Settings {
@@ -93,7 +93,7 @@ impl<T: Read + Write> Link for T {}
 
 /// The feeder's environment. Its methods are called repeatedly, so that rotated credentials take effect.
 pub trait Site: Sync {
-    /// The feeder's configuration.
+    /// The standby's servers, the feeder's address and the replication timing.
     fn settings(&self) -> &Settings;
 
     /// The client for querying the servers. The servers must also authenticate to the feeder with its password.
@@ -124,6 +124,6 @@ pub trait Site: Sync {
     /// Receives the status at each tick. It must not block.
     fn report(&self, status: &Status);
 
-    /// Whether the feeder must return.
+    /// Whether the process is shutting down, so that the feeder must stop.
     fn is_stopping(&self) -> bool;
 }

@@ -18,9 +18,9 @@ const FORCE: &str =
     "If the other site is lost, cut it off from clients and set replication.forcePromotion to true";
 
 enum StopResponse<'a> {
-    /// Nothing changes yet.
+    /// The stop request cannot be decided yet.
     Waiting,
-    /// The shards must reach the goal of this choice.
+    /// The request is accepted, and the shards must first apply this chain up to its goal time.
     Approaching(ChainChoice<'a>),
     /// The servers are promoted with the data that they have now.
     AsTheyAre,
@@ -165,7 +165,7 @@ fn check_demoted(seen: &Observation, choice: &ChainChoice) -> Result<(), Trouble
         newest.is_some_and(|it| it.id == chain.id) && chain.head.site().is_complete()
     };
     let following = match choice.chain {
-        // The caller refuses or waits, and gives the reason.
+        // For an undecided or declined chain, the caller waits or refuses, and reports the reason.
         _ if choice.is_undecided || choice.declined.is_some() => Following::Everything,
         Some(chain) if is_whole(chain) => Following::Everything,
         Some(_) => Following::Part,
