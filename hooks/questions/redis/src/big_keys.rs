@@ -56,7 +56,7 @@ pub struct TypeSummary {
     pub keys: u64,
     /// Their estimated memory usage.
     pub memory_bytes: u64,
-    /// The biggest of them.
+    /// The sampled keys of this type that use the most memory.
     pub biggest: Vec<BigKey>,
 }
 

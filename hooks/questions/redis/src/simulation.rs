@@ -30,7 +30,7 @@ pub(crate) const VERSIONS: [(&str, &str); 7] = [
     ("valkey 9.1", include_str!("../recordings/valkey-9.1.json")),
 ];
 
-/// A key in memory.
+/// A key that a simulated server holds.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct StoredKey {
     pub(crate) kind: &'static str,
@@ -51,7 +51,7 @@ pub(crate) struct Server {
     pub(crate) coming: BTreeSet<Bytes>,
 }
 
-/// All servers.
+/// A simulated deployment, which responds to queries by server address.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Simulation {
     pub(crate) servers: RefCell<BTreeMap<String, Server>>,

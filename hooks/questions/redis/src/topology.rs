@@ -42,9 +42,9 @@ pub struct Sentinel {
     pub address: String,
     /// Whether it responded.
     pub is_answering: bool,
-    /// Its version.
+    /// The Sentinel's Redis or Valkey version, if it responded.
     pub version: Option<String>,
-    /// Its uptime.
+    /// The time since the Sentinel process started.
     pub uptime_seconds: Option<u64>,
     /// The masters that it monitors.
     pub sets: Vec<WatchedSet>,

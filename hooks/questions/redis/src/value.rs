@@ -74,9 +74,9 @@ pub enum Content {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Field {
-    /// Its name.
+    /// The name of the hash field.
     pub field: Bytes,
-    /// Its value.
+    /// The value that is stored under the field.
     pub value: Bytes,
 }
 
@@ -99,7 +99,7 @@ pub use self::ScoredMember as Scored;
 pub struct Entry {
     /// The entry ID, such as `1700000000000-0`.
     pub id: String,
-    /// Its fields.
+    /// The entry's fields with their values.
     pub fields: Vec<Field>,
 }
 

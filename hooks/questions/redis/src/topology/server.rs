@@ -10,7 +10,7 @@ use crate::landscape::{DiscoveredServer, Discovery};
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum ReplicationRole {
-    /// It accepts writes.
+    /// The server is a master, and accepts writes.
     Master,
     /// It replicates from a master.
     Replica,
@@ -50,7 +50,7 @@ pub struct Server {
     pub part: ReplicationRole,
     /// The address of its master, if it is a replica.
     pub master: Option<String>,
-    /// Its health.
+    /// Whether the server responds, and whether its peers report it as failing.
     pub state: State,
     /// Whether a replica is connected to its master.
     pub is_linked: Option<bool>,
@@ -74,7 +74,7 @@ pub struct Server {
     pub product: Option<String>,
     /// Its version, such as `7.0.15`.
     pub version: Option<String>,
-    /// Its uptime.
+    /// The time since the server process started.
     pub uptime_seconds: Option<u64>,
     /// How much memory it uses.
     pub used_memory_bytes: Option<u64>,
