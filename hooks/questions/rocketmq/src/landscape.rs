@@ -23,7 +23,7 @@ pub struct NameServer {
 pub(crate) struct Broker {
     pub(crate) cluster: String,
     pub(crate) name: String,
-    /// 0 is the master.
+    /// The broker ID within its broker group; 0 is the master.
     pub(crate) id: i64,
     pub(crate) address: String,
 }

@@ -139,7 +139,7 @@ pub fn masters<'a>(
     reason = "each method fails when its request does"
 )]
 impl Master<'_> {
-    /// Sends a request.
+    /// Sends an admin request to this master, and converts a failure to a problem.
     pub async fn call(&self, request: Request) -> Result<Reply, Problem> {
         let answer = self.brokers.request(&self.address, &request).await;
         answer
@@ -147,7 +147,7 @@ impl Master<'_> {
             .map_err(|error| problem(&self.name, &self.address, &error))
     }
 
-    /// Sends a request about messages.
+    /// Sends a [`MessageRequest`] to this master, and converts a failure to a problem.
     pub async fn call_for_messages(
         &self,
         request: MessageRequest,

@@ -32,7 +32,7 @@ pub struct Message {
     pub offset: u64,
     /// When it was stored, in UTC to the millisecond.
     pub stored: String,
-    /// Its tag.
+    /// The tag by which consumers can filter the message.
     pub tag: String,
     /// Its keys, separated by spaces.
     pub keys: String,

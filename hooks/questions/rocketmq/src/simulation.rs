@@ -15,14 +15,14 @@ use midships_client_rocketmq::{
 use crate::Scope;
 use crate::ask::Servers;
 
-/// 4.9.7.
+/// The version ordinal of RocketMQ 4.9.7.
 const OLD: ProductVersion = ProductVersion(407);
-/// 5.4.0.
+/// The version ordinal of RocketMQ 5.4.0.
 const NEW: ProductVersion = ProductVersion(493);
 /// 2026-01-31T12:00:00Z.
 const NOON: i64 = 1_769_860_800_000;
 
-/// A broker.
+/// A simulated broker, with its topics, groups and offsets.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Broker {
     pub(crate) version: ProductVersion,
@@ -38,7 +38,7 @@ pub(crate) struct Broker {
     pub(crate) members: BTreeMap<String, ConsumerConnections>,
 }
 
-/// All servers.
+/// The simulated name servers and brokers, which respond to requests by address.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Simulation {
     pub(crate) name_servers: BTreeMap<String, ClusterInfo>,

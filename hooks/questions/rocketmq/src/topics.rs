@@ -164,7 +164,7 @@ async fn ordered<S: Servers>(
     ordered
 }
 
-/// The topics in scope, each with the indices of the holdings that have it.
+/// The topics in scope, each with the indices in `holdings` of the brokers that have it.
 fn selected(
     landscape: &Topology,
     holdings: &[BrokerTables],
