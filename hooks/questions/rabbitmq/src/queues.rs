@@ -9,12 +9,12 @@ use serde::Serialize;
 
 use crate::scope::{Endpoint, Scope, join_short_names, short_name};
 
-/// Selects queues.
+/// The virtual host, name and limit that restrict a queue listing.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Filter {
-    /// Only this virtual host.
+    /// Lists only the queues of this virtual host.
     pub vhost: Option<String>,
-    /// Only queues with this name.
+    /// Lists only the queues with this name.
     pub queue: Option<String>,
     /// Stop, and report a problem, once this many queues have been read.
     pub limit: Option<usize>,
@@ -23,7 +23,7 @@ pub struct Filter {
 /// The queues of a cluster.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
 pub struct Queues {
-    /// Sorted by virtual host and name.
+    /// The matching queues, sorted by virtual host and name.
     pub queues: Vec<Queue>,
     /// Failed requests, unavailable queues and offline replicas.
     pub problems: Vec<Problem>,
@@ -195,6 +195,7 @@ impl Queues {
     }
 }
 
+/// An entry of a management API listing of which only the name is needed, such as a virtual host.
 #[derive(serde::Deserialize)]
 struct Named {
     name: String,

@@ -51,16 +51,16 @@ pub struct Member {
     pub partitions: Vec<String>,
 }
 
-/// One node's response.
+/// One node's view of itself and of the cluster's members.
 struct NodeResponse {
     overview: Overview,
     nodes: Vec<Node>,
 }
 
-/// The responses so far.
+/// The responses and failures of the nodes that have been queried so far.
 #[derive(Default)]
 struct NodeResponses {
-    /// By the name of the responding node.
+    /// Each node's response, by the name of that node.
     views: BTreeMap<String, NodeResponse>,
     problems: Vec<Problem>,
 }
