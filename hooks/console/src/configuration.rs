@@ -47,7 +47,7 @@ pub struct Configuration {
     pub token_header: String,
     /// The limits on connections and requests.
     pub limits: Limits,
-    /// The pod terminal.
+    /// Whether and how callers may open a shell in a release's pods.
     pub terminal: TerminalSettings,
     /// The source of alerts and metrics.
     pub prometheus: PrometheusSettings,

@@ -210,7 +210,8 @@ pub(crate) async fn resend(
             "queues: none of these dead letters is waiting; get a new preview",
         ));
     }
-    // An incident must not wait for the permission to create Events.
+    // A failure to create the Event is only a warning, so that a missing permission does not block
+    // a resend during an incident.
     let warning = preview
         .record(&api, &place)
         .await

@@ -76,7 +76,7 @@ impl From<Finding> for FieldFinding {
     }
 }
 
-/// The console's endpoint, for signed-in callers.
+/// Handles the console's request to validate values, which requires a signed-in caller.
 pub(crate) async fn check(
     State(shared): State<Shared>,
     _: AuthenticatedCaller,

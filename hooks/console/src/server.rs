@@ -44,7 +44,8 @@ const SECURITY: [(HeaderName, &str); 5] = [
     (header::CACHE_CONTROL, "no-store"),
 ];
 
-// Here rather than in `state`, because it describes the endpoints, whose handlers use the state.
+// This constructor is not in `state.rs`, to avoid an import cycle: it builds the API description
+// from the endpoints, whose handlers use the state.
 impl Shared {
     /// Builds the shared state for the console's own cluster.
     ///

@@ -15,7 +15,8 @@ use crate::releases::{self, Where};
 use crate::request::{AuthenticatedCaller, JsonBody, QueryParameters};
 use crate::state::Shared;
 
-/// Joining compares every site with every other.
+/// The maximum number of sites in a request. It is limited because joining compares every site with
+/// every other.
 const MOST_SITES: usize = 2_000;
 
 /// The sites of one or more clusters.

@@ -217,7 +217,7 @@ impl<'a> OperationJobs<'a> {
         Self::of(cluster, caller, place, whose.operation).await
     }
 
-    /// Gets the operation's `CronJob` template, and its most recent Job.
+    /// Reads the operation's `CronJob` template and its most recent Job from Kubernetes.
     pub(crate) async fn of(
         cluster: &'a Cluster,
         caller: &'a Caller,

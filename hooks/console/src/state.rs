@@ -164,5 +164,5 @@ impl Shared {
     }
 }
 
-/// Policies by their names.
+/// The post-render policies that the server has loaded, by name.
 pub type Policies = BTreeMap<String, Policy>;

@@ -106,7 +106,7 @@ pub(crate) async fn list_saved(
     Ok(Json(SavedLogList { logs: saved.list() }))
 }
 
-/// Returns one saved log.
+/// Returns the text of one log that a Job saved, by its ID.
 pub(crate) async fn saved(
     State(shared): State<Shared>,
     caller: Caller,

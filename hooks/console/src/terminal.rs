@@ -34,7 +34,7 @@ const SHELL: [&str; 3] = [
     "-c",
     "export TERM=xterm; command -v bash >/dev/null && exec bash; exec sh",
 ];
-/// The page splits longer input.
+/// The size limit of a WebSocket message from the browser. The page splits longer input.
 const MAX_MESSAGE_BYTES: usize = 64 << 10;
 
 /// Selects a pod of a release.
