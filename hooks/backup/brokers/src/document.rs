@@ -5,7 +5,7 @@ use midships_backup::metadata::Document;
 use midships_engine::step::Problem;
 use serde_json::Value;
 
-/// The only document.
+/// Returns the backup's document. Fails unless the backup has exactly one.
 pub(crate) fn single(documents: &[Document]) -> Result<&Document> {
     let [document] = documents else {
         return Err(invalid(format!(
@@ -16,14 +16,14 @@ pub(crate) fn single(documents: &[Document]) -> Result<&Document> {
     Ok(document)
 }
 
-/// Parses the only document.
+/// Parses the backup's single document as JSON.
 pub(crate) fn parse(documents: &[Document]) -> Result<Value> {
     let document = single(documents)?;
     serde_json::from_slice(&document.content)
         .map_err(|error| invalid(format!("{} is not JSON: {error}", document.name)))
 }
 
-/// The refusal of a document that is not this product's metadata.
+/// Builds the error for a document that is not a metadata backup of this product.
 pub(crate) fn invalid(why: impl std::fmt::Display) -> Problem {
     Problem::new(
         "restore",

@@ -1,7 +1,17 @@
-//! Metadata backups of message brokers, and the continuous backup of RocketMQ [`messages`]. The RabbitMQ [`migration`] builds on the
-//! import of metadata.
+//! Backup, restore and migration for the message brokers, RabbitMQ and RocketMQ.
 //!
-//! That import only creates what is missing. It is therefore safe to repeat, and whatever the values declare takes precedence.
+//! - [`rabbitmq::Rabbitmq`] and [`rocketmq::Rocketmq`] export and import *metadata*, such as
+//!   queues, topics and users, without messages. Both implement the `Metadata` trait of
+//!   `midships_backup`.
+//! - [`messages`] records RocketMQ's messages continuously, and restores them to a point in time.
+//! - [`migration`] moves definitions and messages from another, live RabbitMQ cluster. It builds on
+//!   the metadata import.
+//!
+//! The metadata import only creates missing objects. It is therefore safe to repeat, and objects
+//! that the Helm values declare take precedence.
+//!
+//! Start reading at [`rabbitmq`], the simplest backup. Then read [`migration::run`] or the
+//! introduction of [`messages`].
 
 mod document;
 pub mod messages;
@@ -12,7 +22,8 @@ pub mod rocketmq;
 use midships_backup::Result;
 use midships_engine::step::Problem;
 
-/// Runs the calls of an export or import on the backup's worker thread.
+/// Runs async client calls to completion on the current thread, which is the backup's worker
+/// thread.
 fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()

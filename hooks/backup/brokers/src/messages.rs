@@ -1,4 +1,17 @@
-//! The continuous backup of RocketMQ: records each broker group's commit log and tables, and rebuilds its store as of any time.
+//! The continuous backup of RocketMQ: records each broker group's commit log and tables, and
+//! rebuilds its store as of any time.
+//!
+//! [`record`] runs the recorder. To restore, read a [`Recording`], choose a [`Point`], and verify
+//! it to get a [`Plan`]. The module uses these terms:
+//!
+//! - *Tables*: the state that a broker keeps outside its commit log, such as topics and offsets.
+//! - *Tick*: one iteration of the recorder's polling loop.
+//! - *Sample*: the tables and commit log offsets of a group's master at one tick.
+//! - *Probe*: the end offsets of a topic's queues, read when the topic may have been deleted.
+//! - *Tap*: the thread that streams one group's commit log from a broker.
+//! - *Chain*: one uninterrupted recording. It consists of *frames*, stored in *segments*.
+//! - *Base*: a snapshot of all tables, from which a restore starts to read a chain.
+//! - *Cut*: the point in the recording up to which messages are restored.
 
 mod anchor;
 mod bases;

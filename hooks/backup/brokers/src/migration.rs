@@ -32,8 +32,8 @@ use self::source::Source;
 use crate::block_on;
 use crate::rabbitmq::Rabbitmq;
 
-/// Runs the migration that the values ask for, unless it has finished. Returns a summary. `publish` receives the report, also
-/// after a failure.
+/// Runs the migration that the Helm values configure, unless it has already finished, and returns a
+/// summary. `publish` receives the report, even after a failure.
 ///
 /// # Errors
 /// When the migration is refused or cancelled, or messages remain on the source.
@@ -46,7 +46,7 @@ pub fn run(
 ) -> Result<String> {
     let target = Cluster::target(target);
     control.permit()?;
-    // The shovels of a killed Job may have other settings.
+    // Remove the shovels that a killed Job left, because they may have outdated settings.
     block_on(shovels::remove_all(&target))?;
     let record = block_on(Record::read(&target, &values.migration))?;
     if record.is_finished(&values.migration) {
@@ -103,8 +103,8 @@ async fn cancellation(control: &Control) -> Result<String> {
     }
 }
 
-/// Deletes the shovels that a killed Job left, and returns their number. With `forgets`, also deletes the migration's exchanges and
-/// its record, so that it can run again.
+/// Deletes the shovels that a killed Job left, and returns their number. If `forgets` is true, also
+/// deletes the migration's exchanges and stored state, so that the migration can run again.
 ///
 /// # Errors
 /// When a request fails.

@@ -1,4 +1,4 @@
-//! RabbitMQ definitions, in the format of `rabbitmqctl export_definitions`.
+//! Backs up and restores RabbitMQ definitions, in the format of `rabbitmqctl export_definitions`.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +28,7 @@ pub(crate) const SECTIONS: [(&str, &[&str]); 9] = [
     ("queues", &["vhost", "name"]),
 ];
 
-/// A RabbitMQ release.
+/// Access to the management API of a RabbitMQ release, for exporting and importing its definitions.
 pub struct Rabbitmq {
     /// A client that is logged in as an administrator.
     pub client: Client,
@@ -39,13 +39,15 @@ pub struct Rabbitmq {
 }
 
 impl Rabbitmq {
-    /// The same release, where a restore also gives an administrator access to the restored virtual hosts.
+    /// Wraps the release so that a restore also grants the administrator `name` access to the
+    /// restored virtual hosts.
     #[must_use]
     pub fn with_administrator(self, name: String) -> impl Metadata {
         Administered(self, name)
     }
 
-    /// The first node that responds, and its definitions.
+    /// Exports the definitions from the first node that responds. Returns that node's address and
+    /// the JSON.
     async fn definitions(&self) -> Result<(&str, String)> {
         let mut errors = Vec::new();
         for address in &self.addresses {
@@ -146,7 +148,7 @@ impl Metadata for Administered {
     }
 }
 
-/// Parses definitions, without those of midships itself.
+/// Parses exported definitions, and drops the internal ones that midships creates.
 pub(crate) fn parse(json: &[u8]) -> Result<File<'_>> {
     let mut file = File::parse(json)
         .map_err(|error| invalid(format!("the file is not JSON definitions: {error}")))?;
@@ -195,7 +197,8 @@ fn check_format(file: &File<'_>) -> Result<()> {
     Ok(())
 }
 
-/// RabbitMQ's import would overwrite users and policies, and so reset passwords that the release's Secrets hold.
+/// Removes from `file` the definitions that already exist on the target. RabbitMQ's import would
+/// overwrite users and policies, and so reset passwords that the release's Secrets hold.
 pub(crate) fn remove_existing(file: &mut File<'_>, existing: &File<'_>) {
     for (section, fields) in SECTIONS {
         let identity = |entry: &Value| -> Vec<_> {
@@ -288,7 +291,8 @@ pub(crate) fn check_plugins(
     Ok(())
 }
 
-/// Refuses what would stop the import halfway, or drop messages that the target already holds.
+/// Refuses definitions that would make the import fail halfway, or that could drop messages that
+/// the target already holds.
 fn check_target(definitions: &Value, overview: &Value, plugins: &[String]) -> Result<()> {
     check_plugins(definitions, overview, plugins)?;
     let [policies, parameters] = ["policies", "parameters"].map(|name| entries(definitions, name));

@@ -1,4 +1,5 @@
-//! RocketMQ topics, consumer groups, name server key-value configuration, users and ACLs.
+//! Backs up and restores RocketMQ topics, consumer groups, name server key-value configuration,
+//! users and ACLs.
 
 mod accounts;
 mod snapshot;
@@ -19,11 +20,11 @@ use self::accounts::AccountStore;
 use self::snapshot::{BrokerGroup, FORMAT, Snapshot};
 use crate::{block_on, document};
 
-/// A RocketMQ release.
+/// Access to the servers of a RocketMQ release, for exporting and importing its metadata.
 pub struct Rocketmq {
     /// A client with the release's credentials and TLS settings.
     pub client: Client,
-    /// The administrator, if the release has access control.
+    /// The administrator's credentials, if the release has access control.
     pub credentials: Option<Credentials>,
     /// The release's brokers and name servers.
     pub desired: Desired,
@@ -32,7 +33,7 @@ pub struct Rocketmq {
 /// The current master of a group.
 struct Master<'a> {
     broker: &'a Broker,
-    /// Whether it stores users itself. RocketMQ 4 reads them from the Secret.
+    /// Whether the broker stores users itself. RocketMQ 4 reads them from the Secret.
     has_accounts: bool,
 }
 
@@ -42,7 +43,8 @@ impl Rocketmq {
         answer.map_err(|error| unavailable(address, &error.after_address(address)))
     }
 
-    /// Reads every group from its master. A replica may be stale, and a partial backup must not replace a good one.
+    /// Reads the metadata of every broker group from its master, and fails if a master is down. A
+    /// replica may be stale, and a partial backup must not replace a complete one.
     async fn groups(&self) -> Result<(Vec<Master<'_>>, Vec<BrokerGroup>)> {
         let mut groups = Vec::new();
         for members in self
@@ -129,7 +131,8 @@ impl Rocketmq {
         }
     }
 
-    /// A namespace, merged over the name servers that respond. Backups must go on while another site is down.
+    /// Reads a key-value namespace, merged over the name servers that respond. Backups must
+    /// continue while another site is down.
     async fn merged_key_values(&self, namespace: &str) -> Result<BTreeMap<String, String>> {
         let mut merged: Option<BTreeMap<_, _>> = None;
         for server in &self.desired.name_servers {
@@ -189,7 +192,8 @@ impl Rocketmq {
         Ok(())
     }
 
-    /// Returns the names of the accounts that it has created.
+    /// Creates the metadata that the brokers lack, and returns the names of the accounts that were
+    /// created.
     async fn restore(&self, snapshot: &Snapshot) -> Result<BTreeSet<String>> {
         let (masters, targets) = self.groups().await?;
         let plan = |targets: &[BrokerGroup]| -> Result<Vec<Vec<Request>>> {
@@ -216,13 +220,15 @@ impl Rocketmq {
                 self.call(&master.broker.address, request).await?;
             }
         }
-        // A broker acknowledges a batch of topics without creating any if one of them appeared meanwhile.
+        // Verify the result, because a broker acknowledges a batch of topics without creating any
+        // if one of them appeared meanwhile.
         let (_, restored) = self.groups().await?;
         if let Some(request) = plan(&restored)?.iter().flatten().next() {
             return Err(unavailable("brokers", &format!("{request} had no effect")));
         }
         for (namespace, values) in &snapshot.key_values_for(&restored) {
-            // The name servers of another site may be down.
+            // Do not contact the name servers without need, because those of another site may be
+            // down.
             if values.is_empty() {
                 continue;
             }
@@ -246,10 +252,11 @@ impl Rocketmq {
 }
 
 impl Rocketmq {
-    /// A metadata document with only the users, the ACLs and the name server values, which no broker's files restore.
+    /// Exports a metadata document with only the users, ACLs and name server values. Restoring a
+    /// broker's store does not restore these.
     ///
     /// # Errors
-    /// When a master or all name servers do not respond.
+    /// When a master does not respond, or no name server does.
     pub fn export_accounts(&self) -> Result<String> {
         let mut snapshot = block_on(self.snapshot())?;
         for group in &mut snapshot.broker_groups {
@@ -259,10 +266,11 @@ impl Rocketmq {
         Ok(json!(snapshot).to_string())
     }
 
-    /// Checks that the brokers can take the accounts of a metadata document. It changes nothing.
+    /// Checks that the brokers can store the users and ACLs of a metadata document, without
+    /// changing anything.
     ///
     /// # Errors
-    /// When they cannot, or a master does not respond.
+    /// When the brokers have no user store, or a master does not respond.
     pub fn check_accounts(&self, documents: &[Document]) -> Result<()> {
         let snapshot = Snapshot::read(document::parse(documents)?)?;
         self.require_user_store(&snapshot, &block_on(self.groups())?.0)

@@ -3,7 +3,8 @@
 use midships_client_rocketmq::commit_log::Record;
 use midships_client_rocketmq::{CallError, Client, MessageReply, MessageRequest};
 
-/// The ID of a cursor. It is empty before the first message.
+/// Identifies a message by its commit log offset, timestamps and queue position. It is stored as
+/// the ID of the group's cursor, and is empty until the first message is recorded.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Anchor(pub String);
 
@@ -21,12 +22,13 @@ impl Anchor {
         )
     }
 
-    /// The commit log offset of its message.
+    /// Returns the message's commit log offset, or `None` if the anchor is empty.
     pub fn position(&self) -> Option<u64> {
         self.0.split_once(':')?.0.parse().ok()
     }
 
-    /// Whether a broker has the message. An error proves nothing.
+    /// Checks whether the broker at `address` has this message. An error does not mean that the
+    /// message is missing.
     pub async fn is_held_by(&self, client: &Client, address: &str) -> Result<bool, CallError> {
         let Some(log_offset) = self.position() else {
             return Ok(true);

@@ -1,4 +1,5 @@
-//! Takes a chain's bases, and applies the retention after each. A base has no messages: it names where they start in the log.
+//! Creates the bases of a recording, and applies the retention policy after each. A base is the
+//! starting point of a restore. It holds no messages, only their start offset in the commit log.
 
 use std::sync::OnceLock;
 use std::thread::sleep;
@@ -20,10 +21,10 @@ use crate::block_on;
 
 const POLL: Duration = Duration::from_millis(100);
 const RETRY: Duration = Duration::from_secs(10);
-/// How often the accounts are compared with those of the newest base.
+/// How often the users, ACLs and name server values are compared with those in the newest base.
 const ACCOUNTS_INTERVAL: Duration = Duration::from_mins(1);
 
-/// Returns when the chain ends or is closed.
+/// Creates a base whenever one is due, until the recording chain ends or is closed.
 pub(super) fn run(session: &Session) {
     let (writer, settings) = (session.writer, session.writer.reporter.settings());
     let task = Task {
@@ -32,7 +33,8 @@ pub(super) fn run(session: &Session) {
         log: settings.log,
     };
     let (mut newest, mut trimming) = (writer.newest_base, Trimming::default());
-    // A process takes a base of its own, because it knows the accounts of no earlier one.
+    // A new recorder process always creates a base, because it does not know which accounts the
+    // earlier bases contain.
     let (mut last, mut next_attempt, mut next_comparison) =
         (None::<Origin>, Instant::now(), Instant::now());
     loop {
@@ -94,7 +96,7 @@ pub(super) fn run(session: &Session) {
     }
 }
 
-/// Returns the base's ID, its earliest time and its document.
+/// Creates a base. Returns its ID, the earliest time that it can restore, and its document.
 fn take(control: &Control, session: &Session) -> Result<(String, i64, Origin)> {
     let (mut origin, first_segment) = list_groups(session).ok_or_else(scaling)?;
     let brokers = session.site.brokers()?;
@@ -129,7 +131,8 @@ fn take(control: &Control, session: &Session) -> Result<(String, i64, Origin)> {
     Ok((manifest.id, ready, origin))
 }
 
-/// Waits until the chain has all that a base refers to. A master that loses its role may take sampled messages with it.
+/// Waits until the recording has every message that the base refers to. After a failover, messages
+/// that the old master had when it was sampled may never arrive.
 fn await_logs(control: &Control, session: &Session, origin: &Origin) -> Result<()> {
     let mut is_covered = || {
         let state = session.writer.queue.state();
@@ -158,7 +161,8 @@ fn scaling() -> Problem {
     )
 }
 
-/// The groups without their queue ends, and the first segment that they need. `None` while one has no sample or no copy.
+/// Builds a base document without queue end offsets, and finds the first segment that it needs.
+/// Returns `None` while a broker group has no sample, or the copy of its log has not started.
 fn list_groups(session: &Session) -> Option<(Origin, u64)> {
     let (groups, state) = (locked(&session.groups), &mut *session.writer.queue.state());
     state.head.last_frame = now().max(state.head.last_frame);
@@ -192,7 +196,8 @@ fn list_groups(session: &Session) -> Option<(Origin, u64)> {
     Some((origin, first_segment))
 }
 
-/// Some system queues have offsets, but no topic.
+/// Reads the end offset of every queue from the group's master. Queues come from both the topic
+/// table and the consumer offsets, because some system queues have offsets but no topic.
 async fn queue_ends(brokers: &Brokers, number: usize, sample: &Sample) -> Result<Ends> {
     let mut ends = Ends::new();
     for (name, count) in TopicTable::of(&sample.tables)?.queues {

@@ -1,7 +1,8 @@
-//! What a chain of a RocketMQ release holds.
+//! The storage format of a RocketMQ recording.
 //!
-//! A frame whose shard is the number of a group has bytes of its commit log. With the bit [`SAMPLE`], it has a piece of a [`Sample`] in
-//! JSON, and its offset is the number of bytes that follow it.
+//! A frame whose shard is a broker group's number holds bytes of that group's commit log. If the
+//! shard also has the [`SAMPLE`] bit, the frame holds a chunk of a JSON [`Sample`], and the frame's
+//! offset is the number of bytes of that sample that follow.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::tables::{TIMERS, Tables};
 
 pub(super) const PRODUCT: &str = "rocketmq";
-/// The format of bases and samples.
+/// The format version of bases and samples. A restore refuses a newer version.
 pub(super) const FORMAT: u32 = 1;
 pub(super) const SAMPLE: u32 = 1 << 16;
 /// How far the clocks of a broker and the recorder may differ, in microseconds.
@@ -21,22 +22,24 @@ pub(super) const SKEW: i64 = 30_000_000;
 
 /// The next offset of each queue of a topic.
 pub(super) type QueueEnds = BTreeMap<u32, u64>;
-/// The same, by topic.
+/// The next offset of each queue, by topic name and queue ID.
 pub(super) type Ends = BTreeMap<String, QueueEnds>;
 
 pub(super) fn has_messages(ends: &QueueEnds) -> bool {
     ends.values().any(|end| *end > 0)
 }
 
-/// What the recorder knows about topics that were deleted and created again since its previous sample.
+/// How reliably a sample detects topics that were deleted and recreated since the previous sample.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) enum Coverage {
-    /// The sample has a probe of each such topic, unless a message has shown its new start.
+    /// The sample has the queue end offsets of every recreated topic, unless a recorded message
+    /// already shows that its offsets restarted.
     Probed,
-    /// The master was down, which explains the version of its table. A queue that is empty now was lost.
+    /// The master restarted, which explains the new version of its topic table. A queue that is
+    /// empty now was lost, not deleted.
     Restarted,
-    /// Nothing.
+    /// The sample has no information about recreated topics.
     #[default]
     #[serde(other)]
     Unknown,
@@ -52,23 +55,26 @@ impl Coverage {
     }
 }
 
-/// The state of a group's master at one tick.
+/// The tables and commit log offsets of a broker group's master, as read in one recorder tick.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Sample {
-    /// The start of its commit log.
+    /// The first offset of the master's commit log.
     pub start: u64,
-    /// The end of the log before the tables were read. Its last messages may not have been indexed yet.
+    /// The commit log's end offset before the tables were read. The last messages before this
+    /// offset may not have been indexed yet.
     pub before: u64,
-    /// The end of the log afterwards. The tables refer to no later message.
+    /// The commit log's end offset after the tables were read. The tables refer to no later
+    /// message.
     pub end: u64,
     pub file_size: u64,
     pub version: ProductVersion,
-    /// The names of the cluster and the group, which some system topics have.
+    /// The cluster name and the broker name. Some system topics are named after them.
     pub names: [String; 2],
-    /// In a frame, only those that have changed.
+    /// The master's tables. A recorded frame has only those that changed since the previous sample.
     pub tables: Tables,
-    /// The topics that were deleted with their messages, each with an offset before which all its messages were.
+    /// The topics that were deleted with their messages, each with a commit log offset that lies
+    /// after all of the deleted messages.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deleted: BTreeMap<String, u64>,
     /// The queue ends of the topics that may have been deleted, or have lost a queue.
@@ -76,16 +82,17 @@ pub(super) struct Sample {
     pub probes: Ends,
     #[serde(skip_serializing_if = "Coverage::is_unknown")]
     pub coverage: Coverage,
-    /// Its number among the samples that a restore reads.
+    /// The sample's position among the samples that a restore reads, starting at 1.
     #[serde(skip)]
     pub sequence: u64,
-    /// Whether a scale-in has removed the group. Nothing else is then set.
+    /// Whether a scale-in has removed the broker group. If so, no other field is set.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_removed: bool,
 }
 
 impl Sample {
-    /// Adds the changes of a later sample, whose evidence of deletions has been taken out.
+    /// Merges a later sample into this one. The caller must first take `deleted` and `probes` out
+    /// of the later sample.
     pub fn update(&mut self, mut later: Self) {
         self.tables.update(std::mem::take(&mut later.tables));
         *self = Self {
@@ -94,8 +101,9 @@ impl Sample {
         };
     }
 
-    /// The first commit log file that the master has, and that a copy from `offset` on has whole. A new master may still have files that
-    /// had expired on its predecessor, and of which the chain keeps only a part.
+    /// Returns the offset of the first commit log file that the master has, and that a recording
+    /// from `offset` on contains completely. A new master may still have files that had expired on
+    /// its predecessor, and that are only partly recorded.
     pub fn first_file(&self, offset: u64) -> u64 {
         let start = offset.max(self.start);
         start
@@ -103,11 +111,11 @@ impl Sample {
             .unwrap_or(start)
     }
 
-    /// Appends it, and returns the time of its last frame.
+    /// Appends the sample to the recording, and returns the timestamp of its last frame.
     pub fn push(&self, state: &mut State, group: usize) -> Option<i64> {
         let bytes = serde_json::to_vec(self).ok()?;
         let (mut left, mut time) = (bytes.len(), None);
-        // The timer's clock advances on an idle broker too.
+        // The timer progress advances even on an idle broker, so it does not count as activity.
         let is_idle = !self.is_removed
             && self.probes.is_empty()
             && self.deleted.is_empty()
@@ -131,29 +139,30 @@ impl Sample {
     }
 }
 
-/// The only document of a base.
+/// The JSON document of a base: the state of all broker groups from which a restore starts.
 #[derive(Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Origin {
     pub format: u32,
-    /// When the groups were listed. Only later frames can add one.
+    /// When the broker groups were listed. Only later frames can add a group.
     pub time: i64,
     pub groups: Vec<GroupOrigin>,
     /// A metadata document with the users, the ACLs and the name server values.
     pub accounts: Option<String>,
 }
 
-/// A group in a base.
+/// The state of one broker group in a base.
 #[derive(Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct GroupOrigin {
-    /// Frames up to this time belong to another copy of the log.
+    /// Frames up to this time belong to an earlier copy of the commit log, and are ignored.
     pub since: i64,
-    /// The offset from which the chain has the log.
+    /// The first commit log offset that the recording has.
     pub start: u64,
     /// The time of the last sample that `sample` includes.
     pub sampled: i64,
     pub sample: Sample,
-    /// The next offset of each queue, by topic. It is the only trace of a queue whose messages have all expired.
+    /// The next offset of each queue, by topic. This is the only record of a queue whose messages
+    /// have all expired.
     pub ends: Ends,
 }

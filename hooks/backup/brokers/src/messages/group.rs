@@ -24,36 +24,38 @@ use super::tables::{
 use super::timers::{self, Timers};
 use super::topics::Topics;
 
-/// Its queues hold the delayed messages of each level.
+/// The system topic that holds delayed messages, in one queue per delay level.
 const DELAYED: &str = "SCHEDULE_TOPIC_XXXX";
 
 /// The restored messages of a queue.
 #[derive(Debug, Default)]
 pub(super) struct RestoredQueue {
     pub numbering: Numbering,
-    /// The lowest offset of its consumer groups, if it has any.
+    /// The lowest committed offset among the queue's consumer groups, if it has any.
     pub read_before: Option<u64>,
 }
 
-/// By topic and queue ID.
+/// The restored queues, by topic name and queue ID.
 type Queues = BTreeMap<String, BTreeMap<u32, RestoredQueue>>;
 
-/// The store of one broker group.
+/// The planned contents of one broker group's store after a restore.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct GroupPlan {
-    /// The offsets of its commit log.
+    /// The range of commit log offsets to restore.
     pub log: Range<u64>,
-    /// The size of its commit log files.
+    /// The size of each commit log file, in bytes.
     pub file_size: u64,
-    /// The version of its master.
+    /// The RocketMQ version of the recorded master.
     pub version: ProductVersion,
     /// The next offset of each queue that has had a message.
     pub ends: BTreeMap<Queue, u64>,
-    /// The entries that make a queue whose messages have all expired continue at its end.
+    /// The offsets to fill with padding entries, so that a queue whose messages have all expired
+    /// continues at its previous end offset.
     pub padded: BTreeMap<Queue, Range<u64>>,
     pub(super) since: i64,
-    /// The number of recorded messages up to the cut, and of those that had expired by then.
+    /// The number of recorded messages up to the restore point. `expired` counts those that had
+    /// expired by then.
     pub(super) recorded: u64,
     pub(super) expired: u64,
     pub(super) queues: Queues,
@@ -70,7 +72,8 @@ impl GroupPlan {
         scan.review_base()?;
         let mut sample = std::mem::take(&mut scan.origin.sample);
         if sample.file_size == 0 {
-            // Of the tables of a later time, only the definitions can be used.
+            // The group has no sample before the restore point, so use its first later sample. Keep
+            // only the definitions, because offsets from a later time would skip messages.
             sample = Sample {
                 start: 0,
                 before: 0,
@@ -102,7 +105,7 @@ impl GroupPlan {
                     queue.read_before = Some(queue.read_before.map_or(own, |it| it.min(own)));
                     *offset = own.cast_signed();
                 }
-                // An offset beyond the end would skip new messages.
+                // A consumer offset beyond the end of its queue would skip new messages.
                 if topics.table.get(topic).is_none_or(has_simple_queues) {
                     let end = ends.get(&(topic.to_owned(), *id));
                     *offset = (*offset).min(end.map_or(0, |end| end.cast_signed()));
@@ -150,10 +153,10 @@ impl GroupPlan {
         recorded.filter(|(key, value)| *key != TIMER_WHEEL || *value == "true")
     }
 
-    /// Checks that a broker has the [`Self::required_settings`].
+    /// Checks that a target broker has the [`Self::required_settings`].
     ///
     /// # Errors
-    /// When one differs.
+    /// When a setting differs from the recorded value.
     pub fn require_settings(&self, member: &Member) -> Result<()> {
         let mut required = self.required_settings();
         match required.find(|(key, value)| {
@@ -176,7 +179,8 @@ impl GroupPlan {
         }
     }
 
-    /// A digest of the decisions that change bytes of the commit log.
+    /// Returns a hash of the decisions to renumber or hide messages, which change bytes of the
+    /// commit log.
     #[must_use]
     pub fn digest(&self) -> u64 {
         let mut hasher = DefaultHasher::new();
@@ -188,18 +192,20 @@ impl GroupPlan {
         hasher.finish()
     }
 
-    /// How long the recorded master kept a commit log file, if the recording has that.
+    /// Returns how long the recorded master kept commit log files, if the recording has that
+    /// setting.
     #[must_use]
     pub fn retention(&self) -> Option<Duration> {
         hours(self.settings.get(RETENTION)?)
     }
 
-    /// The files of the store other than the commit log, by path. The target keeps the topics and groups that the recording lacks.
+    /// Builds the store's files other than the commit log, by path. Topics and consumer groups that
+    /// exist only in `target` are kept.
     ///
     /// # Errors
     /// When a table is invalid.
     pub fn files(&self, target: &Tables) -> Result<Vec<(String, Vec<u8>)>> {
-        // A new version makes name servers and replicas take the table.
+        // A new data version makes name servers and replicas adopt the table.
         let version = json!({"counter": 1, "timestamp": now() / 1_000});
         let mut topics = target.topics()?;
         topics.extend(self.topics.clone());
@@ -224,7 +230,8 @@ impl GroupPlan {
             .into_iter()
             .chain(self.tables.unchanged_files())
             .map(|(name, text)| (format!("config/{name}"), text.into_bytes()));
-        // Without times, recovery indexes the whole log. With controllers, it stops at the confirmed offset.
+        // Zero timestamps make crash recovery index the whole log. With controllers, recovery stops
+        // at the confirmed offset, which is the last field.
         let checkpoint = [0, 0, 0, 0, self.log.end].map(u64::to_be_bytes).concat();
         Ok(files
             .chain([("checkpoint".to_owned(), checkpoint)])
@@ -232,7 +239,9 @@ impl GroupPlan {
     }
 }
 
-/// The runs of each queue that are neither deleted nor expired before `start`.
+/// Selects and numbers the messages to restore in each queue. Omits the messages of deleted topics
+/// and those that expired before the commit log offset `start`, because the source no longer had
+/// them.
 fn restored_queues(scan: &Scan, start: u64, topics: &mut Topics) -> Result<Queues> {
     let mut restored = Queues::new();
     for (name, topic) in &scan.topics {
@@ -272,7 +281,8 @@ fn restored_queues(scan: &Scan, start: u64, topics: &mut Topics) -> Result<Queue
     Ok(restored)
 }
 
-/// The end of each queue, and the padding of those that have no message from `start` on.
+/// Returns the end offset of each queue, and the padding for queues that have no message from the
+/// commit log offset `start` on.
 fn queue_ends(
     scan: &Scan,
     start: u64,
@@ -311,7 +321,8 @@ fn queue_ends(
             last.extend(end.map(|end| ((name.clone(), *id), end)));
         }
     }
-    // Names come from the store, and become paths. Padding looks expired only if the log starts after offset 0.
+    // Topic names come from the backup and become file paths, so validate them. Padding looks like
+    // expired messages only if the log starts after offset 0.
     let is_name = |name: &str| {
         !name.is_empty()
             && name

@@ -1,6 +1,7 @@
 //! Follows the samples of a recording, and collects the evidence of deleted topics and lost queues.
 //!
-//! An idle log has the same end in many samples, so their sequence numbers order the evidence.
+//! An idle commit log has the same end offset in many samples, so the evidence is ordered by the
+//! samples' sequence numbers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,24 +15,29 @@ use super::topic_table::{TopicTable, Version};
 /// A change of the topic table that may include a deletion.
 #[derive(Debug, Default)]
 pub(super) struct Change {
-    /// The first sample that shows it.
+    /// The sequence number of the first sample that shows the change.
     pub sequence: u64,
-    /// The messages before this commit log offset preceded it.
+    /// Messages before this commit log offset were stored before the change.
     pub after: u64,
-    /// No message from this offset on preceded it.
+    /// Messages from this commit log offset on were stored after the change.
     pub before: u64,
-    /// When it was complete, in Unix milliseconds.
+    /// When the change was complete, in Unix milliseconds.
     pub time: i64,
     pub epoch: Option<i64>,
-    /// Whether no other change can have followed the creation of a topic.
+    /// Whether one deletion and one creation were the only changes, so that `time` would be the
+    /// exact time at which the topic was recreated.
     pub is_exact: bool,
-    /// If the recorder has checked the queues, the topics that may have been emptied.
+    /// The topics that the change may have emptied, or `None` if the recorder did not check the
+    /// queues.
     pub suspects: Option<BTreeSet<String>>,
 }
 
 impl Change {
-    /// Whether the recorder has found a topic intact after this change. It knew the topic if that had a message at the position `first`.
-    /// `restart` is that of a message with which a queue starts again, which may have refilled it by then.
+    /// Whether the recorder found `topic` intact after this change.
+    ///
+    /// The recorder checked the topic only if its message at commit log offset `first` preceded the
+    /// change. `restart` is the commit log offset at which a queue restarted from 0. If that
+    /// precedes the check, new messages may have refilled the queue, so the check proves nothing.
     pub fn has_spared(&self, topic: &str, first: u64, restart: Option<u64>) -> bool {
         self.suspects.as_ref().is_some_and(|suspects| {
             first < self.after
@@ -41,33 +47,34 @@ impl Change {
     }
 }
 
-/// What a master has reported about the queues of a topic.
+/// The end offsets of a topic's queues, as a master reported them in one sample.
 #[derive(Debug)]
 pub(super) struct Probe {
     pub sequence: u64,
-    /// The end of its commit log before it was asked.
+    /// The end of the master's commit log before the queues were read.
     pub before: u64,
     pub epoch: Option<i64>,
     pub follows_restart: bool,
     pub ends: QueueEnds,
 }
 
-/// A topic that has left the table, and whose queues the recorder has not found empty.
+/// The disappearance of a topic from the topic table, when the recorder did not find its queues
+/// empty.
 #[derive(Debug)]
 pub(super) struct Removal {
     pub change: Change,
-    /// Its last entry.
+    /// The topic's last entry in the topic table.
     pub settings: Value,
-    /// Whether another master has taken over, which may never have fetched that entry.
+    /// Whether a failover happened. The new master may never have replicated the topic's entry.
     pub has_new_master: bool,
 }
 
-/// A deletion of a topic.
+/// The extent of a topic deletion, which determines the messages that a restore omits.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Deletion {
-    /// It has removed the runs that began before this commit log offset.
+    /// The deletion removed the runs of messages that began before this commit log offset.
     pub before: u64,
-    /// The probes of earlier samples describe the deleted topic.
+    /// Queue probes from samples before this sequence number describe the deleted topic.
     pub sequence: u64,
 }
 
@@ -78,35 +85,39 @@ impl Deletion {
     }
 }
 
-/// What the samples say about one topic, oldest first.
+/// The evidence that the samples hold about one topic, oldest first.
 #[derive(Debug, Default)]
 pub(super) struct Trace {
     pub probes: Vec<Probe>,
     pub removals: Vec<Removal>,
-    /// The samples in which a new master lacked it, with its last entry. For a topic without messages, that looks like a deletion.
+    /// The samples in which a new master lacked the topic, each with the topic's last table entry.
+    /// For a topic without messages, this looks like a deletion.
     pub forgotten: Vec<(u64, Value)>,
-    /// Those that the recorder has seen.
+    /// The deletions that the recorder observed directly.
     pub deletions: Vec<Deletion>,
-    /// An offset from which no message belongs to the last of these.
+    /// Messages from this commit log offset on were stored after the last of `deletions`.
     pub deleted_by: Option<u64>,
 }
 
+/// The evidence of topic deletions in all samples of one broker group.
 #[derive(Debug, Default)]
 pub(super) struct History {
-    /// The last topic table, even if it is from after the cut.
+    /// The newest topic table, even if it was sampled after the restore point.
     pub last_topics: Tables,
-    /// These too include the ones after the cut, because a sample follows its change by a few seconds.
+    /// The topic table changes. Includes those sampled after the restore point, because a sample
+    /// lags a change by a few seconds.
     pub changes: Vec<Change>,
     pub traces: BTreeMap<String, Trace>,
     table: Option<TopicTable>,
     count: u64,
-    /// The end of the log at the first sample, and its `before` at the last one.
+    /// The commit log's end in the first sample. `last_before` is the `before` of the latest
+    /// sample.
     first_end: u64,
     last_before: u64,
 }
 
 impl History {
-    /// Takes the evidence of the next sample, and numbers it.
+    /// Assigns the next sequence number to `sample`, and moves its evidence into the history.
     pub fn review(&mut self, sample: &mut Sample) -> Result<()> {
         self.count += 1;
         sample.sequence = self.count;
@@ -137,9 +148,10 @@ impl History {
         Ok(())
     }
 
-    /// The same for a base, which repeats the last sample with all its tables, and adds the `ends` of all queues.
+    /// Like [`Self::review`], for a base. A base repeats the last sample with all its tables, and
+    /// adds the end offsets of all queues.
     pub fn review_base(&mut self, sample: &mut Sample, ends: Ends) -> Result<()> {
-        // No topic was deleted since that sample.
+        // The base repeats the last sample, so no topic was deleted in between.
         (sample.coverage, self.last_before) = (Coverage::Probed, sample.end);
         self.review(sample)?;
         self.note_probes(ends, sample.before, false);
@@ -162,7 +174,8 @@ impl History {
         }
     }
 
-    /// Forgets what the samples after `sequence` say about topics.
+    /// Discards the per-topic evidence from samples after `sequence`, so that deletions after the
+    /// restore point have no effect.
     pub fn cut(&mut self, sequence: u64) {
         for trace in self.traces.values_mut() {
             trace.probes.retain(|it| it.sequence <= sequence);
@@ -188,7 +201,7 @@ impl History {
             return;
         };
         if earlier.is_none() {
-            // It stands for all that happened before the first sample.
+            // This entry represents all changes before the first sample.
             self.changes.push(Change {
                 sequence: 0,
                 after: 0,

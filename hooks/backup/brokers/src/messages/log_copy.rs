@@ -13,21 +13,23 @@ use super::group::GroupPlan;
 use super::scan::{damaged, extend};
 use super::timers;
 
-/// How long unread messages remain at least after a restore, unless the retention is shorter.
+/// The minimum time for which unread messages are kept after a restore, unless the retention is
+/// shorter.
 const TIME_TO_READ: Duration = Duration::from_hours(24);
-/// A broker stores a distant timer again within two days.
+/// A broker rewrites a timer message with a distant due time to the commit log within two days.
 const TIMER_ROLL: Duration = Duration::from_hours(48);
 
-/// What decides when a commit log file may expire.
+/// The times that determine when a restored commit log file may expire.
 #[derive(Clone, Copy, Debug, Default)]
 struct File {
-    /// The time of its last message, in Unix milliseconds.
+    /// The store time of the file's last message, in Unix milliseconds.
     written: i64,
-    /// For how long after the restore it is needed.
+    /// How long the file must be kept after the restore.
     needed: Duration,
 }
 
-/// What has become of the recorded messages of one broker group. It does not count those of system topics.
+/// Counts how many of a broker group's recorded messages were restored, deleted or expired.
+/// Messages of system topics are not counted.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Ledger {
@@ -40,19 +42,21 @@ pub struct Ledger {
     /// The offsets of the restored messages, by topic and queue.
     pub(super) queues: BTreeMap<String, BTreeMap<u32, Range<u64>>>,
     files: BTreeMap<u64, File>,
-    /// The restored time, in Unix milliseconds.
+    /// The time of the restore point, in Unix milliseconds.
     time: i64,
-    /// That of the source.
+    /// The commit log retention of the recorded broker.
     retention: Option<Duration>,
 }
 
 impl Ledger {
-    /// The offset of each commit log file, and the age that it had at the restored time. A file that is still needed is made young enough
-    /// to outlast that with this `retention`, and to last as long as it would have on the source.
+    /// Returns the offset of each commit log file, and its age at the restore point. For a file
+    /// that is still needed, the age is reduced so that the target's `retention` keeps the file
+    /// while it is needed, and for at least as long as the source would have.
     pub fn ages(&self, retention: Duration) -> impl Iterator<Item = (u64, Duration)> {
         self.files.iter().map(move |(offset, file)| {
             let age = match (span(file.written, self.time), self.retention) {
-                // The source would have deleted it, unless a stop had extended its retention.
+                // The source would have deleted so old a file, unless stopping the release had
+                // extended its retention. Treat the file as new.
                 (age, Some(recorded)) if age > recorded.saturating_add(TIME_TO_READ) => {
                     Duration::ZERO
                 }
@@ -75,6 +79,7 @@ fn span(from: i64, to: i64) -> Duration {
     Duration::from_millis(to.saturating_sub(from).try_into().unwrap_or(0))
 }
 
+/// Rewrites one broker group's recorded commit log for the restored store.
 pub(super) struct LogCopy<'a> {
     group: &'a GroupPlan,
     log: Splitter,
@@ -83,7 +88,7 @@ pub(super) struct LogCopy<'a> {
 }
 
 impl<'a> LogCopy<'a> {
-    /// `time` is the restored one, in Unix milliseconds.
+    /// `time` is the time of the restore point, in Unix milliseconds.
     pub fn new(group: &'a GroupPlan, time: i64) -> Self {
         Self {
             group,
@@ -113,7 +118,7 @@ impl<'a> LogCopy<'a> {
             let Some(record) = record else { continue };
             let (bytes, mut needed) = (&mut output[at..], Duration::ZERO);
             if !record.is_queued() {
-                // Recovery skips it.
+                // Crash recovery skips records that belong to no queue, so leave them unchanged.
             } else if record.topic != timers::TOPIC {
                 needed = restore_message(group, ledger, &record, bytes);
             } else if group.timers.0.is_pending(&record, group.timers.1) {
@@ -161,7 +166,8 @@ impl<'a> LogCopy<'a> {
     }
 }
 
-/// Hides or numbers a message in its `bytes`, and returns for how long it is needed.
+/// Rewrites a message in `bytes`: hides it if its topic was deleted, and otherwise sets its new
+/// queue offset. Returns how long the message must be kept after the restore.
 fn restore_message(
     group: &GroupPlan,
     ledger: &mut Ledger,
@@ -172,7 +178,8 @@ fn restore_message(
     let queue = group.queues.get(topic).and_then(|it| it.get(&record.queue));
     let offset = queue.and_then(|it| it.numbering.offset_of(record.log_offset, record.offset));
     let Some((queue, offset)) = queue.zip(offset) else {
-        // Its topic was deleted, and recovery would queue it again.
+        // The message's topic was deleted. Unless it is hidden, crash recovery would queue it
+        // again.
         Record::hide(bytes);
         if !is_system {
             *ledger.deleted.entry(topic.to_owned()).or_default() += 1;
@@ -186,7 +193,8 @@ fn restore_message(
             ledger.queues.insert(topic.to_owned(), BTreeMap::new());
         }
         if let Some(queues) = ledger.queues.get_mut(topic) {
-            // Counting, instead of taking the offset, reveals a gap.
+            // Count the messages instead of copying the offset, so that a gap fails the final
+            // check.
             let offsets = queues.entry(record.queue).or_insert(offset..offset);
             offsets.end = offsets.end.saturating_add(record.count());
         }

@@ -1,19 +1,20 @@
 //! Gives the restored messages of a queue consecutive offsets.
 //!
-//! Crash recovery drops a message whose offset the queue has already, and closes a gap without moving the consumers. A log has both after
-//! a lost queue, or after the restore of a master. Any other queue keeps its offsets.
+//! RocketMQ's crash recovery drops a message whose offset the queue already has, and closes a gap
+//! without moving the consumer offsets. Repeats and gaps occur after a queue was lost, or a master
+//! was restored. All other queues keep their offsets.
 
 use std::ops::Range;
 
 use super::runs::Run;
 
-/// Where a run is restored.
+/// Maps a run of consecutive messages from its recorded queue offsets to its restored ones.
 #[derive(Clone, Debug, Hash)]
 struct Placement {
-    /// The commit log offset of its first message.
+    /// The commit log offset of the run's first message.
     position: u64,
     recorded: Range<u64>,
-    /// The new offset of its first message.
+    /// The queue offset of the run's first message after the restore.
     restored: u64,
 }
 
@@ -24,12 +25,14 @@ impl Placement {
     }
 }
 
-/// The restored runs of one queue.
+/// Maps the recorded offsets of one queue to the restored offsets.
 #[derive(Clone, Debug, Default, Hash)]
 pub(super) struct Numbering(Vec<Placement>);
 
 impl Numbering {
-    /// Places the runs that are neither deleted nor expired. If `has_history` is false, the log starts at 0, and so must every queue.
+    /// Assigns consecutive offsets to `runs`, which must be neither deleted nor expired. If
+    /// `has_history` is false, the commit log starts at offset 0, so every queue must start at 0
+    /// too.
     pub fn of<'a>(runs: impl Iterator<Item = &'a Run>, has_history: bool) -> Self {
         let mut next = (!has_history).then_some(0);
         let place = |run: &Run| {
@@ -51,29 +54,31 @@ impl Numbering {
         }
     }
 
-    /// Whether a message gets another offset.
+    /// Whether any message is restored at a different offset than it was recorded at.
     pub fn is_changed(&self) -> bool {
         self.0.iter().any(|it| it.restored != it.recorded.start)
     }
 
-    /// Whether two recorded messages compete for an offset.
+    /// Whether two recorded messages have the same queue offset.
     pub fn has_overlap(&self) -> bool {
         let mut pairs = self.0.iter().zip(self.0.iter().skip(1));
         pairs.any(|(one, next)| next.recorded.start < one.recorded.end)
     }
 
-    /// The next offset, if the queue has a message.
+    /// Returns the queue's next offset after the restore, or `None` if it has no messages.
     pub fn end(&self) -> Option<u64> {
         self.0.last().map(|it| it.moved(it.recorded.end))
     }
 
-    /// The new offset of the message at a commit log `position`, unless it precedes all restored runs.
+    /// Returns the restored queue offset of the message at commit log offset `position`, or `None`
+    /// if the message precedes all restored runs.
     pub fn offset_of(&self, position: u64, offset: u64) -> Option<u64> {
         let placement = self.0.iter().rfind(|it| it.position <= position)?;
         Some(placement.moved(offset))
     }
 
-    /// Where a consumer continues. If its offset fits several runs, it takes the earliest, so that it skips nothing.
+    /// Translates a consumer's committed offset. If the offset falls into several runs, the
+    /// earliest is used, so that the consumer skips no message.
     pub fn resume_at(&self, committed: u64) -> u64 {
         match self.0.iter().find(|it| committed <= it.recorded.end) {
             Some(placement) if self.is_changed() => placement.moved(committed),

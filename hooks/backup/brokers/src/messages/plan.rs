@@ -20,50 +20,53 @@ use super::survey::Brokers;
 use super::tables::is_compacted;
 use crate::document;
 
-/// The size limit of a sample, as of a base.
+/// The maximum size of a sample, in bytes. A base has the same limit.
 const MAX_SAMPLE: usize = 64 << 20;
 
-/// Where a recording is cut.
+/// The point in time to which a recording is restored.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Point {
     pub(super) time: i64,
-    /// The end of a window includes all that had arrived, whatever the brokers' clocks said. This is then the time of its last frame.
+    /// The time of the last frame, if the point is the end of a restore window. Such a point
+    /// includes every recorded message, regardless of the brokers' clocks.
     pub(super) last_frame: Option<i64>,
 }
 
 impl Point {
-    /// Its time, in RFC 3339 format.
+    /// Returns the time in RFC 3339 format.
     #[must_use]
     pub fn time(self) -> String {
         shown(self.time)
     }
 }
 
-/// What has been recorded for a release, and the keys to read it.
+/// The continuous backup of a release, with the keys that decrypt it.
 pub struct Recording {
     timeline: Timeline,
     identities: Identities,
     release: Store,
 }
 
-/// A verified recording.
+/// A restore plan: a recording that has been verified up to a restore point.
 pub struct Plan<'a> {
-    /// By number.
+    /// The plan of each broker group, indexed by group number.
     pub groups: Vec<GroupPlan>,
     chain: &'a Chain,
     base: &'a Base,
     identities: &'a Identities,
-    /// The time of the last frame that is needed.
+    /// The time of the last frame that the restore has to read.
     horizon: i64,
     point: Point,
 }
 
-/// A refusal names the nearest times that can be restored.
+/// If a restore point is unavailable, these methods fail with an error that names the nearest
+/// restorable times.
 #[allow(clippy::missing_errors_doc, reason = "the comment above")]
 impl Recording {
-    /// Reads the chains of a release's directory, once a running recorder has stored the messages up to `time`. The empty windows of the
-    /// installation `target` are left out, because they show the release that waits for the restore.
+    /// Reads the recording in a release's backup directory, after waiting for a running recorder to
+    /// upload the messages up to `time`. Omits the empty restore windows of the installation
+    /// `target`, because they only show the new release waiting for this restore.
     pub fn read(
         control: &Control,
         release: Store,
@@ -89,11 +92,12 @@ impl Recording {
         })
     }
 
-    /// Leaves out the windows that hold only what `helm test` has sent to the `target`, which waits for the restore.
+    /// Omits the restore windows that hold only the messages that `helm test` sent to `target`, the
+    /// brokers that are about to be restored.
     pub async fn omit_tests_of(&mut self, target: &Brokers) {
         let mut tests = BTreeSet::new();
         for group in 0..target.groups.len() {
-            // The restore itself reports a broker that does not respond.
+            // Ignore a broker that does not respond: the restore reports it later.
             for member in target.members(group).await.iter().flatten() {
                 tests.extend(
                     target
@@ -116,12 +120,13 @@ impl Recording {
         });
     }
 
-    /// The end of the newest window, unless the brokers had lost their messages before it.
+    /// Returns the end of the newest restore window. Fails if the brokers had lost their messages
+    /// before that window.
     pub fn latest(&self, control: &Control) -> Result<Point> {
         self.end(self.timeline.end_of_latest(control, &self.release)?)
     }
 
-    /// The end of a window; without an ID, of the newest.
+    /// Returns the end of the restore window `id`, or of the newest window if `id` is `None`.
     pub fn end_of(&self, control: &Control, id: Option<&str>) -> Result<Point> {
         match id.or_else(|| Some(self.timeline.windows().next_back()?.0.id.as_str())) {
             Some(id) => self.end(self.timeline.end_of(&self.release, id)?),
@@ -129,7 +134,7 @@ impl Recording {
         }
     }
 
-    /// A time within a window, in Unix microseconds.
+    /// Returns the point at `time`, in Unix microseconds, which must be within a restore window.
     pub fn at(&self, time: i64) -> Result<Point> {
         Ok(Point {
             time: self.timeline.within_window(&self.release, time)?,
@@ -154,7 +159,7 @@ impl Recording {
         )?;
         source.require_product(&[PRODUCT])?;
         let origin = Origin::deserialize(document::parse(&metadata::read(control, &source)?)?);
-        // The parser's message could quote a password.
+        // Discard the parser's error message, because it could quote a password.
         let origin =
             origin.map_err(|_| damaged(format!("base {} is invalid", base.manifest.id)))?;
         if origin.format > FORMAT {
@@ -168,12 +173,12 @@ impl Recording {
         Ok((chain, base, origin))
     }
 
-    /// The metadata document with the users, the ACLs and the name server values of a point.
+    /// Returns the metadata document with the users, ACLs and name server values as of `point`.
     pub fn accounts(&self, control: &Control, point: Point) -> Result<Option<String>> {
         Ok(self.origin(control, point)?.2.accounts)
     }
 
-    /// Reads and checks everything that a point needs.
+    /// Reads and verifies the recording up to `point`, and plans the restore.
     pub fn verify(&self, control: &Control, point: Point) -> Result<Plan<'_>> {
         let (chain, base, origin) = self.origin(control, point)?;
         let late = chain.late_period(point.time);
@@ -220,13 +225,14 @@ impl Recording {
     }
 }
 
-/// Passes each frame to the scan of its group.
+/// Reassembles samples from frames, and passes samples and log bytes to the scan of their broker
+/// group.
 pub(super) struct Reader {
     point: Point,
-    /// When the base listed its groups.
+    /// When the base listed the broker groups. Only later frames can add a group.
     listed: i64,
     scans: BTreeMap<u32, Scan>,
-    /// The pieces of a sample. Those of different samples never mix.
+    /// The chunks of the sample being reassembled. Chunks of different samples never interleave.
     pieces: Vec<u8>,
 }
 
@@ -283,7 +289,8 @@ impl Reader {
     }
 
     pub fn finish(mut self) -> Result<Vec<GroupPlan>> {
-        // A group that was added after the cut has neither a message nor a sample before it.
+        // Drop the broker groups that were added after the restore point. They have neither a
+        // message nor a sample before it.
         while let Some(last) = self.scans.last_entry().filter(|it| {
             it.get().origin.sample.file_size == 0
                 && it.get().topics.is_empty()
@@ -305,8 +312,8 @@ impl Reader {
 }
 
 impl Plan<'_> {
-    /// Reads the recording again, and passes each group's commit log to `write`, in order. The bytes are untrusted until this returns the
-    /// number of messages.
+    /// Reads the recording again, and passes each group's commit log to `write`, in order. Returns
+    /// the number of restored messages. Do not trust the written bytes until this call succeeds.
     ///
     /// # Errors
     /// When the store or `write` fails.
@@ -322,10 +329,12 @@ impl Plan<'_> {
             .sum())
     }
 
-    /// The same, with what has become of each group's messages.
+    /// Like [`Self::copy_logs`], but returns each group's counts of restored, deleted and expired
+    /// messages.
     ///
     /// # Errors
-    /// Also when a recorded message is neither restored, deleted nor expired.
+    /// When the store or `write` fails, or a recorded message is neither restored, deleted nor
+    /// expired.
     pub fn copy(
         &self,
         control: &Control,

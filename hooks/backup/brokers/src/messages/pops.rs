@@ -1,7 +1,8 @@
 //! Finds the messages that pop consumers have received and not acknowledged.
 //!
-//! A group's offset is already past them. Their checkpoints name the old cluster and broker, so a restored broker would not redeliver
-//! them. The restore moves the offset back instead.
+//! The consumer group's offset is already past these messages. Their pop checkpoints name the old
+//! cluster and broker, so a restored broker would not redeliver them. The restore rewinds the
+//! offset instead.
 
 use std::collections::HashMap;
 
@@ -13,7 +14,7 @@ use super::tables::Offsets;
 pub(super) const REVIVE_PREFIX: &str = "rmq_sys_REVIVE_LOG_";
 const REVIVE_GROUP: &str = "CID_RMQ_SYS_REVIVE_GROUP";
 
-/// The body of a checkpoint or of an acknowledgement.
+/// The JSON body of a pop checkpoint or acknowledgement message.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Body {
@@ -56,11 +57,13 @@ impl Body {
 #[derive(Debug)]
 struct Checkpoint {
     offsets: Vec<i64>,
-    /// Its queue and offset in the revive topic, once its invisible time is over.
+    /// The checkpoint's queue ID and offset in the revive topic, once its invisible time has
+    /// passed.
     expired: Option<(u32, u64)>,
 }
 
-/// The open checkpoints, by `TOPIC@GROUP`, queue, first offset and time.
+/// The pop checkpoints with unacknowledged messages, by `TOPIC@GROUP`, queue ID, first offset and
+/// pop time.
 #[derive(Debug, Default)]
 pub(super) struct Pops(HashMap<(String, u32, i64, i64), Checkpoint>);
 
@@ -69,7 +72,8 @@ impl Pops {
         self.0.len()
     }
 
-    /// Notes a record of a system topic. Checkpoints and acknowledgements pass through the timer topic, and then the revive topic.
+    /// Updates the open checkpoints from a record of a system topic. Checkpoints and
+    /// acknowledgements pass through the timer topic, and then the revive topic.
     pub fn note(&mut self, record: &Record) {
         let has_expired = record.topic.starts_with(REVIVE_PREFIX);
         if !has_expired && !record.property("REAL_TOPIC").starts_with(REVIVE_PREFIX) {
@@ -108,7 +112,8 @@ impl Pops {
         }
     }
 
-    /// Forgets the checkpoints whose messages the broker of this cluster has moved to a retry topic.
+    /// Drops the checkpoints whose messages the broker has already moved to a retry topic, from
+    /// which they are redelivered anyway.
     pub fn forget_revived(&mut self, cluster: &str, offsets: &Offsets) {
         let revived = offsets.get(&format!("{REVIVE_PREFIX}{cluster}@{REVIVE_GROUP}"));
         let is_revived = |(queue, offset): (u32, u64)| {
@@ -120,7 +125,7 @@ impl Pops {
             .retain(|_, checkpoint| !checkpoint.expired.is_some_and(is_revived));
     }
 
-    /// Moves each group back to its first open message.
+    /// Rewinds each consumer group's offsets to its first unacknowledged message.
     pub fn rewind(&self, offsets: &mut Offsets) {
         for ((key, queue, ..), checkpoint) in &self.0 {
             let committed = offsets

@@ -1,4 +1,5 @@
-//! The recorder. Each broker group has a tap that appends to one local queue, and other threads upload it and take bases.
+//! The recorder's main loop. One thread per broker group appends commit log bytes to a shared local
+//! buffer. Two more threads upload the buffer and create bases.
 
 use std::sync::Mutex;
 use std::thread;
@@ -15,12 +16,14 @@ use super::survey::Site;
 
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Records until the host asks it to stop. It retries every failure, and reports it in the status.
+/// Records until `host` requests a stop. Every failure is reported in the recorder's status and
+/// retried.
 pub fn record(control: &Control, host: impl Host, site: &dyn Site) {
     let reporter = Reporter::new(host);
     let (mut may_resume, mut pacing) = (true, Pacing::new(reporter.settings().tick));
     while !reporter.is_stopping() {
-        // Each new chain copies all retained messages, so repeated gaps are spaced out.
+        // Each new chain copies all retained messages again, so back off after repeated
+        // interruptions.
         if !may_resume && pacing.wait(now()).is_some() {
             thread::sleep(RETRY);
             continue;

@@ -1,7 +1,9 @@
 //! Splits the messages of a topic into runs of consecutive offsets, and decides which runs a deletion has removed.
 //!
-//! The commit log has no record of a deletion. A queue that starts again or is empty looks the same after a lost directory, so that counts
-//! only if all queues of the topic agree, and the topic table has changed at that time.
+//! The commit log has no record of a topic deletion. A queue that restarts at offset 0 or is empty
+//! looks the same whether its topic was deleted or its directory was lost. Such a queue therefore
+//! counts as deleted only if all queues of the topic agree, and the topic table changed at that
+//! time.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -10,7 +12,7 @@ use midships_client_rocketmq::commit_log::Record;
 
 use super::history::{Change, Deletion, Probe};
 
-/// Where and when a message was stored.
+/// The commit log offset and the store time of a message.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Stored {
     pub position: u64,
@@ -25,23 +27,24 @@ pub(super) struct Run {
     pub offsets: Range<u64>,
 }
 
-/// What the log has of one topic.
+/// The recorded messages of one topic, as runs of consecutive offsets by queue ID.
 #[derive(Debug, Default)]
 pub(super) struct Topic {
     pub queues: BTreeMap<u32, Vec<Run>>,
 }
 
-/// A queue that was emptied after a run.
+/// Evidence that a queue was emptied after `run`, either by a deletion or by a loss.
 struct Reset<'a> {
     run: &'a Run,
-    /// The position of the message with which it starts again.
+    /// The commit log offset of the message with which the queue restarts at offset 0.
     restart: Option<u64>,
-    /// The first probe that has found it empty.
+    /// The first probe that found the queue empty.
     emptied: Option<&'a Probe>,
 }
 
 impl Topic {
-    /// Adds a message. The offsets of a system topic are taken as they are, because a broker's own progress refers to them.
+    /// Adds a message to its queue's last run, or starts a new run. A gap in a system topic starts
+    /// no run, because the broker's own delivery progress refers to the recorded offsets.
     pub fn note(&mut self, record: &Record, is_system: bool, deleted_by: Option<u64>) {
         let stored = Stored {
             position: record.log_offset,
@@ -51,7 +54,8 @@ impl Topic {
             self.queues.entry(record.queue).or_default(),
             record.offset.saturating_add(record.count()),
         );
-        // A replica misses the deletion, so after a failover it continues the deleted queue.
+        // A replica misses a topic deletion, so after a failover it continues the deleted queue's
+        // offsets. Start a new run anyway.
         let is_recreated = |run: &Run| {
             deleted_by.is_some_and(|it| run.first.position < it && it <= stored.position)
         };
@@ -100,8 +104,9 @@ impl Topic {
         resets
     }
 
-    /// The deletion that `change` has made, if it has removed the runs that began before `from`. Returns `None` if a message continues a
-    /// queue after it, or the `next` probe has found one intact.
+    /// Tests the hypothesis that `change` deleted this topic, including all runs that began before
+    /// the commit log offset `from`, and returns the extent of that deletion. Returns `None` if an
+    /// old run continues after the change, or the `next` probe found an old queue intact.
     pub fn deletion_by(
         &self,
         change: &Change,
@@ -132,7 +137,41 @@ impl Topic {
         (!has_survivor).then_some(Deletion { before, sequence })
     }
 
-    /// Adds the deletions that no topic table shows, because the topic was created again before the next sample.
+    /// Extends `deletion` with the deletions that no sampled topic table shows, because the topic
+    /// was recreated before the next sample.
+    ///
+    /// A restore omits the messages that `deletion` covers. Restoring them would bring back
+    /// messages that a user deleted, and consumers would receive them again. But a lost queue
+    /// directory also resets a queue, and those messages must be restored. So each queue reset,
+    /// oldest first, counts as a deletion only if one of the topic table's `changes` meets all of
+    /// these conditions:
+    ///
+    /// 1. The change can have happened before the reset was noticed, so it can be the cause.
+    /// 2. The recorder did not find the topic intact after the change ([`Change::has_spared`]).
+    /// 3. No queue of the topic survived the change, because a deletion empties all queues
+    ///    ([`Self::deletion_by`]).
+    /// 4. The deletion ends before the queue's first new message, which must be kept.
+    ///
+    /// If no change qualifies, the messages are kept.
+    ///
+    /// # Example
+    ///
+    /// A topic with two queues has these messages. The samples at commit log offsets 300 and 600
+    /// both list the topic, but the table's version has advanced by 2 in between.
+    ///
+    /// ```text
+    /// commit log offset   100   200   |   400   |   700
+    /// queue 0, offset       0         |     0   |
+    /// queue 1, offset             0   |         |     0
+    ///                                300       600
+    /// ```
+    ///
+    /// Queue 0 restarts at 400, the change between 300 and 600 can explain that, and queue 1
+    /// restarts too. The topic was deleted and recreated: `deletion.before` becomes 300, and the
+    /// restore omits the messages at 100 and 200.
+    ///
+    /// If the message at 700 had queue offset 1, queue 1 would have survived the change. Queue 0
+    /// was then lost, not deleted, so all four messages are restored.
     pub fn add_hidden_deletions(
         &self,
         name: &str,
@@ -148,13 +187,15 @@ impl Topic {
             emptied,
         } in resets
         {
-            // A queue that is empty as soon as its broker has started was lost.
+            // Skip a run that a known deletion already covers. Also keep the messages of a queue
+            // that was empty right after a broker restart: it was lost, not deleted.
             if run.first.position < deletion.before || emptied.is_some_and(|it| it.follows_restart)
             {
                 continue;
             }
             let noticed = emptied.map(|it| it.before).or(restart).unwrap_or(0);
-            // If the tables have no versions, a queue that starts again is the only evidence.
+            // Without table versions, a queue that restarts at offset 0 is the only evidence, so
+            // assume a change just before that message.
             let unversioned = restart.filter(|_| changes.is_empty()).map(|before| Change {
                 sequence: emptied
                     .or(probes.iter().find(|it| it.before > before))
@@ -165,7 +206,8 @@ impl Topic {
             });
             let from = run.last.position.saturating_add(1);
             let judge = |change: &Change| {
-                // A replica keeps deleted queues. So a later master's probe proves nothing, if the reset showed before its election.
+                // A replica keeps the queues of a deleted topic. If the reset showed before a
+                // failover, a probe of the new master therefore does not disprove the deletion.
                 let is_elected = |it: &Change| {
                     it.sequence > change.sequence && it.epoch != change.epoch && it.after <= noticed
                 };

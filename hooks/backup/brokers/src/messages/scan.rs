@@ -1,4 +1,5 @@
-//! The first pass over a group's frames, which finds where its log is cut and what its queues and tables were then.
+//! The first pass over a broker group's frames. It finds the commit log offset of the restore point
+//! (the *cut*), and the state of the queues and tables at that point.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -15,9 +16,11 @@ use super::runs::Topic;
 use super::tables::OFFSETS;
 use super::timers::{self, Timers};
 
-/// The most samples that wait for the log, which bounds the memory. Later ones are merged.
+/// The maximum number of samples that wait for the commit log to catch up. Further samples are
+/// merged, which bounds memory use.
 const MAX_WAITING: usize = 32;
-/// With more open checkpoints than this, every sample is searched for finished ones.
+/// With more open pop checkpoints than this, finished ones are dropped at every sample to save
+/// memory.
 const MANY_POPS: usize = 10_000;
 
 pub(super) fn damaged(why: impl std::fmt::Display) -> Problem {
@@ -28,7 +31,8 @@ pub(super) fn damaged(why: impl std::fmt::Display) -> Problem {
     )
 }
 
-/// Adds the new bytes of a frame. A log that was copied again repeats earlier ones.
+/// Appends a frame's bytes to `log`, skipping those that `log` already has. Frames overlap when the
+/// recorder has copied a commit log again.
 pub(super) fn extend(log: &mut Splitter, frame: &Frame) -> Result<()> {
     let known = log.end().checked_sub(frame.offset).ok_or_else(|| {
         damaged(format!(
@@ -45,24 +49,27 @@ pub(super) fn extend(log: &mut Splitter, frame: &Frame) -> Result<()> {
     Ok(())
 }
 
+/// The state of one broker group, built up frame by frame until the restore point.
 #[derive(Debug, Default)]
 pub(super) struct Scan {
-    /// Its `sample` moves forward.
+    /// The group's state in the base. Its `sample` is updated with each later sample that is
+    /// applied.
     pub origin: GroupOrigin,
-    /// The offset after the last message before the cut.
+    /// The commit log offset after the last message before the restore point.
     pub end: u64,
     pub topics: BTreeMap<String, Topic>,
     pub timers: Timers,
     pub pops: Pops,
     pub history: History,
-    /// The number of messages before the cut, without those of system topics.
+    /// The number of messages before the restore point, excluding those of system topics.
     pub messages: u64,
-    /// That number at the start of each commit log file.
+    /// The value of `messages` at the start of each commit log file, by file offset.
     pub messages_before: BTreeMap<u64, u64>,
-    /// The first sample, even if it is from after the cut.
+    /// The first sample of a group that has none in the base, even if it was taken after the
+    /// restore point.
     pub first_sample: Option<Sample>,
     pub is_cut: bool,
-    /// The `end` of the base's sample.
+    /// The commit log's end offset in the base's sample.
     pub base_end: u64,
     has_reviewed_base: bool,
     log: Option<Splitter>,
@@ -80,7 +87,7 @@ impl Scan {
         }
     }
 
-    /// A group that was added after this time.
+    /// Starts the scan of a broker group that was added after the time `since`.
     pub fn added(since: i64) -> Self {
         Self {
             origin: GroupOrigin {
@@ -92,7 +99,7 @@ impl Scan {
         }
     }
 
-    /// Takes the messages of a frame that were stored by `limit`, in Unix milliseconds.
+    /// Scans the messages in a frame, up to the store time `limit` in Unix milliseconds.
     pub fn add_bytes(&mut self, frame: &Frame, limit: i64) -> Result<()> {
         if self.is_cut || frame.time <= self.origin.since {
             return Ok(());
@@ -107,7 +114,8 @@ impl Scan {
                 self.messages_before.insert(log.position(), self.messages);
                 continue;
             };
-            // The base's tables refer to the messages before them, whatever the broker's clock says.
+            // Always include the messages that the base's tables refer to, regardless of the
+            // broker's clock.
             self.is_cut = record.stored > limit && record.log_offset >= self.base_end;
             if self.is_cut {
                 break;
@@ -142,7 +150,8 @@ impl Scan {
         }
     }
 
-    /// Passes the base to the history, which may not have met its tables in a frame. It precedes every later sample.
+    /// Adds the base's sample to the history, once, because its tables may not appear in any frame.
+    /// Call this before adding any later sample.
     pub fn review_base(&mut self) -> Result<()> {
         if std::mem::replace(&mut self.has_reviewed_base, true) {
             return Ok(());
@@ -154,7 +163,8 @@ impl Scan {
         self.history.review_base(sample, std::mem::take(ends))
     }
 
-    /// Takes a sample. Unless it is from before the cut, it only describes what was created just before.
+    /// Adds a sample. A sample from after the restore point is not applied: it only supplies
+    /// evidence about the topic changes just before that point.
     pub fn add_sample(&mut self, time: i64, mut sample: Sample, is_before_cut: bool) -> Result<()> {
         if time <= self.origin.since {
             return Ok(());
@@ -175,7 +185,8 @@ impl Scan {
         if !is_before_cut {
             return Ok(());
         }
-        // A former master's last messages may never arrive, and its samples must not hold up those of its successor.
+        // After a failover, the old master's last messages may never arrive. Merge its samples, so
+        // that they do not block those of the new master.
         while let Some(mut earlier) = self.waiting.pop_back_if(|it| it.end > sample.end) {
             earlier.update(sample);
             sample = earlier;
@@ -188,7 +199,7 @@ impl Scan {
         self.apply_samples()
     }
 
-    /// A sample counts once the log has every message that it may refer to.
+    /// Applies each waiting sample once the scan has every message that the sample may refer to.
     fn apply_samples(&mut self) -> Result<()> {
         while let Some(sample) = self.waiting.pop_front_if(|sample| sample.end <= self.end) {
             if self.pops.count() > MANY_POPS && sample.tables.0.contains_key(OFFSETS) {

@@ -1,4 +1,5 @@
-//! At each tick, compares the recorded logs with the masters, samples their tables, and chooses the brokers that the taps follow.
+//! The work of one recorder tick: compares the recorded commit logs with the masters, samples the
+//! masters' tables, and chooses the broker from which each log is read.
 
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -19,42 +20,49 @@ use super::tap::{Source, Tap};
 use super::watch::{Interval, Watch};
 use crate::block_on;
 
-/// How long the taps may take to reach what the masters had at the start of a tick.
+/// How long a tick waits for the recording to reach the offsets that the masters had when the tick
+/// began.
 const CATCH_UP: Duration = Duration::from_secs(1);
-/// A restore reads every segment since the oldest retained message. A quiet log that is spread over this many, with fewer bytes in each,
-/// is copied again, so that they can be deleted.
+/// A restore reads every segment since the oldest retained message. If a commit log is spread over
+/// this many segments, with fewer than `SCATTERED_BYTES` in each on average, it is copied again so
+/// that the old segments can be deleted.
 const SCATTERED_SEGMENTS: u64 = 100_000;
 const SCATTERED_BYTES: u64 = 32 << 10;
 
-/// What a process knows about one broker group.
+/// The recorder's in-memory state for one broker group.
 pub(super) struct Group {
     pub tap: Tap,
-    /// The sum of the samples that it has written, and the time of the last.
+    /// The time of the last recorded sample, and all recorded samples merged into one.
     pub sample: Mutex<Option<(i64, Sample)>>,
-    /// The anchors of earlier ticks that no master has confirmed yet.
+    /// The last recorded message of each earlier tick, until a master confirms that it has the
+    /// message.
     unverified: Mutex<Vec<Anchor>>,
     verified: Mutex<Option<Anchor>>,
     /// The brokers that responded at the last tick.
     members: Mutex<Vec<Member>>,
-    /// The master of the last sample.
+    /// The master from which the last sample was read.
     sampled: Mutex<Option<Sampled>>,
 }
 
 struct Sampled {
     address: String,
     boot: u64,
-    /// Whether a tick has found no master since. On 5.x, a change of settings looks like a restart too.
+    /// Whether a tick has found no master since the sample. The boot time alone does not prove a
+    /// restart, because on RocketMQ 5 a change of settings looks like one.
     was_down: bool,
 }
 
+/// The state that the recorder's threads share while they write one chain.
 pub(super) struct Session<'a> {
     pub writer: &'a Writer<'a>,
     pub site: &'a dyn Site,
-    /// By number. A removed group stays, so that its number can return.
+    /// The broker groups, indexed by number. A removed group stays, because a scale-out can reuse
+    /// its number.
     pub groups: Mutex<Vec<Arc<Group>>>,
 }
 
-/// Makes the frames so far belong to an earlier copy of a group's log.
+/// Starts a new copy of a group's commit log. Restores from later bases ignore the group's earlier
+/// frames.
 fn start_over(state: &mut State, group: usize) {
     state.head.last_frame = now().max(state.head.last_frame);
     let mut log = LogIndex::default();
@@ -63,7 +71,8 @@ fn start_over(state: &mut State, group: usize) {
 }
 
 impl Session<'_> {
-    /// Returns whether the chain has every message from before this call. `start` runs the tap of a new group.
+    /// Runs one tick, and returns whether the recording has every message stored before this call.
+    /// `start` spawns the log reader of a new broker group.
     pub fn confirm(&self, control: &Control, start: &mut dyn FnMut(Arc<Group>)) -> Result<bool> {
         let (time, brokers) = (now(), self.site.brokers()?);
         let groups = self.follow_scaling(brokers.groups.len(), start);
@@ -109,7 +118,8 @@ impl Session<'_> {
         Ok(true)
     }
 
-    /// Returns the current groups. Scaling adds and removes those with the highest numbers.
+    /// Adds and removes broker groups to match `count`, and returns the current groups. Scaling
+    /// always affects the highest group numbers.
     fn follow_scaling(&self, count: usize, start: &mut dyn FnMut(Arc<Group>)) -> Vec<Arc<Group>> {
         let (mut groups, state) = (locked(&self.groups), &mut *self.writer.queue.state());
         for number in 0..count.max(state.head.cursors.len()) {
@@ -152,7 +162,8 @@ impl Session<'_> {
         groups[..count].to_vec()
     }
 
-    /// Returns where the master's log ends, if its tables were sampled.
+    /// Verifies and samples one broker group. Returns the end offset of its master's commit log, or
+    /// `None` if no sample was recorded.
     async fn examine(
         &self,
         brokers: &Brokers,
@@ -202,20 +213,23 @@ impl Session<'_> {
             sampled.was_down |= master.is_err();
         }
         if master.is_err() || locked(&group.tap.link).failure.is_some() {
-            // The master may return with another log that is longer, as after a restore. The tap cannot continue that.
+            // The master may come back with a different, longer log, for example after a restore.
+            // The recording cannot continue from such a log, so verify it again.
             *locked(&group.verified) = None;
         }
         let master = master?;
         let has_room = self.writer.queue.has_room();
         if !has_room {
-            // Topics can change unseen meanwhile, so a restart no longer explains the next table.
+            // While the buffer is full, topics can change without being sampled. A restart then no
+            // longer explains the changes in the next topic table.
             *locked(&group.sampled) = None;
         }
         let is_sampled = has_room && self.sample(brokers, number, group, master).await?;
         offered.map(|()| is_sampled.then_some(master.log.end))
     }
 
-    /// How a master's log differs from the recorded one, which ended at `cursor` before the master was asked.
+    /// Returns why the master's commit log does not continue the recording, or `None` if it does.
+    /// `cursor` is the end of the recording before the master was queried.
     async fn discontinuity(
         &self,
         brokers: &Brokers,
@@ -239,7 +253,8 @@ impl Session<'_> {
             }
         }
         locked(&group.unverified).clear();
-        // A restore replaces the messages of `helm test`, and no others.
+        // A restore only ever overwrites the messages of `helm test`, so losing other messages is
+        // not a restore.
         let had_only_tests = has_lost
             && cursor.offset <= MAX_TEST_BYTES
             && locked(&group.tap.watch).has_only_tests();
@@ -253,7 +268,8 @@ impl Session<'_> {
         Ok(is_restored.then_some(RESTORED).or(has_lost.then_some(LOST)))
     }
 
-    /// Sets the offset at which the copy of a log starts, unless it has started and is not scattered.
+    /// Sets the offset at which the recording of a commit log starts. A copy that has already
+    /// started is left alone, unless it is spread over too many segments.
     fn start_copy(
         &self,
         number: usize,
@@ -265,7 +281,8 @@ impl Session<'_> {
             .iter()
             .flatten()
             .filter(|it| it.may_be_followed() && it.is_whole(master));
-        // The latest start, so that the tap can move between these brokers.
+        // Use the highest start offset, so that the recorder can switch between any of these
+        // brokers.
         let Some(start) = whole.map(|it| it.log.start.max(master.log.start)).max() else {
             return;
         };
@@ -291,7 +308,8 @@ impl Session<'_> {
         state.head.cursors[number].offset = start;
     }
 
-    /// Chooses the broker that a tap follows: a replica if one keeps up, and otherwise a master that may be followed.
+    /// Chooses the broker from which the commit log is read. Prefers a replica that keeps up, and
+    /// otherwise uses the master if it would not count the recorder as a replica.
     fn offer(
         &self,
         number: usize,
@@ -349,7 +367,8 @@ impl Session<'_> {
         }
     }
 
-    /// Appends what has changed in a master's tables. Returns `false` if it has restarted meanwhile.
+    /// Records a sample with the master's changed tables. Returns `false` if the master restarted
+    /// meanwhile, or the sample could not be appended.
     async fn sample(
         &self,
         brokers: &Brokers,

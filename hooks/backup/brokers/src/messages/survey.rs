@@ -1,4 +1,5 @@
-//! Asks the brokers for their roles and logs, and decides which of them a recorder may follow.
+//! Queries the brokers for their roles and commit logs, and decides from which of them the recorder
+//! may replicate.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -18,46 +19,49 @@ use super::tables::{RETENTION, Tables};
 
 /// How many queues are read concurrently.
 const AT_ONCE: usize = 16;
-/// The bytes per second that are spent on finding the start of a replica's log, which transfers its oldest message.
+/// The bandwidth budget, in bytes per second, for finding the start of a replica's commit log. Each
+/// lookup transfers the replica's oldest message.
 const START_BUDGET: u64 = 32 << 10;
 
-/// Where a recorder finds the brokers. It asks at each tick, so that it follows scaling and new credentials.
+/// Provides the recorder with the brokers and accounts of a release. The recorder calls it at each
+/// tick, so that it picks up scaling and new credentials.
 pub trait Site: Sync {
-    /// The brokers.
+    /// Returns the current broker addresses, and a client for them.
     ///
     /// # Errors
-    /// When their credentials are unreadable.
+    /// When the credentials cannot be read.
     fn brokers(&self) -> Result<Brokers>;
 
-    /// See [`crate::rocketmq::Rocketmq::export_accounts`]. `None` for brokers that belong to no release.
+    /// Returns the document of [`crate::rocketmq::Rocketmq::export_accounts`], or `None` for
+    /// brokers that belong to no release.
     ///
     /// # Errors
-    /// When they cannot be read.
+    /// When the accounts cannot be read.
     fn accounts(&self) -> Result<Option<String>>;
 }
 
-/// The brokers of a release.
+/// The addresses of a release's brokers, and a client to query them.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Brokers {
-    /// A client with their credentials and TLS settings.
+    /// A client with the brokers' credentials and TLS settings.
     pub client: Client,
-    /// The addresses of each group.
+    /// The broker addresses, indexed by group number.
     pub groups: Vec<Vec<String>>,
 }
 
-/// A broker that has responded.
+/// One broker of a group, with the version, settings and commit log extent that it reported.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Member {
-    /// Its address.
+    /// The `HOST:PORT` at which the broker was queried.
     pub address: String,
-    /// Its version.
+    /// The RocketMQ version that the broker runs.
     pub version: ProductVersion,
-    /// The extent of its commit log.
+    /// The first and last offsets of the broker's commit log.
     pub log: CommitLog,
     pub(super) settings: BTreeMap<String, String>,
-    /// Until when the start of its log is reused.
+    /// When the cached start offset of the commit log has to be queried again.
     start_expires: Option<Instant>,
 }
 
@@ -76,7 +80,7 @@ pub(super) fn hours(text: &str) -> Option<Duration> {
 }
 
 impl Brokers {
-    /// The brokers at these addresses.
+    /// Combines a client with the broker addresses of each group.
     #[must_use]
     pub fn new(client: Client, groups: Vec<Vec<String>>) -> Self {
         Self { client, groups }
@@ -89,7 +93,9 @@ impl Brokers {
             .map_err(|error| unavailable(address, &error))
     }
 
-    /// The start of a `recent` report may be reused. On 5.x, the runtime information walks the whole timer wheel, so it is avoided.
+    /// Queries the extent of a broker's commit log, possibly reusing the start offset in `recent`.
+    /// On RocketMQ 5 this avoids the runtime information request, which walks the whole timer
+    /// wheel.
     pub(super) async fn log(
         &self,
         address: &str,
@@ -119,7 +125,8 @@ impl Brokers {
             Reply::Configuration(settings) => settings,
             _ => BTreeMap::new(),
         };
-        // The master's start decides which messages have expired, so it is always current.
+        // Never use a cached start offset for the master, because it determines which messages have
+        // expired.
         let is_master = settings.get(ID_SETTING).is_some_and(|id| id == "0");
         let recent = earlier.iter().find(|it| {
             !is_master && it.address == address && it.start_expires > Some(Instant::now())
@@ -138,12 +145,13 @@ impl Brokers {
         })
     }
 
-    /// Each broker of a group, or why it did not respond.
+    /// Queries every broker of a group. A broker that does not respond yields an error entry.
     pub async fn members(&self, group: usize) -> Vec<Result<Member>> {
         self.members_since(group, &[]).await
     }
 
-    /// The same, with less work for the brokers that have responded `earlier`.
+    /// Like [`Self::members`], but reuses recent log start offsets from `earlier` to reduce the
+    /// load on the brokers.
     pub(super) async fn members_since(
         &self,
         group: usize,
@@ -157,10 +165,10 @@ impl Brokers {
         .await
     }
 
-    /// The tables of a master.
+    /// Reads a master's topics, consumer groups, offsets and delivery progress.
     ///
     /// # Errors
-    /// When it does not respond.
+    /// When the master does not respond.
     pub async fn tables(&self, master: &Member) -> Result<Tables> {
         let tables = Tables::read(
             &self.client,
@@ -184,7 +192,7 @@ impl Brokers {
         end.map_err(|error| unavailable(address, &error))
     }
 
-    /// Sets each entry to the end of its queue.
+    /// Overwrites each entry of `ends` with the end offset that the broker reports for that queue.
     pub(super) async fn read_ends(&self, address: &str, ends: &mut Ends) -> Result<()> {
         let queues = ends.iter_mut().flat_map(|(topic, queues)| {
             queues
@@ -201,10 +209,10 @@ impl Brokers {
 }
 
 impl Member {
-    /// The only master among the members of a group.
+    /// Returns the master among the brokers of a group.
     ///
     /// # Errors
-    /// When none has responded, or an election is under way.
+    /// When no master has responded, or an election is in progress.
     pub fn master(members: &[Result<Self>], group: usize) -> Result<&Self> {
         let mut masters = members.iter().flatten().filter(|member| member.is_master());
         match (
@@ -234,7 +242,7 @@ impl Member {
         self.setting("enableControllerMode") == "true"
     }
 
-    /// The size of its commit log files.
+    /// Returns the size of the broker's commit log files in bytes, or 0 if it is unknown.
     #[must_use]
     pub fn file_size(&self) -> u64 {
         let size = |key| self.setting(key).parse().ok();
@@ -243,13 +251,14 @@ impl Member {
             .unwrap_or(0)
     }
 
-    /// How long it keeps a commit log file.
+    /// Returns how long the broker keeps a commit log file (`fileReservedTime`).
     #[must_use]
     pub fn retention(&self) -> Option<Duration> {
         hours(self.setting(RETENTION))
     }
 
-    /// A setting with which its commit log is not all of its messages and their progress, as `KEY=VALUE`.
+    /// Returns a broker setting, as `KEY=VALUE`, that keeps messages or delivery progress where the
+    /// recorder cannot read them.
     #[must_use]
     pub fn unsupported_setting(&self) -> Option<String> {
         let (key, value) = self
@@ -264,7 +273,8 @@ impl Member {
         format!("{host}:{}", self.setting("haListenPort"))
     }
 
-    /// Without controllers, a synchronous master takes any follower for a replica.
+    /// Whether the recorder may replicate from this broker. Without controllers, a synchronous
+    /// master would count the recorder as a replica.
     pub(super) fn may_be_followed(&self) -> bool {
         let settings = BrokerSettings {
             version: self.version,
@@ -273,7 +283,8 @@ impl Member {
         self.has_controllers() || !self.is_master() || !settings.waits_for_replicas()
     }
 
-    /// Whether it has every message of its master that has not expired. Brokers delete expired files independently of each other.
+    /// Whether this broker has every unexpired message of `master`. Start offsets alone do not show
+    /// that, because brokers delete expired files independently.
     pub(super) fn is_whole(&self, master: &Self) -> bool {
         let retention = self.retention().unwrap_or(Duration::MAX);
         self.log

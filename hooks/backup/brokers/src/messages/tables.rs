@@ -14,17 +14,20 @@ pub(super) const GROUPS: &str = "subscriptionGroup.json";
 pub(super) const OFFSETS: &str = "consumerOffset.json";
 const DELAYS: &str = "delayOffset.json";
 const MODES: &str = "messageRequestMode.json";
-/// Not a file: a [`TimerProgress`].
+/// The key of the [`TimerProgress`] table. Unlike the other tables, it is not a broker file.
 pub(super) const TIMERS: &str = "timers";
-/// Not a file: the values of [`MEANINGFUL`] and [`RETENTION`]. Recordings of 0.5.0 lack it.
+/// The key of the table with the [`MEANINGFUL`] and [`RETENTION`] settings, which is not a broker
+/// file. Recordings made by version 0.5.0 lack it.
 pub(super) const SETTINGS: &str = "settings";
-/// The settings without which a broker delivers a stored message at another time, or never.
+/// The broker settings that must match the recording. Otherwise scheduled messages are delivered at
+/// the wrong time, or never.
 pub(super) const MEANINGFUL: [&str; 2] = [DELAY_LEVELS, TIMER_WHEEL];
 pub(super) const DELAY_LEVELS: &str = "messageDelayLevel";
 pub(super) const TIMER_WHEEL: &str = "timerWheelEnable";
 pub(super) const RETENTION: &str = "fileReservedTime";
 
-/// The request code of each table. Topics come last, so that they include those that the offsets name.
+/// The request code of each table. Topics are read last, so that they include every topic that the
+/// offsets refer to.
 const REQUESTS: [(&str, i32); 6] = [
     (OFFSETS, 43),
     (DELAYS, 45),
@@ -41,9 +44,9 @@ pub(super) type Offsets = BTreeMap<String, BTreeMap<u32, i64>>;
 #[derive(Clone, Copy, Debug, Default, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct TimerProgress {
-    /// It has scheduled those before this offset of their queue.
+    /// The master has scheduled the timer messages before this offset of the timer queue.
     pub offset: u64,
-    /// Of those, it has delivered all that were due before this time.
+    /// The master has delivered all scheduled messages that were due before this time.
     pub time: i64,
 }
 
@@ -113,7 +116,7 @@ impl Tables {
         )
     }
 
-    /// A table as standard JSON; `null` if it is absent.
+    /// Parses a table into standard JSON. Returns `null` if the table is absent.
     pub(super) fn json(&self, name: &str) -> Result<Value> {
         let Some(text) = self.0.get(name) else {
             return Ok(Value::Null);
@@ -149,7 +152,8 @@ impl Tables {
         Ok(progress.map_err(|_| invalid(TIMERS))?.unwrap_or_default())
     }
 
-    /// The recorded settings. Only a broker with a timer wheel reports its progress, which older recordings have too.
+    /// Returns the recorded broker settings. Older recordings have none, but recorded timer
+    /// progress implies that the timer wheel was enabled.
     pub(super) fn settings(&self) -> Result<BTreeMap<String, String>> {
         let settings = Option::<BTreeMap<_, _>>::deserialize(self.json(SETTINGS)?);
         let mut settings = settings.map_err(|_| invalid(SETTINGS))?.unwrap_or_default();
@@ -161,13 +165,13 @@ impl Tables {
         Ok(settings)
     }
 
-    /// The next offset to deliver of each delay level.
+    /// Returns the next offset to deliver, by delay level.
     pub(super) fn delay_progress(&self) -> Result<BTreeMap<u32, u64>> {
         let table = Option::deserialize(&self.json(DELAYS)?["offsetTable"]);
         Ok(table.map_err(|_| invalid(DELAYS))?.unwrap_or_default())
     }
 
-    /// The files that a restore does not change.
+    /// Returns the tables that a restore writes back exactly as recorded.
     pub(super) fn unchanged_files(&self) -> impl Iterator<Item = (&'static str, String)> {
         [DELAYS, MODES]
             .into_iter()

@@ -1,4 +1,5 @@
-//! Reads one group's commit log from the broker that the session offers.
+//! Streams one broker group's commit log into the recording, from the broker that the `session`
+//! module has chosen.
 
 use std::io;
 use std::sync::Mutex;
@@ -15,40 +16,46 @@ use super::anchor::Anchor;
 use super::watch::Watch;
 
 const POLL: Duration = Duration::from_millis(50);
-/// Collects small messages into one frame.
+/// The pause between reads, so that small messages are batched into one frame.
 const BATCH: Duration = Duration::from_millis(20);
-/// How long a connection waits for room in the buffer. A broker cannot delete a file that it is sending.
+/// How long a connection waits for buffer space before it disconnects. A broker cannot delete a
+/// file while it is sending that file.
 const PATIENCE: Duration = Duration::from_secs(1);
-/// The most bytes that wait for their confirmation by the other replicas.
+/// The maximum number of bytes that are held back until the other replicas confirm them.
 const MAX_UNCONFIRMED: u64 = 8 << 20;
-/// The distance between the marks of a log, and their number.
+/// The minimum distance in bytes between marks, which map commit log offsets to segments.
+/// `MAX_MARKS` limits the number of marks.
 const MARK_DISTANCE: u64 = 16 << 20;
 const MAX_MARKS: usize = 128;
 
-/// A broker to follow.
+/// The broker from which a commit log is replicated.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Source {
-    /// Its HA port.
+    /// The `HOST:PORT` of the broker's replication (HA) listener.
     pub address: String,
     pub has_controllers: bool,
-    /// Whether another replica could be elected, and lack bytes that this broker has.
+    /// Whether to record only confirmed bytes, because a replica that lacks the others could be
+    /// elected master.
     pub awaits_confirmation: bool,
 }
 
+/// The broker that a tap should read from, and the tap's last connection failure.
 #[derive(Default)]
 pub(super) struct Link {
     pub source: Option<Source>,
-    /// The address of the last source that failed, and why.
+    /// The address of the last broker whose connection failed, and the error message.
     pub failure: Option<(String, String)>,
 }
 
+/// Streams one broker group's commit log into the recording, using RocketMQ's replication protocol.
 pub(super) struct Tap {
     group: usize,
     pub link: Mutex<Link>,
     pub watch: Mutex<Watch>,
 }
 
-/// The place in the chain at which a connection appends.
+/// The position at which a connection appends: `since` identifies the copy of the commit log, and
+/// `offset` is its end.
 #[derive(Eq, PartialEq)]
 struct Place {
     since: i64,
@@ -71,7 +78,7 @@ impl Tap {
         }
     }
 
-    /// Reads until the chain ends or is closed.
+    /// Streams the commit log until the recording chain ends or is closed.
     pub fn run(&self, writer: &Writer) {
         let mut last = None;
         while writer.queue.state().is_recording() {
@@ -95,7 +102,7 @@ impl Tap {
                     );
                     writer.queue.state().end(&why);
                 }
-                // The next tick chooses again, because the role may have changed.
+                // The next tick chooses a broker again, because the roles may have changed.
                 Err(error) => {
                     *locked(&self.link) = Link {
                         source: None,
@@ -164,7 +171,8 @@ impl Tap {
         Ok(())
     }
 
-    /// Appends whole records. Returns `false` if the chain has ended, or the group's copy has started over.
+    /// Appends whole records to the recording. Returns `false` if the chain has ended, or a new
+    /// copy of the group's log has started.
     fn append(
         &self,
         state: &mut State,
@@ -184,7 +192,7 @@ impl Tap {
             marks.push((place.offset, segment));
         }
         if marks.len() > MAX_MARKS {
-            // The mark whose neighbors are closest goes, which keeps the others evenly spaced.
+            // Remove the mark whose neighbors are closest, which keeps the others evenly spaced.
             let densest =
                 (1..MAX_MARKS).min_by_key(|index| marks[index + 1].0 - marks[index - 1].0);
             marks.remove(densest.unwrap_or(1));

@@ -1,4 +1,5 @@
-//! Checks the brokers that receive a restore: that they have had no client, and afterwards that they serve what was restored.
+//! Checks the target brokers of a restore: beforehand, that they have no client messages, and
+//! afterwards, that they serve the restored messages.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +15,8 @@ use super::log_copy::Ledger;
 use super::survey::{Brokers, Member, unavailable};
 
 impl Brokers {
-    /// The anchors of a broker's messages, unless a client has sent one.
+    /// Returns the anchors of the broker's messages if all came from `helm test`, and otherwise
+    /// `None`.
     pub(super) async fn test_messages(&self, member: &Member) -> Result<Option<BTreeSet<String>>> {
         if member.log.start > 0 || member.log.end > MAX_TEST_BYTES {
             return Ok(None);
@@ -37,13 +39,14 @@ impl Brokers {
     /// Whether a broker has had no messages other than those of `helm test`.
     ///
     /// # Errors
-    /// When it does not respond.
+    /// When the broker does not respond.
     pub async fn is_unused(&self, member: &Member) -> Result<bool> {
         Ok(self.test_messages(member).await?.is_some())
     }
 
-    /// Describes a queue of a broker that differs from the plan. With the `ledger` of an idle broker, each queue must have exactly its
-    /// restored messages. Without one it may have more, because a master delivers scheduled messages.
+    /// Compares a restored broker with the plan, and describes the first queue that differs. Pass a
+    /// `ledger` for an idle broker: each queue must then have exactly its restored messages.
+    /// Without a ledger, a queue may have more, because a master delivers scheduled messages.
     ///
     /// # Errors
     /// When the broker does not respond.

@@ -1,7 +1,8 @@
-//! Finds the timer messages that are still due.
+//! Finds the timer messages that have not been delivered yet.
 //!
-//! A broker rebuilds its timer wheel from their queue, and delivers every overdue message in it. A restored queue therefore has only
-//! these, and all others are hidden.
+//! A broker rebuilds its timer wheel from the timer queue, and delivers every overdue message in
+//! it. To avoid duplicates, the restored queue has only the undelivered messages, and all others
+//! are hidden.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -13,10 +14,11 @@ use super::tables::TimerProgress;
 
 pub(super) const TOPIC: &str = "rmq_sys_wheel_timer";
 
-/// The messages that a later record replaces.
+/// Tracks the timer messages that a later record has replaced or cancelled.
 #[derive(Debug, Default)]
 pub(super) struct Timers {
-    /// By the hash of a topic and a message ID: the offset before which its records are obsolete.
+    /// Maps the hash of a topic and a message ID to the commit log offset before which that
+    /// message's records are obsolete.
     obsolete_before: HashMap<u64, u64>,
 }
 
@@ -44,7 +46,9 @@ pub(super) fn due(record: &Record) -> i64 {
 }
 
 impl Timers {
-    /// Notes a record of [`TOPIC`]. A distant timer is stored again every few days, and a recall cancels both itself and its message.
+    /// Processes a record of the timer topic. A broker rewrites a distant timer every few days,
+    /// which makes the earlier record obsolete. A recall makes both itself and the recalled message
+    /// obsolete.
     pub fn note(&mut self, record: &Record) {
         let is_recall = !record.property("TIMER_DEL_UNIQKEY").is_empty();
         if is_recall || !record.property("TIMER_ROLL_TIMES").is_empty() {
@@ -53,7 +57,8 @@ impl Timers {
         }
     }
 
-    /// Whether a record of [`TOPIC`] has yet to be delivered. The timers of pop consumers are replaced by offsets.
+    /// Whether a record of the timer topic has yet to be delivered. Pop consumers' timers never
+    /// count, because the restore rewinds their offsets instead.
     pub fn is_pending(&self, record: &Record, progress: TimerProgress) -> bool {
         let is_delivered = record.offset < progress.offset && due(record) < progress.time;
         let is_obsolete = || {

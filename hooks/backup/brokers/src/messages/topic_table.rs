@@ -1,6 +1,7 @@
-//! What the versions of a master's topic table reveal about deletions.
+//! Compares versions of a master's topic table to detect topic deletions.
 //!
-//! A topic can be deleted and created again between two samples. Both tables then list it, but the version has counted both changes.
+//! A topic can be deleted and recreated between two samples. Both tables then list the topic, but
+//! the version counter includes both changes.
 
 use std::collections::BTreeMap;
 
@@ -8,9 +9,10 @@ use midships_backup::Result;
 
 use super::tables::{TOPICS, Tables, queue_count};
 
-/// Each deletion and each creation increments the counter.
+/// How much deleting and recreating a topic adds to the table's version counter.
 const RECREATION: i64 = 2;
 
+/// The `dataVersion` of a topic table.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Version {
     counter: i64,
@@ -20,7 +22,7 @@ pub(super) struct Version {
     pub epoch: Option<i64>,
 }
 
-/// The topics of one table, without their settings.
+/// The version, topic names and queue counts of a master's topic table.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TopicTable {
     pub version: Option<Version>,
@@ -49,28 +51,30 @@ impl TopicTable {
         })
     }
 
-    /// The topics that `other` lacks.
+    /// Returns the topics that this table has and `other` lacks.
     pub fn beyond<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a String> {
         self.queues
             .keys()
             .filter(|name| !other.queues.contains_key(*name))
     }
 
-    /// The number of changes since an `earlier` table, if one master has made them all. A new master starts from its own, older copy.
+    /// Returns the number of changes since an `earlier` table, or `None` unless the same master
+    /// made them all. A new master counts from its own, older copy of the table.
     pub fn changes_since(&self, earlier: &Self) -> Option<i64> {
         let (own, earlier) = self.version.zip(earlier.version)?;
         let count = own.counter.checked_sub(earlier.counter)?;
         (own.epoch == earlier.epoch && own.time >= earlier.time && count >= 0).then_some(count)
     }
 
-    /// Whether a topic of both tables may have been deleted and created again in between.
+    /// Whether a topic that both tables list may have been deleted and recreated in between.
     pub fn may_hide_deletion(&self, earlier: &Self) -> bool {
         let visible = self.beyond(earlier).count() + earlier.beyond(self).count();
         let hidden = self.changes_since(earlier).zip(i64::try_from(visible).ok());
         hidden.is_none_or(|(all, visible)| !(0..RECREATION).contains(&(all - visible)))
     }
 
-    /// Whether such a deletion and creation would be the only changes, so that the table has the time of the creation.
+    /// Whether the version advanced by exactly one deletion and one creation. If a topic was
+    /// recreated, the table's timestamp is then the time of its creation.
     pub fn fits_one_recreation(&self, earlier: &Self) -> bool {
         self.changes_since(earlier) == Some(RECREATION)
     }

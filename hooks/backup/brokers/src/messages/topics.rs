@@ -1,4 +1,5 @@
-//! Decides which topics and messages a broker group had at the cut. A message is left out only on evidence that its topic was deleted.
+//! Decides which topics and messages a broker group had at the restore point. A message is omitted
+//! only on evidence that its topic was deleted.
 
 use std::collections::BTreeMap;
 
@@ -13,10 +14,11 @@ use super::scan::Scan;
 
 /// The bit of a topic's permission that allows sends.
 const WRITE: u64 = 2;
-/// How many topics one warning names.
+/// The maximum number of topic names in one warning.
 const NAMED: usize = 20;
 
-/// The topics of a group at the cut.
+/// The topics to restore in a broker group, and the deletions that exclude messages from the
+/// restore.
 pub(super) struct Topics {
     pub table: Map<String, Value>,
     pub deletions: BTreeMap<String, Deletion>,
@@ -46,7 +48,8 @@ impl Topics {
                 own.deletions.entry(name.clone()).or_default(),
             );
             for removal in &trace.removals {
-                // Only a deletion removes a topic from the table of one master. For a new master, a probe must show it.
+                // Under the same master, only a deletion removes a topic from the table. After a
+                // failover, a queue probe must confirm the deletion.
                 let next = trace
                     .probes
                     .iter()
@@ -66,7 +69,7 @@ impl Topics {
             if topic.runs().all(|run| run.last.position < sample.before) {
                 own.judge_unlisted(name, (topic, trace), sample);
             } else {
-                // It was created after the sample.
+                // The topic has messages newer than the sample, so it was created after the sample.
                 let queues = topic
                     .queues
                     .keys()
@@ -78,7 +81,8 @@ impl Topics {
             }
         }
         own.keep_forgotten(scan);
-        // The target's brokers create these for their own names.
+        // Drop the system topics named after the source's cluster and broker. The target's brokers
+        // create their own.
         own.table.retain(|name, _| {
             !sample
                 .names
@@ -100,7 +104,8 @@ impl Topics {
         Ok(own)
     }
 
-    /// Adds the topics without recorded messages that left the table only when another master took over.
+    /// Restores the topics without recorded messages that disappeared from the topic table only
+    /// because of a failover.
     fn keep_forgotten(&mut self, scan: &Scan) {
         let mut names = Vec::new();
         for (name, trace) in &scan.history.traces {
@@ -125,7 +130,10 @@ impl Topics {
         }
     }
 
-    /// Decides on a topic whose messages all precede a table that lacks it.
+    /// Decides whether a topic was deleted, when the sampled topic table lacks it and all its
+    /// messages precede that sample. Its messages are omitted if it is a temporary topic, its
+    /// queues were found empty, or there is neither a probe nor a failover that explains its
+    /// absence.
     fn judge_unlisted(&mut self, name: &str, (topic, trace): (&Topic, &Trace), sample: &Sample) {
         let deletion = self.deletions.entry(name.to_owned()).or_default();
         let positions = topic.runs().map(|run| run.first.position);
@@ -134,7 +142,8 @@ impl Topics {
         };
         let removal = trace.removals.last().filter(|it| it.change.after > first);
         let since = removal.map_or(0, |it| it.change.sequence);
-        // A master that was elected within a minute of the topic's creation has its queues, but not its entry.
+        // A master that was elected within a minute of the topic's creation has the topic's queues,
+        // but not its table entry.
         let is_kept = match trace
             .probes
             .last()
@@ -155,7 +164,9 @@ impl Topics {
                     "a new master did not know topic {name}, but nothing shows that it was deleted, so it is restored"
                 ));
             }
-            // The queues may also be those of a topic whose deletion a replica has missed. As on the source, no client sees them yet.
+            // The queues may also belong to a deleted topic whose deletion a replica missed. Keep
+            // the messages without creating the topic, so that they are invisible to clients, as on
+            // the source.
             None => self.warnings.push(format!(
                 "the master did not know topic {name}, but had its messages; create the topic to read them, or delete it to drop them"
             )),

@@ -1,4 +1,5 @@
-//! Notices when the queues of a master no longer have the recorded messages, and reads their ends as evidence for a restore.
+//! Detects when a master's queues no longer have the recorded messages, and records their end
+//! offsets. A restore uses these to tell deleted topics from lost queues.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
@@ -12,20 +13,22 @@ use super::format::{Coverage, Ends, QueueEnds, Sample, has_messages};
 use super::tables::{TOPICS, Tables};
 use super::topic_table::TopicTable;
 
-/// For how many ticks a short queue is read again. A master indexes no message that a hung replica has not confirmed.
+/// For how many ticks a queue that is shorter than expected is probed again. It may only be
+/// lagging, because a master does not index messages that a hung replica has not confirmed.
 const TICKS: u32 = 100;
 
+/// The recorder's expectations and recent observations for one topic.
 #[derive(Default)]
 struct Watched {
-    /// The ends of its queues, according to the recorded messages and the last base.
+    /// The expected end offset of each queue, according to the recorded messages and the last base.
     expected: QueueEnds,
     /// The commit log offset of each queue's last recorded message.
     positions: HashMap<u32, u64>,
-    /// At how many more ticks it is probed.
+    /// The number of remaining ticks in which the topic's queues are probed.
     ticks: u32,
-    /// The last probe in the recording.
+    /// The queue end offsets that were last written to the recording.
     reported: Option<QueueEnds>,
-    /// Whether the topic table lacked it at that probe.
+    /// Whether the topic was missing from the topic table at the last probe.
     was_unlisted: bool,
 }
 
@@ -36,34 +39,37 @@ impl Watched {
     }
 }
 
-/// The topics of one broker group that have had messages.
+/// Tracks the topics of one broker group that have had messages, to detect deletions and lost
+/// queues.
 #[derive(Default)]
 pub(super) struct Watch {
     topics: HashMap<String, Watched>,
     /// The last recorded topic table.
     table: Option<Arc<TopicTable>>,
-    /// Whether it knows the topics of all messages, including those that an earlier process has recorded.
+    /// Whether `topics` is complete, including the topics whose messages an earlier recorder
+    /// process recorded.
     has_learned: bool,
 }
 
-/// What has happened since the previous sample.
+/// The state of a broker group between the previous sample and this one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Interval {
     Ordinary,
-    /// The tap has not reached the end of that sample.
+    /// The recording has not reached the commit log offset of the previous sample.
     Behind,
     Restart,
     Failover,
 }
 
-/// What one tick has read. It counts only once its sample is in the recording.
+/// The topic table and queue end offsets read in one tick. They take effect only once the tick's
+/// sample is recorded.
 pub(super) struct Findings {
     table: Arc<TopicTable>,
     ends: Ends,
 }
 
 impl Watch {
-    /// Takes a recorded message.
+    /// Updates the expected end of a queue from a recorded message.
     pub fn note(&mut self, record: &Record) {
         if !record.is_queued() || is_system_topic(&record.topic, |_| false) {
             return;
@@ -81,7 +87,8 @@ impl Watch {
         }
     }
 
-    /// Takes the queue ends of a base, which cover the messages that an earlier process has recorded.
+    /// Adds the queue end offsets of a base, which cover the messages that an earlier recorder
+    /// process recorded.
     pub fn learn(&mut self, ends: &Ends) {
         self.has_learned = true;
         for (name, queues) in ends
@@ -92,7 +99,8 @@ impl Watch {
                 let topic = self.topics.entry(name.clone()).or_default();
                 topic.expected.entry(*id).or_insert(*end);
             }
-            // Later restores start from another base, so an empty queue needs a probe of its own.
+            // Later restores start from another base, so a queue that was emptied needs a probe in
+            // a sample too.
             if let Some(topic) = self.topics.get_mut(name)
                 && queues
                     .iter()
@@ -108,8 +116,10 @@ impl Watch {
         self.has_learned && self.topics.keys().all(|name| is_temporary(name))
     }
 
-    /// The queues that show what the `interval` has emptied. For a deletion, the one that was written least recently suffices: if that is
-    /// not empty, every old queue has started again, which its message shows.
+    /// Selects the queues to read in order to detect emptied topics: all queues after a restart,
+    /// and otherwise each topic's least recently written queue. That suffices to detect a deletion:
+    /// if this queue is not empty, every old queue has restarted at offset 0, which the recorded
+    /// messages show.
     fn witnesses(&self, interval: Interval) -> Ends {
         let queues = |(name, topic): (&String, &Watched)| {
             let quietest = topic
@@ -128,7 +138,8 @@ impl Watch {
         self.topics.iter().map(queues).collect()
     }
 
-    /// All queues of the topics that have left the table, that it has never listed, or whose offsets went back.
+    /// Selects all queues of the topics that may have been deleted: those that are missing from the
+    /// topic table, and those whose offsets went back.
     fn suspects(&self, table: &TopicTable, witnesses: &Ends) -> Ends {
         let is_suspect = |(name, topic): &(&String, &Watched)| {
             topic.ticks > 0
@@ -158,8 +169,8 @@ impl Watch {
         names.into_iter().map(queues).collect()
     }
 
-    /// Reads the queues that may have changed with the master's `tables`, and adds what is new to their `sample`. `read` sets each
-    /// entry to the end of its queue.
+    /// Reads the queues that may have changed along with the master's `tables`, and adds new
+    /// evidence to `sample`. `read` overwrites each entry with the end offset of its queue.
     pub async fn probe(
         watch: &Mutex<Self>,
         interval: Interval,
@@ -177,7 +188,8 @@ impl Watch {
                 .as_ref()
                 .is_some_and(|it| table.may_hide_deletion(it));
         let mut witnesses = Ends::new();
-        // A new master has all queues of its predecessor, also deleted ones.
+        // Skip this after a failover: a new master has all queues of its predecessor, including
+        // deleted ones.
         if interval == Interval::Restart || (may_hide_deletion && interval != Interval::Failover) {
             witnesses = locked(watch).witnesses(interval);
             read(&mut witnesses).await?;
@@ -198,7 +210,8 @@ impl Watch {
                     .as_ref()
                     .is_some_and(|it| it.queues.contains_key(name))
                     || watched.is_some_and(|it| it.was_unlisted));
-            // A new master may merely not know a topic yet, but it then still has its queues.
+            // A new master may lack a topic's entry only because it had not replicated it yet, but
+            // it then still has the queues. So only empty queues prove a deletion.
             if has_left && !has_messages(ends) {
                 sample.deleted.insert(name.clone(), sample.before);
             } else if is_changed || watched.and_then(|it| it.reported.as_ref()) != Some(ends) {
@@ -208,7 +221,8 @@ impl Watch {
         Ok(Findings { table, ends })
     }
 
-    /// Takes the findings of a recorded sample.
+    /// Updates the expectations with the result of [`Self::probe`], once its sample has been
+    /// recorded.
     pub fn accept(&mut self, Findings { table, ends }: Findings) {
         for (name, ends) in ends {
             let is_unlisted = !table.queues.contains_key(&name);
@@ -216,7 +230,8 @@ impl Watch {
                 self.topics.remove(&name);
             } else if let Some(topic) = self.topics.get_mut(&name) {
                 topic.ticks = match topic.ticks {
-                    // A deletion removes the entry before the queues.
+                    // A deletion removes the topic's table entry before its queues, so probe once
+                    // more.
                     _ if is_unlisted && !topic.was_unlisted => 1,
                     _ if !topic.is_short(&ends) => 0,
                     0 => TICKS,

@@ -7,7 +7,8 @@ use super::report::listed;
 use super::session::Session;
 use crate::rabbitmq::text;
 
-/// A change, and whether it affects a queue, given its state on the source and here.
+/// The description of a behavior change, and a predicate on the source and target queue that says
+/// whether the change applies.
 type Change = (&'static str, fn(&Queue, &Queue) -> bool);
 
 const DELIVERY_LIMIT: &str = "these quorum queues get RabbitMQ 4's default delivery limit, and drop or dead-letter a message after 20 \
@@ -44,7 +45,8 @@ const EVERY_MESSAGE: &str = "moved messages queue up behind those that were publ
 const VERSION_4: &str = "RabbitMQ 4 accepts messages of at most 16 MiB by default, instead of 128 MiB; raise max_message_size in \
     tuning.configuration if you need more";
 
-/// `majors` are the major versions of the source and of this release.
+/// Returns one report line per behavior change. `majors` are the major RabbitMQ versions of the
+/// source and the target.
 fn describe(source: &Queues, target: &Queues, majors: [u32; 2]) -> Vec<String> {
     let affected = |applies: &dyn Fn(&Queue, &Queue) -> bool| -> Vec<String> {
         let pairs = source
@@ -79,7 +81,7 @@ fn describe(source: &Queues, target: &Queues, majors: [u32; 2]) -> Vec<String> {
     lines
 }
 
-/// Adds the changes to the report, and logs them before any message moves.
+/// Adds the behavior changes to the report, and logs them before any message moves.
 pub(super) async fn report(session: &mut Session<'_>) -> Result<()> {
     let (source, mut target) = session.queues().await?;
     super::queues::resolve_policies(&session.target, &mut target).await?;

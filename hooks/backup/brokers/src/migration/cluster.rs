@@ -1,4 +1,4 @@
-//! The management API of the source or the target.
+//! A client for the management API of the source or the target cluster.
 
 use std::cell::Cell;
 
@@ -11,13 +11,15 @@ use serde_json::Value;
 
 use crate::rabbitmq::Rabbitmq;
 
-/// Asks for current facts instead of statistics, which can be stale or turned off.
+/// The query parameter that requests live values instead of statistics, which can be stale or
+/// disabled.
 pub(super) const CURRENT: (&str, &str) = ("disable_stats", "true");
 
 pub(super) struct Cluster {
     client: Client,
     addresses: Vec<String>,
-    /// Requests stay on one node while it responds, so that they see their own writes.
+    /// The index of the node in use. Requests stay on one node while it responds, so that reads see
+    /// earlier writes.
     current: Cell<usize>,
     explain: fn(&Error) -> Problem,
 }
@@ -85,7 +87,7 @@ impl Cluster {
             .await
     }
 
-    /// Visits the entries of a long list as they arrive.
+    /// Streams a long list from the management API, and calls `visit` for each entry.
     pub async fn scan(
         &self,
         list: &str,

@@ -5,12 +5,13 @@ use midships_model::rabbitmq::migration::Migration;
 use super::queues::{Key, Queue};
 use super::shovels::prefetch;
 
+/// Whether the messages of one source queue can move to the target now.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Decision {
     Move,
     /// Move only this many messages, because the target has a length limit.
     Batch(u64),
-    /// The target's length limit leaves no room for another batch.
+    /// The target queue's length limit leaves no room for another batch.
     Full,
     /// The messages cannot move in parts, and together they exceed the length limit of an empty target.
     Oversized,
@@ -18,7 +19,7 @@ pub(super) enum Decision {
     Missing,
     /// Moving is unsafe at the moment.
     Wait(&'static str),
-    /// Moving is impossible, or needs other values.
+    /// Moving is impossible, or requires different Helm values.
     Never(&'static str),
     Skip,
 }
@@ -97,7 +98,9 @@ pub(super) fn decide(
     fit(source, waiting, target, held)
 }
 
-/// `drop-head` discards the excess. `reject-publish` makes a shovel requeue it until the source's delivery limit discards it.
+/// Limits the move to the messages that fit within the target's length limits. An overflow loses
+/// messages in either mode: `drop-head` discards the excess, and `reject-publish` makes the shovel
+/// requeue it until the source's delivery limit discards it.
 fn fit(source: &Queue, waiting: u64, target: &Queue, held: u64) -> Decision {
     let incoming = [source.bytes(), source.limit("max-length-bytes")]
         .into_iter()
@@ -110,7 +113,7 @@ fn fit(source: &Queue, waiting: u64, target: &Queue, held: u64) -> Decision {
         );
     }
     let by_count = most.map(|limit| limit.saturating_sub(held));
-    // Sizes vary, so only the whole backlog is known to fit.
+    // Message sizes vary, so a byte limit can only be checked against the whole backlog.
     let by_size = most_bytes.map(|limit| {
         let fits = incoming
             .zip(target.bytes())
@@ -128,7 +131,8 @@ fn fit(source: &Queue, waiting: u64, target: &Queue, held: u64) -> Decision {
     }
 }
 
-/// How many messages of the average size fit a target with a byte limit, or nothing if a wrong estimate could lose messages.
+/// Estimates how many messages of average size fit into a target queue with a byte limit. Returns
+/// `None` if a wrong estimate could lose messages.
 ///
 /// The caller must stop after a batch that the target has partly rejected, because each rejection counts toward the source's
 /// delivery limit.

@@ -22,7 +22,7 @@ pub(super) async fn copy(session: &mut Session<'_>) -> Result<()> {
     let (values, source, target) = (session.values, &session.source.cluster, &session.target);
     let json = source.export().await?;
     let mut file = parse(json.as_bytes())?;
-    // Older exports omit the default queue type.
+    // Read the virtual hosts separately, because older exports omit their default queue type.
     file.sections["vhosts"] = source.list(&["vhosts"]).await?.iter().map(vhost).collect();
     select(&mut file, &values.migration);
     let overview = target.get(&["overview"]).await?;
@@ -61,7 +61,8 @@ pub(super) async fn copy(session: &mut Session<'_>) -> Result<()> {
     check_plugins(&file.sections, &overview, &values.plugins)?;
     check_policies(&file, &queues::read(target, &values.migration).await?)?;
 
-    // From here on, a failure is not a refusal.
+    // Saving a checkpoint marks the start of changes: a later failure is no longer reported as a
+    // refusal.
     session.control.save(&json!({}))?;
     session.control.permit()?;
     target
@@ -77,7 +78,8 @@ fn vhost(fields: &Value) -> Value {
     json!({"name": fields["name"], "metadata": metadata})
 }
 
-/// Keeps the selected virtual hosts and their users.
+/// Removes all definitions except those of the virtual hosts in `migration.vhosts`, and their
+/// users.
 fn select(file: &mut Export<'_>, settings: &Migration) {
     if settings.vhosts.is_empty() {
         return;
@@ -99,7 +101,8 @@ fn select(file: &mut Export<'_>, settings: &Migration) {
     file.remove("users", |user| !users.contains(text(user, "name")));
 }
 
-/// Removes what must not exist on both clusters, and describes it.
+/// Removes the definitions that must not exist on both clusters at once, and returns descriptions
+/// for the report.
 fn remove_immovable(file: &mut Export<'_>, values: &Values) -> Vec<String> {
     for section in ["permissions", "topic_permissions"] {
         file.remove(section, |permission| permission["user"] == INTERNAL_USER);
@@ -110,7 +113,8 @@ fn remove_immovable(file: &mut Export<'_>, values: &Values) -> Vec<String> {
     file.remove("exchanges", |exchange| {
         exchange["type"] == "x-federation-upstream"
     });
-    // A second shovel or federation link would take or duplicate the messages of the first.
+    // A second shovel or federation link would consume or duplicate the messages of the source's
+    // own.
     let links = file.remove("parameters", |one| {
         !matches!(text(one, "component"), "operator_policy" | "vhost-limits")
     });
@@ -121,7 +125,7 @@ fn remove_immovable(file: &mut Export<'_>, values: &Values) -> Vec<String> {
             format!("{kind} {name} in vhost {vhost}; delete it on the source, then declare it in topology")
         })
         .collect();
-    // Without its client, such a queue would collect messages forever.
+    // A temporary queue has no client on the target, so it would collect messages forever.
     let owned = file.remove("queues", |queue| temporary(queue).is_some());
     skipped.extend(owned.first().map(|first| {
         format!(
@@ -169,7 +173,7 @@ fn missing_protocols(overview: &Value, values: &Values) -> Vec<String> {
         .collect()
 }
 
-/// Describes the existing definitions that differ from the source's.
+/// Describes the definitions that already exist on the target and differ from the source's.
 fn differences(file: &Export<'_>, existing: &Export<'_>) -> Vec<String> {
     let mut found = Vec::new();
     for (section, fields) in [

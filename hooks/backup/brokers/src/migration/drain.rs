@@ -28,7 +28,7 @@ fn amount(queue: Option<&Queue>) -> String {
         .map_or_else(|| "unknown".to_owned(), |count| count.to_string())
 }
 
-/// Reports what a move would find.
+/// Reports which messages could move and which could not, without moving any.
 pub(super) async fn preview(session: &mut Session<'_>) -> Result<String> {
     let (source, target) = session.queues().await?;
     let mut total = 0;
@@ -50,10 +50,10 @@ pub(super) async fn preview(session: &mut Session<'_>) -> Result<String> {
     ))
 }
 
-/// What one poll found on the source.
+/// The remaining messages, obstacles and clients that one poll found on the source.
 #[derive(Default)]
 struct Status {
-    /// The queues that may still move, and their messages.
+    /// The number of queues that can still move. `messages` is their total backlog.
     queues: usize,
     messages: u64,
     /// Why messages do not move.
@@ -146,7 +146,8 @@ pub(super) async fn run(session: &mut Session<'_>, deadline: Instant) -> Result<
                     if std::mem::replace(&mut has_final_copy, true) {
                         return Ok(summary(session));
                     }
-                    // Clients may have added users or bindings. One more poll follows, because this can take long.
+                    // Copy the definitions again, because clients may have added users or bindings.
+                    // This can take long, so one more poll follows.
                     definitions::copy(session).await?;
                     continue;
                 }
@@ -155,7 +156,8 @@ pub(super) async fn run(session: &mut Session<'_>, deadline: Instant) -> Result<
                 }
             }
         }
-        // Listing many queues is expensive for both clusters.
+        // Poll less often when a poll is slow, because listing many queues is expensive for both
+        // clusters.
         tokio::time::sleep(began.elapsed().clamp(POLL, SETTLE)).await;
     }
 }
@@ -174,6 +176,7 @@ fn summary(session: &Session<'_>) -> String {
     )
 }
 
+/// The state that the message move keeps between polls.
 #[derive(Default)]
 struct Drain {
     shovels: Shovels,
@@ -205,7 +208,8 @@ impl Drain {
                 ready.push((key, queue, batch));
             }
         }
-        // An empty queue keeps its shovel while clients may publish to it, unless another queue needs the place.
+        // An empty queue keeps its shovel while clients may publish to it, unless another queue is
+        // waiting for a shovel slot.
         let keeps_idle =
             !clients.is_empty() && self.shovels.active.len() + ready.len() <= MOST_SHOVELS;
         let unwanted =
@@ -236,7 +240,8 @@ impl Drain {
         Ok(status)
     }
 
-    /// Reads the queues, and first copies those that are new on the source.
+    /// Reads the queues of both clusters. If the source has new queues with messages, copies the
+    /// definitions first.
     async fn queues(&mut self, session: &mut Session<'_>) -> Result<(Queues, Queues)> {
         let (mut source, mut target) = session.queues().await?;
         let missing: BTreeSet<Key> = source
@@ -260,7 +265,8 @@ impl Drain {
         Ok((source, target))
     }
 
-    /// Describes the connections other than the shovels'. An idle publisher looks like any other client, so all count.
+    /// Describes the source's client connections, excluding the migration's shovels. All
+    /// connections count, because an idle publisher looks like any other client.
     async fn clients(&self, session: &Session<'_>) -> Result<Vec<String>> {
         let settings = &session.values.migration;
         if settings.ignore_clients {
@@ -296,7 +302,7 @@ impl Drain {
         Ok(users.into_iter().map(describe).collect())
     }
 
-    /// Counts what is left, and updates the report.
+    /// Counts the messages that remain on the source, and updates the report.
     fn assess(&self, session: &mut Session<'_>, source: &Queues, target: &Queues) -> Status {
         let (mut status, report) = (Status::default(), &mut session.report);
         report.counts.clear();

@@ -1,4 +1,4 @@
-//! The checks that precede any change.
+//! The checks that run before the migration changes anything.
 
 use midships_backup::Result;
 use midships_client_rabbitmq::portability::default_queue_type;
@@ -17,7 +17,8 @@ const MESSAGE_OVERHEAD: u64 = 256;
 
 pub(super) async fn check(session: &Session<'_>) -> Result<()> {
     let settings = &session.values.migration;
-    // Unlike most lists, this one fails for a user who is not an administrator, instead of being incomplete.
+    // Read the permissions first: for a user who is not an administrator, this request fails,
+    // whereas most lists are silently incomplete.
     let permissions = session.source.cluster.list(&["permissions"]).await?;
     let nodes = check_nodes(session).await?;
     let vhosts = session.source.cluster.list(&["vhosts"]).await?;
@@ -52,12 +53,14 @@ pub(super) async fn check(session: &Session<'_>) -> Result<()> {
     check_capacity(&nodes, needed.sum())
 }
 
-/// Checks that the source is complete and is another cluster, and returns the target's nodes. A Service name can move to the
-/// target at any time, so this is repeated during the migration.
+/// Checks that all source nodes are up and that the source is not the target itself, and returns
+/// the target's nodes. The migration repeats this check, because the source's Service can be
+/// pointed at the target at any time.
 pub(super) async fn check_nodes(session: &Session<'_>) -> Result<Vec<Node>> {
     let (source, target) = (&session.source.cluster, &session.target);
     let (theirs, ours) = (source.nodes().await?, target.nodes().await?);
-    // Two Kubernetes clusters can have the same node names, but not the same salted hash.
+    // RabbitMQ clusters in different Kubernetes clusters can have the same node names, so also
+    // compare the internal user's salted password hash.
     let user = ["users", INTERNAL_USER];
     if theirs
         .iter()
@@ -103,7 +106,8 @@ async fn check_access(
         .filter(|vhost| !can_read(vhost))
         .map(|vhost| vhost["name"].to_string())
         .collect();
-    // The permissions of an LDAP or OAuth 2 user are not listed.
+    // The management API does not list the permissions of an LDAP or OAuth 2 user, so such a user
+    // passes.
     if closed.is_empty()
         || session
             .source
@@ -124,7 +128,8 @@ async fn check_access(
     ))
 }
 
-/// A client that declares a queue with another type than it has, explicitly or by default, gets `PRECONDITION_FAILED`.
+/// Refuses queue types that differ between the clusters. A client that declares an existing queue
+/// with a different type, explicitly or by default, gets `PRECONDITION_FAILED`.
 async fn check_types(
     session: &Session<'_>,
     vhosts: &[Value],
@@ -170,7 +175,8 @@ pub(super) fn alarm(nodes: &[Node]) -> Option<String> {
     Some(format!("node {} has a {resource} alarm", node.name))
 }
 
-/// One node can host all classic queues and a replica of each quorum queue, so every node needs room for everything.
+/// Checks that no node has an alarm, and that every node has disk space for all messages. A single
+/// node can host all classic queues and a replica of each quorum queue.
 fn check_capacity(nodes: &[Node], needed: u64) -> Result<()> {
     if let Some(why) = alarm(nodes) {
         return Err(Problem::new(

@@ -36,13 +36,15 @@ pub(super) type Queues = BTreeMap<Key, Queue>;
 #[derive(Debug, Default)]
 pub(super) struct Queue {
     pub kind: String,
-    /// Why the queue belongs to a client or a plugin, which recreates it when needed.
+    /// Set if a client or a plugin owns the queue and recreates it when needed. The text gives the
+    /// reason.
     pub temporary: Option<&'static str>,
     pub arguments: Value,
-    /// Its policy and operator policy, merged. Null until the server reports them.
+    /// The queue's policy and operator policy, merged. Null until the server reports them.
     pub policy: Value,
     pub policy_name: String,
-    /// Ready and unacknowledged messages, unless the queue is down. A quorum queue updates this every five seconds.
+    /// The number of ready and unacknowledged messages, or `None` if the queue is down. A quorum
+    /// queue updates this every five seconds.
     pub messages: Option<u64>,
     /// The average size of a message body, from statistics.
     pub message_size: Option<u64>,
@@ -51,7 +53,8 @@ pub(super) struct Queue {
     pub acknowledged: Option<u64>,
 }
 
-/// See [`Queue::temporary`].
+/// Returns why a queue cannot be migrated, if a client or a plugin owns it and recreates it when
+/// needed.
 pub(super) fn temporary(fields: &Value) -> Option<&'static str> {
     if fields["exclusive"] == true {
         Some("it is exclusive to its connection")
@@ -67,7 +70,8 @@ pub(super) fn temporary(fields: &Value) -> Option<&'static str> {
 }
 
 impl Queue {
-    /// A numeric setting. The lower one of the argument and the policy applies.
+    /// Returns a numeric queue setting. If both the queue argument and the policy set it, the lower
+    /// value applies.
     pub fn limit(&self, name: &str) -> Option<u64> {
         [&self.arguments[format!("x-{name}")], &self.policy[name]]
             .into_iter()
@@ -75,21 +79,23 @@ impl Queue {
             .min()
     }
 
-    /// A text setting. The argument overrides the policy.
+    /// Returns a text setting of the queue. The queue argument overrides the policy.
     pub fn setting(&self, name: &str) -> Option<&str> {
         self.arguments[format!("x-{name}")]
             .as_str()
             .or(self.policy[name].as_str())
     }
 
-    /// Whether it drops a message after a few redeliveries, which stopping a shovel causes.
+    /// Whether the queue drops a message after a few redeliveries. Stopping a shovel causes a
+    /// redelivery.
     pub fn has_low_delivery_limit(&self) -> bool {
         self.limit("delivery-limit").is_some_and(|limit| limit < 10)
     }
 
-    /// Whether it returns a message that does not fit to the publisher, and does nothing else with it.
+    /// Whether the queue's overflow behavior is `reject-publish`, which neither drops nor
+    /// dead-letters messages.
     pub fn rejects_overflow(&self) -> bool {
-        // The queue types differ in whether the argument or the policy applies.
+        // Queue types differ in whether the argument or the policy takes precedence, so check both.
         let settings = [&self.arguments["x-overflow"], &self.policy["overflow"]];
         let mut given = settings.into_iter().filter_map(Value::as_str).peekable();
         given.peek().is_some() && given.all(|overflow| overflow == "reject-publish")
@@ -103,7 +109,8 @@ impl Queue {
     }
 }
 
-/// Fills in the policies that a cluster without statistics only names. Its operator policies stay unknown.
+/// Looks up each queue's policy by name, because a cluster with statistics disabled reports only
+/// the name. Operator policies stay unknown.
 pub(super) async fn resolve_policies(cluster: &Cluster, queues: &mut Queues) -> Result<()> {
     let policies = cluster.list(&["policies"]).await?;
     for (key, queue) in queues
@@ -120,7 +127,8 @@ pub(super) async fn resolve_policies(cluster: &Cluster, queues: &mut Queues) -> 
     Ok(())
 }
 
-/// Combines two lists: the one with current counts silently omits the queues that respond slowly.
+/// Reads the queues in the migrated virtual hosts. This takes two requests, because the list with
+/// live message counts silently omits queues that respond slowly.
 pub(super) async fn read(cluster: &Cluster, settings: &Migration) -> Result<Queues> {
     let mut queues = Queues::new();
     let columns = "vhost,name,type,exclusive,auto_delete,arguments,effective_policy_definition,messages,message_bytes,consumers,message_stats";

@@ -17,7 +17,7 @@ const NAME: &str = "midships-migration";
 #[derive(Default, Deserialize, Serialize)]
 #[serde(default)]
 pub(super) struct Record {
-    /// Identifies the source and the virtual hosts.
+    /// A hash of the source URL and the virtual hosts, which identifies the migration.
     request: String,
     has_definitions: bool,
     /// The value of `skipQueues` with which the source was emptied.
@@ -37,7 +37,8 @@ impl Record {
         Ok(!target.find(&["global-parameters", NAME]).await?.is_null())
     }
 
-    /// The record of this migration, which is empty at first.
+    /// Reads the stored state. Returns an empty state if there is none, or it belongs to another
+    /// migration.
     pub async fn read(target: &Cluster, settings: &Migration) -> Result<Self> {
         let request = hash(&json!([settings.management_url, settings.vhosts]).to_string());
         let stored = target.find(&["global-parameters", NAME]).await?;

@@ -1,7 +1,8 @@
 //! Moves the messages of a dead-letter queue to another queue of the same virtual host, with the migration's shovel and its checks.
 //!
-//! The plan fixes the number of messages, so consumers that reject them again cannot make the move loop. Each shovel deletes itself
-//! after one batch, also without the Job. The journal counts only the batches that the Job saw end, so an interrupted one is repeated.
+//! The plan fixes the number of messages, so consumers that reject them again cannot make the move
+//! loop. Each shovel deletes itself after one batch, even if the Job is gone. The journal counts
+//! only the batches that the Job saw finish, so an interrupted batch is repeated.
 
 mod tally;
 
@@ -26,42 +27,43 @@ use super::{preflight, shovels};
 use crate::block_on;
 use crate::rabbitmq::Rabbitmq;
 
-/// It extends the migration's prefix, so that backups leave these shovels and exchanges out.
+/// The name prefix of redrive shovels and exchanges. It starts with the migration's prefix, so that
+/// backups omit these objects.
 const PREFIX: &str = "midships-migration-redrive-";
 const BATCH: u64 = 5_000;
 const POLL: Duration = Duration::from_secs(2);
-/// The polls after which the counts of a queue include the work of the last shovel.
+/// The number of polls until a queue's message counts reflect the last shovel's work.
 const SETTLE: u64 = shovels::SETTLE.as_secs() / POLL.as_secs();
-/// The polls for which errors or a lack of progress are tolerated.
+/// The number of polls for which errors or a lack of progress are tolerated.
 const PATIENCE: u64 = 60;
 const AGAIN: &str =
     "fix that and run the command again; the messages that have not moved are still in their queue";
 
-/// The input of the Job.
+/// A planned move of dead letters from one queue to another. It is passed to the Job as its input.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[non_exhaustive]
 pub struct Redrive {
     /// The virtual host of both queues.
     pub vhost: String,
-    /// The queue that has the messages.
+    /// The source queue, which holds the dead letters.
     pub queue: String,
-    /// The queue that gets them.
+    /// The target queue.
     pub to: String,
-    /// How many messages there were in the preview.
+    /// The number of messages to move, as counted for the preview.
     pub count: u64,
-    /// How many the target had room for, if it has a length limit.
+    /// How many messages the target queue had room for, if it has a length limit.
     pub room: Option<u64>,
-    /// Tells two moves of the same queue apart.
+    /// A unique ID that distinguishes two moves of the same queue.
     id: String,
 }
 
-/// What the journal keeps between the attempts of a Job.
+/// The progress that the journal keeps, so that a restarted Job can resume.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
 struct Checkpoint {
     id: String,
     moved: u64,
-    /// How many of those the source did not show to have left it.
+    /// How many of the `moved` messages could not be confirmed to have left the source queue.
     unconfirmed: u64,
 }
 
@@ -91,14 +93,16 @@ fn has_shovels(release: &Rabbitmq) -> bool {
         .any(|name| name.starts_with("rabbitmq_shovel"))
 }
 
-/// Deletes what any move left, and returns the number of shovels. They go first, because they publish to the exchanges.
+/// Deletes the shovels and exchanges of all redrives, and returns the number of shovels. Shovels
+/// are deleted first, because they publish to the exchanges.
 async fn remove(cluster: &Cluster) -> Result<usize> {
     let count = shovels::remove(cluster, "parameters", PREFIX).await?;
     shovels::remove(cluster, "exchanges", PREFIX).await?;
     Ok(count)
 }
 
-/// Deletes what a Job that was killed for good has left, and returns the number of shovels.
+/// Deletes the shovels and exchanges left by a redrive Job that was killed and not retried. Returns
+/// the number of shovels.
 ///
 /// # Errors
 /// When a request fails.
@@ -113,7 +117,7 @@ impl Redrive {
     /// Plans the move of the messages that `queue` holds now.
     ///
     /// # Errors
-    /// When they cannot move, or the target could drop them.
+    /// When the messages cannot move, or the target queue could drop them.
     pub async fn plan(release: &Rabbitmq, vhost: &str, queue: &str, to: &str) -> Result<Self> {
         if queue == to {
             return Err(Problem::new(
@@ -148,7 +152,7 @@ impl Redrive {
         Ok(plan)
     }
 
-    /// Runs it in a Job, and returns its summary.
+    /// Moves the messages from within a Job, and returns a summary.
     ///
     /// # Errors
     /// When the Job is cancelled, or messages stop moving.
@@ -201,7 +205,7 @@ impl Redrive {
         settings
     }
 
-    /// The source and the target.
+    /// Reads the source queue and the target queue, in that order.
     async fn queues(&self, cluster: &Cluster) -> std::result::Result<(Queue, Queue), Obstacle> {
         let mut queues = queues::read(cluster, &self.settings()).await?;
         let mut take = |flag: &str, name: &str| {
@@ -216,7 +220,8 @@ impl Redrive {
         Ok((take("--queue", &self.queue)?, take("--to", &self.to)?))
     }
 
-    /// The source, and the room in a target with a length limit.
+    /// Checks that the messages can move safely. Returns the source queue and, if the target has a
+    /// length limit, how many messages fit.
     async fn check(
         &self,
         cluster: &Cluster,
@@ -233,7 +238,8 @@ impl Redrive {
             )
         };
         if source.has_low_delivery_limit() {
-            // A shovel returns the messages that it has prefetched beyond its batch.
+            // A shovel requeues the messages that it prefetched beyond its batch, which counts as a
+            // redelivery.
             let why = "the source has a delivery limit below 10, so it could drop the messages that a shovel returns";
             return Err(Obstacle::Lasting(problem(
                 why,
@@ -241,7 +247,8 @@ impl Redrive {
             )));
         }
         if target.setting("dead-letter-exchange").is_some() {
-            // A message that expires there becomes a dead letter again, so it is not lost.
+            // Ignore the target's message TTL: an expired message becomes a dead letter again, so
+            // it is not lost.
             for (settings, key) in [
                 (&mut target.arguments, "x-message-ttl"),
                 (&mut target.policy, "message-ttl"),
@@ -298,7 +305,8 @@ impl Run<'_> {
     async fn to_end(&self) -> Result<String> {
         let mut created = Vec::new();
         let mut result = self.move_all(&mut created).await;
-        // A cancelled Job cleans up too, but deletes only its own shovel: a successor may be using the exchange.
+        // A cancelled Job cleans up too, but deletes only its own shovel, because a later Job may
+        // be using the exchange.
         if self.control.permit().is_err() {
             created.retain(|id| matches!(id, Id::Shovel(..)));
         }
@@ -312,7 +320,8 @@ impl Run<'_> {
         result
     }
 
-    /// Adds each object to `created` before its request, which may take effect even if it fails.
+    /// Moves the messages in batches. Adds each shovel and exchange to `created` before declaring
+    /// it, because a failed request may still take effect.
     async fn move_all(&self, created: &mut Vec<Id>) -> Result<String> {
         let (
             Self {
@@ -343,7 +352,8 @@ impl Run<'_> {
             })
             .await?;
         if remove(cluster).await? > 0 || is_resumed {
-            // The tally must not start from counts that lack the work of an earlier shovel.
+            // Wait until the queue's counts reflect the work of earlier shovels, because they are
+            // the baseline for counting moved messages.
             for _ in 0..SETTLE {
                 control.pause(self.poll)?;
             }
@@ -385,7 +395,8 @@ impl Run<'_> {
                 None => return Ok(emptied),
                 Some(Verdict::Complete) => {}
                 Some(Verdict::Unconfirmed(missing)) => {
-                    // Repeating the batch could loop, so the summary reports the doubt.
+                    // Repeating the batch could loop forever, so the summary reports these messages
+                    // as unconfirmed instead.
                     checkpoint.unconfirmed += missing.min(batch);
                     tally = None;
                 }
@@ -401,14 +412,16 @@ impl Run<'_> {
         Ok(self.plan.summary(&checkpoint))
     }
 
-    /// What the source shows once its counts include the last batch, or nothing if it had too few messages and is empty.
+    /// Waits for the source queue's counts to reflect the last batch, and evaluates them. Returns
+    /// `None` if the queue is empty because it had fewer messages than planned.
     async fn await_verdict(&self, tally: &Tally) -> Result<Option<Verdict>> {
         let mut polls = 0;
         loop {
             match self.plan.queues(&self.cluster).await {
                 Ok((source, _)) => match tally.verdict(&source) {
                     Verdict::Complete => return Ok(Some(Verdict::Complete)),
-                    // Statistics are first emitted and then collected, so they lag more than the counts.
+                    // Statistics are first emitted and then collected, so allow them twice as long
+                    // as the message counts.
                     verdict if polls >= 2 * SETTLE => {
                         return Ok((source.messages != Some(0)).then_some(verdict));
                     }
@@ -424,7 +437,8 @@ impl Run<'_> {
         }
     }
 
-    /// The source and how many messages may move, or nothing if the source is empty.
+    /// Waits until messages can move. Returns the source queue and how many messages may move, or
+    /// `None` if the source is empty.
     async fn await_room(&self) -> Result<Option<(Queue, u64)>> {
         let mut polls = 0;
         loop {
@@ -432,7 +446,8 @@ impl Run<'_> {
                 Ok((source, None)) if source.messages > Some(0) => {
                     return Ok(Some((source, u64::MAX)));
                 }
-                // These results depend on counts, which lag.
+                // An empty source or a limited target is inferred from message counts, which lag,
+                // so let them settle first.
                 Ok((source, room)) if polls >= SETTLE => return Ok(room.map(|room| (source, room))),
                 Ok(_) => {}
                 Err(Obstacle::Temporary(problem)) if polls < PATIENCE => {
@@ -447,7 +462,9 @@ impl Run<'_> {
         }
     }
 
-    /// Whether the shovel is gone. Otherwise the source is empty, and the shovel would wait for new dead letters.
+    /// Waits for the shovel to finish its batch and delete itself, and returns `true`. Returns
+    /// `false` if the source becomes empty first, because the shovel would wait for new dead
+    /// letters.
     async fn await_end(&self, shovel: &Id) -> Result<bool> {
         let (mut lowest, mut polls) = (u64::MAX, 0);
         loop {

@@ -1,4 +1,4 @@
-//! The text that tells the user what moved and what did not.
+//! The migration report, which lists the data that moved and the data that stayed on the source.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ pub(super) struct Report {
     pub changes: Vec<String>,
     /// Queues whose messages cannot move.
     pub remaining: Vec<String>,
-    /// The counts of the other queues.
+    /// One line of message counts for each queue that has moved or can move.
     pub counts: Vec<String>,
 }
 
@@ -24,7 +24,7 @@ fn first(items: &[String], most: usize) -> Vec<String> {
     items.iter().take(most).cloned().chain(rest).collect()
 }
 
-/// The first few items, on one line.
+/// Joins the first five items into one line, and appends the number of omitted items.
 pub(super) fn listed(items: &[String]) -> String {
     first(items, 5).join("; ")
 }

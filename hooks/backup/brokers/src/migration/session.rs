@@ -1,4 +1,4 @@
-//! What the parts of one migration run share.
+//! The state that all phases of one migration run share.
 
 use midships_backup::Result;
 use midships_engine::task::Control;

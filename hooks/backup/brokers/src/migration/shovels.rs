@@ -15,17 +15,20 @@ use super::session::Session;
 use super::source::encode;
 use crate::rabbitmq::text;
 
-/// Longer than the interval at which queues update their counts.
+/// How long to wait for message counts to be current. This exceeds the interval at which queues
+/// update them.
 pub(super) const SETTLE: Duration = Duration::from_secs(12);
 const CONNECT: Duration = Duration::from_secs(30);
-/// Each attempt counts toward the delivery limit of the messages in flight, so shovels do not reconnect by themselves.
+/// How often a queue's shovel may fail. Each attempt counts toward the delivery limit of the
+/// messages in flight, so automatic reconnection is disabled.
 const ATTEMPTS: u32 = 3;
-/// A shovel that fails after this long has worked.
+/// A shovel that ran for this long was working, so its failure does not count as a failed attempt.
 const HEALTHY: Duration = Duration::from_mins(2);
-/// The message bodies that one shovel holds in memory.
+/// The memory budget for the message bodies that one shovel prefetches, in bytes.
 const PREFETCH_BYTES: u64 = 4 << 20;
-/// A channel holds back acknowledgements to a quorum queue while 32 are pending, and loses them when a shovel ends its batch. The
-/// queue then keeps messages that have already moved.
+/// The prefetch limit for a batch from a quorum queue. A channel holds back acknowledgements while
+/// 32 are pending, and loses them when a shovel ends its batch. The queue would then keep messages
+/// that have already moved.
 const QUORUM_BATCH_PREFETCH: u64 = 30;
 
 #[allow(clippy::struct_excessive_bools, reason = "the flags are independent")]
@@ -43,11 +46,12 @@ pub(super) struct Shovels {
     pub active: BTreeMap<Key, Shovel>,
     ended: BTreeMap<Key, Instant>,
     failures: BTreeMap<Key, (u32, String)>,
-    /// Whether new shovels expect a wildcard certificate. A failure to connect switches to the other kind.
+    /// Whether new shovels expect the source to have a wildcard certificate. A connection failure
+    /// toggles this.
     names_wildcard: bool,
 }
 
-/// The objects in a list of the management API whose names start with `prefix`.
+/// Lists the objects in a section of the management API whose names start with `prefix`.
 pub(super) async fn own(target: &Cluster, section: &str, prefix: &str) -> Result<Vec<Id>> {
     let mut ids = Vec::new();
     let mut visit = |fields: Value| {
@@ -57,12 +61,14 @@ pub(super) async fn own(target: &Cluster, section: &str, prefix: &str) -> Result
     Ok(ids)
 }
 
-/// Deletes the shovels of any run, and returns their number. The source requeues what they have not acknowledged.
+/// Deletes the shovels of all migration runs, and returns their number. The source requeues their
+/// unacknowledged messages.
 pub(super) async fn remove_all(target: &Cluster) -> Result<usize> {
     remove(target, "parameters", MIGRATION_PREFIX).await
 }
 
-/// Deletes the objects of a list whose names start with `prefix`, and returns their number.
+/// Deletes the objects in a section of the management API whose names start with `prefix`, and
+/// returns their number.
 pub(super) async fn remove(target: &Cluster, section: &str, prefix: &str) -> Result<usize> {
     let ids = own(target, section, prefix).await?;
     let mut result = Ok(ids.len());
@@ -82,7 +88,8 @@ pub(super) fn name(prefix: &str, seed: &str) -> String {
     format!("{prefix}{:.24}", hash(seed))
 }
 
-/// RabbitMQ 3.13 keeps the status of a deleted shovel, so no name is reused.
+/// Returns a unique shovel ID. Names are never reused, because RabbitMQ 3.13 keeps the status of a
+/// deleted shovel.
 pub(super) fn new_id(prefix: &str, key: &Key) -> Id {
     Id::Shovel(
         key.vhost.clone(),
@@ -95,7 +102,7 @@ pub(super) fn local_uri(vhost: &str) -> String {
     format!("amqp:///{}", encode(vhost))
 }
 
-/// The most messages that a shovel takes from a queue before the first one is confirmed.
+/// Returns the maximum number of unconfirmed messages that a shovel may take from a queue.
 pub(super) fn prefetch(source: &Queue, is_batch: bool) -> u64 {
     let most = if source.has_low_delivery_limit() {
         1
@@ -110,7 +117,8 @@ pub(super) fn prefetch(source: &Queue, is_batch: bool) -> u64 {
         .clamp(1, most)
 }
 
-/// A shovel from the queue `key` at `uri` to a local exchange. With `batch`, it deletes itself after that many messages.
+/// Builds the definition of a shovel from the queue `key` at `uri` to a local exchange. With
+/// `batch`, the shovel deletes itself after that many messages.
 pub(super) fn definition(
     (uri, key, source): (&str, &Key, &Queue),
     exchange: &str,
@@ -157,7 +165,7 @@ pub(super) async fn destination(target: &Cluster, prefix: &str, key: &Key) -> Re
 }
 
 impl Shovels {
-    /// Why a queue gets no further shovel.
+    /// Returns the last error, if a queue's shovel has failed too often to be retried.
     pub fn failure(&self, key: &Key) -> Option<&str> {
         self.failures
             .get(key)
@@ -165,7 +173,8 @@ impl Shovels {
             .map(|(_, why)| why.as_str())
     }
 
-    /// Whether a queue has no shovel, and its counts include the work of the last one.
+    /// Whether a queue may get a new shovel: it has none, it has attempts left, and its counts
+    /// reflect the previous shovel's work.
     pub fn may_start(&self, key: &Key) -> bool {
         !self.active.contains_key(key)
             && self.failure(key).is_none()
@@ -189,7 +198,7 @@ impl Shovels {
             session.values.version,
         );
         let id = new_id(MIGRATION_PREFIX, key);
-        // It is tracked first, because a request that fails may still take effect.
+        // Track the shovel before declaring it, because a failed request may still take effect.
         let shovel = Shovel {
             id: id.clone(),
             started: Instant::now(),

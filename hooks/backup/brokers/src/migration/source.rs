@@ -1,4 +1,4 @@
-//! The source's addresses and credentials.
+//! The addresses and credentials of the RabbitMQ cluster that is migrated from.
 
 use std::fs;
 use std::path::PathBuf;
@@ -15,13 +15,14 @@ use super::cluster::Cluster;
 
 const TIMEOUT: Duration = Duration::from_mins(2);
 
-/// The directories of the source's Secrets.
+/// The directories at which the Secrets for the source cluster are mounted.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Mounts {
-    /// Holds `password`, and optionally `username`.
+    /// The directory with the file `password`, and optionally `username`.
     pub login: PathBuf,
-    /// Holds the TLS Secret, in the Job and on every node.
+    /// The directory with the TLS Secret. It has the same path in the Job and on every RabbitMQ
+    /// node.
     pub tls: PathBuf,
 }
 
@@ -157,8 +158,9 @@ impl Source {
         !self.tls_options.is_empty()
     }
 
-    /// The URI of a virtual host, with the password. Before RabbitMQ 4.3.6, a shovel compares the names of a certificate literally,
-    /// so `names_wildcard` makes it expect the wildcard that covers the host.
+    /// Returns the AMQP URI of a source virtual host, including the password. Before RabbitMQ
+    /// 4.3.6, a shovel compares certificate names literally, so `names_wildcard` makes it expect
+    /// the wildcard name that covers the host.
     pub fn uri(&self, vhost: &str, names_wildcard: bool) -> String {
         let domain = self
             .amqp_url

@@ -9,7 +9,7 @@ use midships_engine::step::Problem;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// The request codes for one kind of record, and the field that identifies a record.
+/// The request codes for users or for ACLs, and the JSON field that identifies a record.
 struct Kind {
     list: i32,
     create: i32,
@@ -27,7 +27,7 @@ const ACLS: Kind = Kind {
     key: "subject",
 };
 
-/// The records as brokers report them, by user name and by subject.
+/// Users by name and ACLs by subject, in the JSON form that brokers report.
 #[derive(Default, Deserialize, Serialize)]
 pub(super) struct Accounts {
     pub users: BTreeMap<String, Value>,
@@ -40,7 +40,7 @@ impl Accounts {
     }
 }
 
-/// An administrator's access to the accounts of one broker.
+/// Reads and writes the users and ACLs of one broker, with an administrator's credentials.
 pub(super) struct AccountStore<'a> {
     pub client: &'a Client,
     pub credentials: &'a Credentials,
@@ -74,7 +74,7 @@ impl AccountStore<'_> {
         Ok(created)
     }
 
-    /// Sends a request with these header fields. A null `record` is no body.
+    /// Sends a request with the given header fields. `record` is the body, unless it is null.
     pub async fn send(&self, code: i32, fields: &[(&str, &str)], record: &Value) -> Result<()> {
         let mut frame = Frame::request(code, 1);
         for (key, value) in fields {

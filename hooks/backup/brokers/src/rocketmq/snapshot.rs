@@ -21,7 +21,8 @@ pub(super) const FORMAT: u64 = 1;
 /// Name server values by namespace and key.
 pub(super) type KeyValues = BTreeMap<String, BTreeMap<String, String>>;
 
-/// The metadata of a release. Consumer offsets are left out: they point into message logs that a restored broker does not have.
+/// The metadata backup of a release. Consumer offsets are omitted, because they point into commit
+/// logs that a restored broker does not have.
 #[derive(Default, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Snapshot {
@@ -31,7 +32,7 @@ pub(super) struct Snapshot {
     pub accounts: Accounts,
 }
 
-/// What users have created on one broker group.
+/// The user-created topics and consumer groups of one broker group.
 #[derive(Default, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct BrokerGroup {
@@ -47,7 +48,7 @@ impl Snapshot {
             let why = format!("the backup has the newer format {format}");
             return Err(Problem::new("restore", why, "restore with a newer chart"));
         }
-        // The parser's message could quote a password.
+        // Discard the parser's error message, because it could quote a password.
         let snapshot = serde_json::from_value::<Self>(file).ok();
         snapshot
             .filter(|snapshot| !snapshot.broker_groups.is_empty())
@@ -65,7 +66,8 @@ impl Snapshot {
             + self.accounts.count()
     }
 
-    /// The requests that create what target `index` lacks. With another number of groups, the shorter list wraps around.
+    /// Returns the requests that create the topics and consumer groups that `targets[index]` lacks.
+    /// If the backup has a different number of broker groups, the shorter list wraps around.
     pub fn missing(&self, targets: &[BrokerGroup], index: usize) -> Result<Vec<Request>> {
         let target = &targets[index];
         let shorter = targets.len().min(self.broker_groups.len());
@@ -112,7 +114,8 @@ impl Snapshot {
             .collect())
     }
 
-    /// The name server values for restored targets. Order entries name brokers, so other broker names need new entries.
+    /// Returns the name server values to restore. The entries of ordered topics contain broker
+    /// names, so they are rebuilt if the target's broker names differ.
     pub fn key_values_for(&self, targets: &[BrokerGroup]) -> KeyValues {
         let mut key_values = self.key_values.clone();
         let names = self.broker_groups.iter().map(|group| &group.name);

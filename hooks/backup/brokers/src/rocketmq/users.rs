@@ -1,7 +1,8 @@
-//! Gives a broker exactly the declared users and permissions.
+//! Reconciles a broker's users and permissions with those declared in `accessControl.users`.
 //!
-//! The ACL of a declared user has an entry that names its release. Only users with that entry are ever deleted. The record therefore
-//! stays with the users when a store is copied or restored.
+//! The ACL of a declared user has a marker entry that names its release. Only users with that entry
+//! are ever deleted. Because the marker is part of the ACL, it stays with the users when a store is
+//! copied or restored.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,14 +18,14 @@ use super::accounts::{AccountStore, Accounts};
 const CREATE_USER: i32 = 3001;
 const UPDATE_USER: i32 = 3002;
 const DELETE_USER: i32 = 3003;
-/// Creates the ACL if necessary, and replaces only the entries that it names.
+/// The request code that creates an ACL if necessary, and replaces only the entries in the request.
 const UPDATE_ACL: i32 = 3007;
 const DELETE_ACL: i32 = 3008;
 const POLICY: &str = "Custom";
-/// The start of the resource that marks a declared user.
+/// The prefix of the ACL resource that marks a user as declared by a release.
 const MARK: &str = "Topic:midships-declared-by-";
 
-/// A declared user.
+/// A user from `accessControl.users`, with its secret key and permissions.
 pub struct User {
     name: String,
     secret_key: SecretString,
@@ -33,7 +34,7 @@ pub struct User {
 }
 
 impl User {
-    /// Combines an entry of the values with the content of its Secret.
+    /// Combines an entry of `accessControl.users` with the key from its Secret.
     #[must_use]
     pub fn new(declared: &DeclaredUser, secret_key: SecretString) -> Self {
         let mut grants = BTreeMap::<_, BTreeSet<_>>::new();
@@ -41,7 +42,8 @@ impl User {
             ("Topic", &declared.publish, "Pub"),
             ("Topic", &declared.subscribe, "Sub"),
             ("Group", &declared.groups, "Sub"),
-            // A consumer without a stored offset asks for those of the topic, and of the retry topic, which counts as the group.
+            // A consumer without a stored offset queries the offsets of the topic and of the retry
+            // topic. The retry topic is authorized as the group.
             ("Topic", &declared.subscribe, "Get"),
             ("Group", &declared.groups, "Get"),
         ] {
@@ -60,7 +62,8 @@ impl User {
     }
 }
 
-/// One request to a broker. It can hold a secret key, so it is never logged.
+/// One request that changes a broker's users or ACLs. It can hold a secret key, so it is never
+/// logged.
 struct Edit {
     code: i32,
     fields: Vec<(&'static str, String)>,
@@ -86,7 +89,8 @@ fn is_declared(accounts: &Accounts, name: &str) -> bool {
         .any(|resource| resource.starts_with(MARK))
 }
 
-/// The end of a restore's summary that names the declared users among those that it has `created`. Their mark may name another release.
+/// Returns a warning for the restore summary that lists the `created` users that the source release
+/// declared, or an empty string. Their marker may name another release.
 pub(super) fn restore_warning(accounts: &Accounts, created: &BTreeSet<String>) -> String {
     let declared = created.iter().filter(|name| is_declared(accounts, name));
     let names: Vec<_> = declared.map(String::as_str).collect();
@@ -99,7 +103,7 @@ pub(super) fn restore_warning(accounts: &Accounts, created: &BTreeSet<String>) -
     )
 }
 
-/// Whether a broker's entry has the same effect as a wanted one.
+/// Whether an ACL entry on the broker has the same effect as the desired entry.
 fn is_same(found: &Value, wanted: &Value) -> bool {
     ["resource", "actions", "decision"]
         .iter()
@@ -109,7 +113,7 @@ fn is_same(found: &Value, wanted: &Value) -> bool {
 
 /// The declared users of one release.
 pub struct Declaration {
-    /// The resource of the entry that marks them.
+    /// The ACL resource that marks a user as declared by this release.
     mark: String,
     users: Vec<User>,
     /// The declared users that are neither changed nor deleted.
@@ -127,13 +131,15 @@ impl Declaration {
         }
     }
 
-    /// Leaves these users as they are.
+    /// Excludes the named users from changes and from deletion.
     #[must_use]
     pub fn keeping(self, kept: Vec<String>) -> Self {
         Self { kept, ..self }
     }
 
-    /// The refusal that [`Self::apply`] would give for a user that someone else has made. None if the broker does not respond.
+    /// Returns the error that [`Self::apply`] would return because a declared user already exists
+    /// and was created outside midships. Returns `None` if there is no conflict, or the broker does
+    /// not respond.
     pub async fn conflict_at(
         &self,
         client: &Client,
@@ -150,7 +156,8 @@ impl Declaration {
         self.conflict(&accounts)
     }
 
-    /// Only an existing user's own password shows that its declaration is intended, and not a coincidence of names.
+    /// Refuses to take over an existing, undeclared user, unless the declaration has that user's
+    /// password. Only the password shows that the equal name is not a coincidence.
     fn conflict(&self, accounts: &Accounts) -> Option<Problem> {
         let is_foreign = |user: &&User| {
             let found = accounts.users.get(&user.name);
@@ -164,13 +171,14 @@ impl Declaration {
         ))
     }
 
-    /// Whether it has no users.
+    /// Whether no users are declared.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.users.is_empty()
     }
 
-    /// Changes what differs on the broker at `address`, and describes each change.
+    /// Reconciles the users and ACLs of the broker at `address`, and returns a description of each
+    /// change.
     ///
     /// # Errors
     /// When the broker does not respond, or rejects a request. Repeating the call continues from there.
@@ -222,7 +230,8 @@ impl Declaration {
         edits
     }
 
-    /// Grants come first, so that a client whose permission moves to another entry is never rejected.
+    /// Returns the requests that reconcile a user's ACL. Grants precede revocations, so that a
+    /// client whose permission moves to another entry is never rejected.
     fn permissions(&self, user: &User, acl: Option<&Value>) -> Vec<Edit> {
         let subject = format!("User:{}", user.name);
         let grant = |(resource, actions)| json!({"resource": resource, "actions": actions, "decision": "Allow"});
@@ -259,7 +268,8 @@ impl Declaration {
     }
 }
 
-/// A user that was disabled by hand stays disabled.
+/// Returns the request that creates a user or updates its password and type, if needed. A user that
+/// was disabled manually stays disabled.
 fn login(user: &User, found: Option<&Value>) -> Option<Edit> {
     let record = json!({"username": user.name, "password": user.secret_key.expose_secret(), "userType": "Normal"});
     let (code, verb) = match found {

@@ -1,22 +1,25 @@
 //! Counts the messages that shovels have taken from a queue.
 //!
-//! A shovel that has finished its batch leaves no more trace than one that was deleted, and it counts a message that the target
-//! rejected toward its batch. Only the source queue shows what has moved.
+//! A shovel that has finished its batch is indistinguishable from one that was deleted, and it
+//! counts messages that the target rejected toward its batch. Only the source queue's counts show
+//! how many messages have moved.
 
 use crate::migration::queues::Queue;
 
-/// What the source shows of the batches so far.
+/// Whether the source queue's counts confirm that the batches so far have moved.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Verdict {
-    /// All their messages have left it.
+    /// All messages of the batches have left the source queue.
     Complete,
-    /// This many have not.
+    /// This many messages have not left the source queue.
     Short(u64),
-    /// This many may not have. Without a count of acknowledgements, new dead letters hide the ones that have left.
+    /// This many messages may not have left the source queue. Without acknowledgement statistics,
+    /// new dead letters mask the messages that left.
     Unconfirmed(u64),
 }
 
-/// The source before the first of several batches. Its two counts lag by different times, so it is read only once.
+/// The source queue's counts before the first batch, and the number of messages expected to have
+/// moved since. The baseline is read only once, because its two counts lag by different amounts.
 pub(super) struct Tally {
     messages: u64,
     acknowledged: u64,
@@ -40,7 +43,7 @@ impl Tally {
         let shrinkage = source
             .messages
             .map_or(0, |left| self.messages.saturating_sub(left));
-        // The statistics start again when a node restarts.
+        // A node restart resets the statistics, so the total can decrease.
         let acknowledged = source
             .acknowledged
             .and_then(|total| total.checked_sub(self.acknowledged));
