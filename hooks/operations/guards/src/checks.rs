@@ -1,4 +1,4 @@
-//! Checks that refuse a revision before anything changes.
+//! Checks that refuse an install or upgrade before anything changes.
 
 pub mod admission;
 pub mod foreign_services;

@@ -1,6 +1,18 @@
-//! Checks and operations that keep a release safe when hooks are skipped and `lookup` is empty. They know only Kubernetes objects.
+//! Checks and operations that keep a release safe even when a deployment tool skips hooks or Helm's
+//! `lookup` returns nothing. They work only on Kubernetes objects and never connect to a server, so
+//! all charts share them.
 //!
-//! [`checks`] refuse a revision. A [`Guard`] plans the changes of one [`Stage`], which the engine runs under the release's lease.
+//! A [`Rollout`] describes the revision that is being deployed, and a [`Snapshot`] holds the
+//! release's live objects. The functions in [`checks`] compare the two, and refuse an unsafe
+//! revision before anything changes. A [`Guard`] plans the changes of one [`Stage`] of the hook
+//! Job, such as protecting StatefulSets from pruning, resizing pods in place or deleting drained
+//! PVCs. The engine runs the plan under the release's lease.
+//!
+//! Start reading at [`Guard::steps`], which lists the changes of each stage. Then read [`steps`]
+//! for their execution, and [`volumes`] for the replacement of PVCs.
+//!
+//! In this crate, *the apply* is the moment at which Helm, Argo CD or Flux applies the new
+//! manifests, between the pre-upgrade and the post-upgrade Job.
 
 pub mod checks;
 pub mod objects;

@@ -1,4 +1,4 @@
-//! Reads the optional fields of Kubernetes objects.
+//! Accessors for the optional fields of Kubernetes objects.
 
 use std::sync::LazyLock;
 
@@ -14,22 +14,22 @@ pub const REVISION: &str = "controller-revision-hash";
 /// The StatefulSet annotation with the digest of the pod template.
 pub(crate) const DIGEST: &str = "midships/template";
 
-/// The metadata of an object. Absent text is empty.
+/// Accessors for the metadata of any Kubernetes object. A missing string is returned as empty.
 pub trait Object {
-    /// All of it.
+    /// Returns the object's complete `metadata`.
     fn meta(&self) -> &ObjectMeta;
 
-    /// The name.
+    /// Returns `metadata.name`, or an empty string.
     fn name(&self) -> &str {
         self.meta().name.as_deref().unwrap_or_default()
     }
 
-    /// The UID.
+    /// Returns `metadata.uid`, or an empty string.
     fn uid(&self) -> &str {
         self.meta().uid.as_deref().unwrap_or_default()
     }
 
-    /// The value of a label.
+    /// Returns the value of a label, or an empty string if it is not set.
     fn label(&self, key: &str) -> &str {
         self.meta()
             .labels
@@ -38,7 +38,7 @@ pub trait Object {
             .map_or("", String::as_str)
     }
 
-    /// The value of an annotation.
+    /// Returns the value of an annotation, or an empty string if it is not set.
     fn annotation(&self, key: &str) -> &str {
         self.meta()
             .annotations
@@ -68,7 +68,7 @@ impl<K: Metadata<Ty = ObjectMeta>> Object for K {
     }
 }
 
-/// An owner reference to an object.
+/// Builds an owner reference that points to `owner`.
 pub fn reference<K: Metadata<Ty = ObjectMeta>>(owner: &K) -> OwnerReference {
     OwnerReference {
         api_version: K::API_VERSION.to_owned(),
@@ -79,7 +79,8 @@ pub fn reference<K: Metadata<Ty = ObjectMeta>>(owner: &K) -> OwnerReference {
     }
 }
 
-/// The owner reference of a StatefulSet's pods. Policies often admit only the pods of a controller.
+/// Builds the owner reference that a StatefulSet sets on its pods. Admission policies often accept
+/// only pods that have a controller.
 pub(crate) fn controller(set: &StatefulSet) -> OwnerReference {
     OwnerReference {
         controller: Some(true),
@@ -106,7 +107,7 @@ pub(crate) fn template(set: &StatefulSet) -> Pod {
     )
 }
 
-/// The spec of a pod.
+/// Returns the pod's spec, or an empty spec if it has none.
 #[must_use]
 pub fn spec(pod: &Pod) -> &PodSpec {
     static EMPTY: LazyLock<PodSpec> = LazyLock::new(PodSpec::default);

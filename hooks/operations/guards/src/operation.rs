@@ -1,4 +1,4 @@
-//! The steps of each stage of a run, in order.
+//! The engine operation that plans the guard steps for each stage of a hook Job.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,36 +13,42 @@ use crate::snapshot::{Scope, Snapshot};
 use crate::steps::{Goal, GuardStep, Kind, Target, observed};
 use crate::volumes;
 
-/// When a guard runs.
+/// The point in a hook Job at which a [`Guard`] runs.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Stage {
-    /// Before the checks, since a refused revision may be retried without hooks.
+    /// Protects StatefulSets from deletion. Runs before the checks, because a refused revision may
+    /// be retried without hooks.
     Protect,
-    /// Before a first install.
+    /// Deletes PVCs of an earlier install that were never bound. Runs before a first install.
     Install,
-    /// After the apply, before any pod is restarted.
+    /// Resizes pods in place. Runs after the manifests are applied, before any pod is restarted.
     Resize,
-    /// After the checks, and before the family's operations.
+    /// Marks the pods that need no restart and the PVCs to replace. Runs after the checks, and
+    /// before the Redis, RabbitMQ or RocketMQ operations.
     Prepare,
-    /// After the family's operations have succeeded.
+    /// Unprotects or deletes the objects that the revision removes. Runs after the Redis, RabbitMQ
+    /// or RocketMQ operations have succeeded.
     Finish,
-    /// When PVCs may be new, or their labels and annotations.
+    /// Sets the labels and annotations of PVCs. Runs when the PVCs or their declared metadata may
+    /// be new.
     Label,
 }
 
-/// The operation of one stage.
+/// The engine operation that makes the Kubernetes changes of one [`Stage`].
 #[derive(Debug)]
 pub struct Guard<'a> {
     stage: Stage,
     rollout: &'a Rollout,
-    /// The pods that existed before the family's operations. Any other pod has not been drained.
+    /// The pods that existed before the Redis, RabbitMQ or RocketMQ operations ran. Any other pod
+    /// has not been drained.
     present: BTreeSet<String>,
     run: &'a str,
 }
 
 impl<'a> Guard<'a> {
-    /// `start` is the snapshot from before the family's operations. `run` identifies this run: another one plans again instead of
+    /// Creates the operation for `stage`. `start` is the snapshot from before the Redis, RabbitMQ
+    /// or RocketMQ operations. `run` identifies this run: a different run plans again instead of
     /// resuming, because an older hook may have changed the release in between.
     #[must_use]
     pub fn new(stage: Stage, rollout: &'a Rollout, start: &Snapshot, run: &'a str) -> Self {
@@ -59,7 +65,7 @@ impl<'a> Guard<'a> {
         }
     }
 
-    /// The steps that a snapshot needs.
+    /// Plans the stage's steps for the `live` objects, omitting steps that have nothing to change.
     #[must_use]
     pub fn steps(&self, live: &Snapshot) -> Vec<GuardStep> {
         let rollout = self.rollout;

@@ -1,3 +1,4 @@
-//! The part of the hook's input that the guards use most. The model defines it.
+//! Re-exports the types of `rendering.json` from the model, because the guards use this part of the
+//! hook's input most.
 
 pub use midships_model::input::{Connection, Rendering};

@@ -7,10 +7,11 @@ use midships_model::fields::quantity::thousandths;
 
 use crate::objects::spec;
 
-/// The resources of some containers, by name.
+/// Resource requirements by container name.
 pub type Resources = BTreeMap<String, ResourceRequirements>;
 
-/// Each amount by side and name. An absent amount is not comparable: for a limit it means unlimited.
+/// Returns each quantity in thousandths, keyed by whether it is a limit and by resource name. Do
+/// not treat a missing entry as zero: a missing limit means unlimited.
 pub fn amounts(resources: &ResourceRequirements) -> BTreeMap<(bool, &str), Option<u128>> {
     let sides = [(false, &resources.requests), (true, &resources.limits)].into_iter();
     sides
@@ -22,7 +23,8 @@ pub fn amounts(resources: &ResourceRequirements) -> BTreeMap<(bool, &str), Optio
         .collect()
 }
 
-/// Whether each container has the amounts that it should. A `LimitRange` may have added others.
+/// Whether each container has the `wanted` quantities. Additional ones are ignored, because a
+/// `LimitRange` may have added them.
 fn has<'a>(wanted: &Resources, actual: impl Fn(&str) -> Option<&'a ResourceRequirements>) -> bool {
     wanted.iter().all(|(name, wanted)| {
         actual(name).map(amounts).is_some_and(|own| {
@@ -33,7 +35,8 @@ fn has<'a>(wanted: &Resources, actual: impl Fn(&str) -> Option<&'a ResourceRequi
     })
 }
 
-/// Whether the resize has been requested.
+/// Whether the pod's spec has the `wanted` resources, which means that the resize has been
+/// requested.
 pub fn is_requested(pod: &Pod, wanted: &Resources) -> bool {
     has(wanted, |name| {
         spec(pod)
@@ -45,7 +48,8 @@ pub fn is_requested(pod: &Pod, wanted: &Resources) -> bool {
     })
 }
 
-/// Whether the kubelet has carried it out.
+/// Whether the pod's status has the `wanted` resources, which means that the kubelet has finished
+/// the resize.
 pub fn is_applied(pod: &Pod, wanted: &Resources) -> bool {
     has(wanted, |name| {
         pod.status

@@ -1,4 +1,4 @@
-//! What the guards know about the revision that is being deployed.
+//! The guards' view of the Helm revision that is being deployed.
 
 use std::collections::BTreeMap;
 
@@ -10,17 +10,17 @@ use serde_json::Value;
 use crate::objects::Object;
 use crate::snapshot::Scope;
 
-/// A StatefulSet that the values ask for.
+/// A StatefulSet that the Helm values declare.
 #[derive(Clone, Debug)]
 pub struct Workload {
-    /// The key of its pod template in `desired.json`.
+    /// The chart component, which is also the key of the pod template's digest in `desired.json`.
     pub(crate) component: &'static str,
     pub(crate) name: String,
     pub(crate) replicas: usize,
 }
 
 impl Workload {
-    /// A StatefulSet of a component.
+    /// Describes the StatefulSet `name` of a chart component, such as `server` or `broker`.
     pub fn new(component: &'static str, name: impl Into<String>, replicas: usize) -> Self {
         Self {
             component,
@@ -29,7 +29,7 @@ impl Workload {
         }
     }
 
-    /// The top-level section of the values that has its `storage`.
+    /// Returns the top-level key of the values that holds this StatefulSet's `storage` settings.
     pub(crate) fn section(&self) -> String {
         match self.component {
             "server" => "persistence".to_owned(),
@@ -37,7 +37,8 @@ impl Workload {
         }
     }
 
-    /// The newer fields of its `storage` in a revision.
+    /// Returns this StatefulSet's PVC settings, the `storage` fields that a revision stores in
+    /// `manifest.json`.
     pub(crate) fn claims(&self, rendering: &Rendering) -> Claims {
         Claims::of(&rendering.manifest.values, &self.section())
     }
@@ -47,31 +48,32 @@ impl Workload {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Applied {
-    /// Its `desired.json`, unless that is missing.
+    /// The applied revision's `desired.json`, or `None` if the file is missing.
     pub desired: Option<Desired<Value>>,
-    /// Its `rendering.json`.
+    /// The applied revision's `rendering.json`.
     pub rendering: Rendering,
 }
 
-/// The revision that is being deployed.
+/// The Helm revision that is being deployed, and the revision that it replaces.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Rollout {
-    /// Its `desired.json`.
+    /// The new revision's `desired.json`, which holds its values.
     pub desired: Desired<Value>,
-    /// Its `rendering.json`.
+    /// The new revision's `rendering.json`, which describes the rendered manifests.
     pub rendering: Rendering,
     /// The chart's default values.
     pub defaults: Value,
-    /// The revision that it replaces. Present only before the apply.
+    /// The revision that is being replaced. `None` once the new manifests are applied.
     pub applied: Option<Applied>,
-    /// Whether it is older than the revision that it replaces.
+    /// Whether the new revision is older than the one that it replaces.
     pub is_rollback: bool,
     pub(crate) workloads: Vec<Workload>,
 }
 
 impl Rollout {
-    /// A revision that has been applied.
+    /// Describes a revision whose manifests are already applied. In a pre-upgrade Job, set
+    /// `applied` afterwards.
     #[must_use]
     pub fn new(desired: Desired<Value>, rendering: Rendering, workloads: Vec<Workload>) -> Self {
         Self {
@@ -84,13 +86,13 @@ impl Rollout {
         }
     }
 
-    /// The name `FULLNAME-SUFFIX`.
+    /// Returns `FULLNAME-SUFFIX`, the name of one of the release's objects.
     #[must_use]
     pub fn object(&self, suffix: &str) -> String {
         format!("{}-{suffix}", self.desired.full_name)
     }
 
-    /// The objects that the guards observe.
+    /// Returns the query for the Kubernetes objects that the guards observe.
     #[must_use]
     pub fn scope(&self) -> Scope {
         Scope {
@@ -114,7 +116,8 @@ impl Rollout {
         &self.desired.values[workload.section()]["storage"]
     }
 
-    /// The newer `storage` values of a StatefulSet, which apply only to PVCs.
+    /// Returns a StatefulSet's PVC settings, or the defaults if its storage mode uses no
+    /// StorageClass.
     pub(crate) fn claims(&self, workload: &Workload) -> Claims {
         if self.storage(workload)["mode"] == "StorageClass" {
             workload.claims(&self.rendering)
@@ -123,8 +126,8 @@ impl Rollout {
         }
     }
 
-    /// The applied revision, if only the chart version differs from it: the values are the same, apart from the hook image and from
-    /// what an older chart ignored.
+    /// Returns the applied revision if this upgrade changes only the chart version. The values must
+    /// be the same, apart from the hook image and from values that the older chart ignored.
     pub(crate) fn updated_chart(&self) -> Option<&Desired<Value>> {
         let applied = self.applied.as_ref()?;
         let (old, manifest) = (applied.desired.as_ref()?, &applied.rendering.manifest);
@@ -145,15 +148,17 @@ impl Rollout {
             .then_some(old)
     }
 
-    /// The digests from which the pre-upgrade checks predict restarts. A chart update predicts none; the post-upgrade Job compares the
-    /// real templates.
+    /// Returns the pod template digests from which the pre-upgrade checks predict restarts. If only
+    /// the chart version changes, these are the old digests, so no restart is predicted. The
+    /// post-upgrade Job compares the real templates.
     #[must_use]
     pub fn expected_templates(&self) -> &BTreeMap<String, String> {
         &self.updated_chart().unwrap_or(&self.desired).templates
     }
 }
 
-/// A field that the older chart lacks is unchanged if it has its default.
+/// Compares new and old values. A field that the older chart lacks counts as unchanged if it has
+/// its default value.
 fn is_same(new: &Value, old: &Value, default: &Value) -> bool {
     match new.as_object() {
         // A field whose default is an empty object is a free-form map.

@@ -1,4 +1,5 @@
-//! The live objects of a release: the only query of the guards, and its response.
+//! The guards' only query, [`Scope`], and its response, a [`Snapshot`] of the release's live
+//! objects.
 
 use std::collections::BTreeMap;
 
@@ -10,44 +11,45 @@ use serde::{Deserialize, Serialize};
 
 use crate::objects::{Object, REVISION, spec, template};
 
-/// The objects to read. The Job's Role allows exactly these.
+/// Selects the Kubernetes objects to read into a [`Snapshot`]. The Job's Role allows exactly these.
 #[derive(Clone, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[non_exhaustive]
 pub struct Scope {
     /// The full name of the release.
     pub cluster: String,
-    /// Whether its members have Services.
+    /// Whether to read the Services of individual RocketMQ brokers.
     pub has_services: bool,
     /// Whether the pod templates of outdated pods are needed.
     pub has_revisions: bool,
-    /// The Service and the ConfigMap that own the protected members.
+    /// The names of the Service and the ConfigMap that own the StatefulSets and Services that are
+    /// protected from deletion.
     pub owners: Option<(String, String)>,
-    /// The names of Jobs.
+    /// The names of the Jobs to read. The guards delete those that exist.
     pub jobs: Vec<String>,
 }
 
-/// The objects at one time.
+/// The Kubernetes objects of a release at one point in time.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Snapshot {
-    /// The StatefulSets.
+    /// The release's StatefulSets.
     pub sets: Vec<StatefulSet>,
     /// The pods of StatefulSets, including orphaned ones.
     pub pods: Vec<Pod>,
-    /// The PVCs.
+    /// The release's PVCs.
     pub claims: Vec<PersistentVolumeClaim>,
     /// The Services whose addresses RocketMQ brokers register. Each has the name of its StatefulSet.
     pub services: Vec<Service>,
     /// The pod templates of the current and the next revision of outdated pods, by revision name.
     pub templates: BTreeMap<String, PodTemplateSpec>,
-    /// Both owners of the scope, or none if one is missing.
+    /// References to both objects in [`Scope::owners`], or empty if either is missing.
     pub owners: Vec<OwnerReference>,
-    /// The Jobs of the scope that exist.
+    /// The Jobs in [`Scope::jobs`] that exist.
     pub jobs: Vec<Job>,
 }
 
 impl Snapshot {
-    /// Whether no server exists.
+    /// Whether the release has neither StatefulSets nor server pods.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.sets.is_empty() && self.pods.is_empty()
@@ -59,7 +61,7 @@ impl Snapshot {
         self.sets.iter().all(|set| update_revision(set).is_some())
     }
 
-    /// Each pod that has a StatefulSet, after that StatefulSet.
+    /// Returns each pod together with its StatefulSet, skipping orphaned pods.
     pub(crate) fn members(&self) -> impl Iterator<Item = (&StatefulSet, &Pod)> {
         self.pods.iter().filter_map(|pod| {
             Some((
@@ -71,13 +73,14 @@ impl Snapshot {
         })
     }
 
-    /// The members that wait for the hook to restart them, each with its next revision.
+    /// Returns the pods that are waiting for the hook to restart them, each with its StatefulSet
+    /// and next revision.
     pub fn outdated(&self) -> impl Iterator<Item = (&StatefulSet, &Pod, &str)> {
         self.members()
             .filter_map(|(set, pod)| Some((set, pod, next_revision(set, pod)?)))
     }
 
-    /// Whether an outdated pod lacks a Secret of its new template.
+    /// Whether the new template of an outdated pod mounts a Secret that the pod does not.
     #[must_use]
     pub fn mounts_new_secret(&self) -> bool {
         self.outdated().any(|(set, pod, _)| {
@@ -94,7 +97,8 @@ fn update_revision(set: &StatefulSet) -> Option<&str> {
     Some(status.update_revision.as_deref().unwrap_or_default())
 }
 
-/// The revision for which a pod waits for the hook to restart it.
+/// Returns the StatefulSet's update revision if the pod does not run it yet, and the `OnDelete`
+/// strategy leaves the restart to the hook.
 pub(crate) fn next_revision<'a>(set: &'a StatefulSet, pod: &Pod) -> Option<&'a str> {
     let strategy = set
         .spec

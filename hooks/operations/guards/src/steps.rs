@@ -15,45 +15,45 @@ use crate::objects::{Object, REVISION};
 use crate::resources::{Resources, is_applied, is_requested};
 use crate::snapshot::{Scope, Snapshot};
 
-/// Marks the PVC of a pod that the pre-upgrade Job has drained.
+/// The annotation on the PVC of a pod that the pre-upgrade Job has drained.
 pub(crate) const DRAINED: &str = "midships/drained";
 
-/// Records on a pod for which revision the API server has refused a resize.
+/// The pod annotation that names the revision for which the API server refused an in-place resize.
 pub const RESIZE_REFUSED: &str = "midships/resize-refused";
 /// How long a kubelet may take to resize its pods before they are left to the rolling restart, in milliseconds.
 const RESIZE_MILLISECONDS: i64 = 60_000;
 
-/// The kinds that the guards change.
+/// The kinds of Kubernetes object that the guards change.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub enum Kind {
-    /// A StatefulSet.
+    /// The StatefulSet of a shard, a broker or another component.
     StatefulSet,
-    /// A pod.
+    /// A server pod.
     Pod,
-    /// A PVC.
+    /// A server's PVC.
     Claim,
-    /// A Service.
+    /// The Service of a single RocketMQ broker.
     Service,
-    /// A Job.
+    /// A Job that the release no longer needs.
     Job,
 }
 
-/// An object, and the metadata that it should have unless the step deletes it.
+/// An object that a step changes or deletes, with the metadata that it should have after a change.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Target {
-    /// Its kind.
+    /// The object's Kubernetes kind.
     pub kind: Kind,
-    /// Its name.
+    /// The object's name in the release's namespace.
     pub name: String,
-    /// Its UID. An object that has been replaced is left alone.
+    /// The object's UID. A recreated object with the same name is not changed.
     pub uid: String,
     /// The labels to set.
     pub labels: BTreeMap<String, String>,
     /// The labels to remove.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub removed_labels: Vec<String>,
-    /// The annotations to set or remove.
+    /// The annotations to set. A `None` value removes the annotation.
     pub annotations: BTreeMap<String, Option<String>>,
     /// The complete list of owners, if it changes.
     pub owners: Option<Vec<OwnerReference>>,
@@ -125,7 +125,7 @@ impl Target {
 pub enum Command {
     /// Sets the metadata of an object.
     Edit(Target),
-    /// Requests new resources for a running pod, or records that this is not possible.
+    /// Requests new resources for a running pod, or annotates the pod if the API server refuses.
     Resize(Target),
     /// Deletes a Service or a Job.
     Delete(Target),
@@ -135,7 +135,7 @@ pub enum Command {
     DeleteClaim(Claim),
 }
 
-/// What a step establishes. Its serialized form is the step's name.
+/// The end state that a step reaches. Its serialized form is the step's name.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Goal {
@@ -190,7 +190,7 @@ impl Goal {
     }
 }
 
-/// One kind of change to some objects.
+/// A step that makes one kind of change to a list of Kubernetes objects.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct GuardStep {
     goal: Goal,
@@ -199,7 +199,8 @@ pub struct GuardStep {
 }
 
 impl GuardStep {
-    /// The step, unless no target needs a change.
+    /// Creates a step for the targets that still need a change, or returns `None` if there are
+    /// none.
     pub(crate) fn new(
         goal: Goal,
         scope: Scope,
@@ -220,7 +221,9 @@ impl GuardStep {
         (!step.targets.is_empty()).then_some(step)
     }
 
-    /// The command that a target still needs and that is still safe.
+    /// Returns the command that `target` still needs, if it is safe in this snapshot. A PVC is
+    /// deleted only if it holds no needed data: either its pod was drained and no StatefulSet uses
+    /// it, or it was never bound.
     fn command(&self, target: &Target, snapshot: &Snapshot) -> Option<Command> {
         let object = target
             .find(snapshot)
@@ -260,7 +263,8 @@ impl GuardStep {
         }
     }
 
-    /// The pod, while it may still be resized and has not been labeled as up to date.
+    /// Returns the target's pod, unless it is already labeled as up to date or its resize was
+    /// refused.
     fn unresized<'a>(target: &Target, snapshot: &'a Snapshot) -> Option<&'a Pod> {
         let pod = snapshot
             .pods
@@ -270,7 +274,8 @@ impl GuardStep {
             .then_some(pod)
     }
 
-    /// Whether a resize has to finish, or a deletion because the apply creates an object with the same name.
+    /// Whether the step must wait for a resize or a deletion to finish. A deletion must finish if
+    /// the new manifests create an object with the same name.
     fn awaits(&self, target: &Target, snapshot: &Snapshot) -> bool {
         if self.goal == Goal::PodsResized {
             return Self::unresized(target, snapshot).is_some();
@@ -295,7 +300,7 @@ fn is_wanted(claim: &PersistentVolumeClaim, snapshot: &Snapshot) -> bool {
     })
 }
 
-/// The response to a scope, or why there is none.
+/// Returns the snapshot that was read for `scope`, or the reason why there is none.
 pub(crate) fn observed<'a>(
     scope: &Scope,
     seen: &'a Seen<Scope, Arc<Snapshot>>,
@@ -380,7 +385,8 @@ impl Step for GuardStep {
         false
     }
 
-    // Stopping after any command leaves the data protected, so the next run plans again from what it finds.
+    // Stopping after any command leaves the data protected, so the step is safe to abandon. The
+    // next run plans again from the live objects.
     fn severable(&self) -> bool {
         true
     }

@@ -1,7 +1,9 @@
-//! Selects the PVCs that a new StorageClass or a smaller size replaces.
+//! Selects the PVCs to replace because of a new StorageClass or a smaller size.
 //!
-//! Before the apply, the PVCs are marked and the StatefulSets are recreated around their pods. After it, only marked PVCs are replaced.
-//! An apply without hooks therefore changes no volume, and a PVC that a resizer has grown is never taken for one that should shrink.
+//! The pre-upgrade Job marks the PVCs, and deletes the StatefulSets while orphaning their pods. The
+//! post-upgrade Job replaces only marked PVCs. An upgrade that skips the hooks therefore changes no
+//! volume, and a PVC that an external resizer has expanded is never mistaken for one that should
+//! shrink.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpec};
@@ -16,13 +18,13 @@ use crate::rollout::{Rollout, Workload};
 use crate::snapshot::Snapshot;
 use crate::steps::{Kind, Target};
 
-/// A StorageClass and a size, as the values spell them.
+/// The StorageClass and size of a volume, in the notation of the Helm values.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Shape {
     /// `className`: empty for the cluster's default, and `-` for none.
     pub class: String,
-    /// The requested size.
+    /// The requested size, in MiB.
     pub mebibytes: u64,
 }
 
@@ -40,7 +42,8 @@ impl Shape {
         })
     }
 
-    /// That of a PVC, which has no class if it names none.
+    /// Returns the StorageClass and size of a PVC. A PVC without a class name has no class, not the
+    /// default one.
     #[must_use]
     pub fn of_claim(claim: &PersistentVolumeClaim) -> Option<Self> {
         let mut shape = Self::of_spec(claim.spec.as_ref()?)?;
@@ -50,7 +53,7 @@ impl Shape {
         Some(shape)
     }
 
-    /// That of a StatefulSet's claim template.
+    /// Returns the StorageClass and size of a StatefulSet's volume claim template.
     #[must_use]
     pub fn of_template(set: &StatefulSet) -> Option<Self> {
         let templates = set.spec.as_ref()?.volume_claim_templates.as_ref()?;
@@ -70,23 +73,24 @@ impl Shape {
     }
 }
 
-/// A PVC that is to be replaced.
+/// The planned replacement of a PVC by one with another StorageClass or a smaller size.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Move {
-    /// Its pod.
+    /// The name of the pod that uses the PVC.
     pub pod: String,
-    /// Its UID.
+    /// The UID of the PVC to replace.
     pub uid: String,
-    /// The top-level section of the values that has its `storage`.
+    /// The top-level key of the values that holds the PVC's `storage` settings.
     pub section: String,
-    /// What it is.
+    /// The StorageClass and size of the existing PVC.
     pub old: Shape,
-    /// What replaces it.
+    /// The StorageClass and size of the new PVC.
     pub new: Shape,
-    /// Whether an earlier upgrade has checked and marked it.
+    /// Whether an earlier upgrade has already checked the PVC and marked it for replacement.
     pub is_marked: bool,
-    /// Whether it would become smaller although the values have kept their size, because something else has expanded it.
+    /// Whether the PVC would shrink although the size in the values is unchanged, because it was
+    /// expanded outside the chart.
     pub loses_growth: bool,
 }
 
@@ -102,7 +106,8 @@ fn template(live: &Snapshot, workload: &Workload) -> Option<Shape> {
     Shape::of_template(set)
 }
 
-/// The PVCs that the revision replaces. A rollback replaces none, because it must neither be refused nor take hours.
+/// Returns the PVCs that the revision replaces. A rollback replaces none, because it must neither
+/// be refused nor take hours.
 #[must_use]
 pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<Move> {
     let moves = of_members(rollout, live).filter_map(|(workload, claim, ordinal)| {
@@ -116,10 +121,12 @@ pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<Move> {
         );
         let is_resumed = mark == new.mark();
         let is_due = if rollout.applied.is_none() {
-            // The new PVC is created from the template.
+            // The new PVC is created from the volume claim template, so the template must already
+            // match.
             is_resumed && template.as_ref() == Some(&new)
         } else {
-            // The name of the default class is not known here.
+            // The name of the cluster's default StorageClass is unknown here, so compare with the
+            // template instead of the PVC.
             let changes_class = if new.class.is_empty() {
                 template.as_ref().is_some_and(|it| !it.class.is_empty())
             } else {
@@ -148,18 +155,20 @@ pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<Move> {
     moves.collect()
 }
 
-/// A StatefulSet with data whose claim template gets another StorageClass, or a smaller size by replacement.
+/// A StatefulSet with bound PVCs whose volume claim template gets another StorageClass, or a
+/// smaller size through `replaceVolumes`.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct NewTemplate<'a> {
-    /// The top-level section of the values that has its `storage`.
+    /// The top-level key of the values that holds the StatefulSet's `storage` settings.
     pub section: String,
-    /// The template that it has.
+    /// The StorageClass and size in the live volume claim template.
     pub old: Shape,
     set: &'a StatefulSet,
 }
 
-/// A StatefulSet that is recreated for a new size or StorageClass would accept another access mode too, which its volumes may not support.
+/// Refuses a change of the access mode. A StatefulSet that is recreated for a new size or
+/// StorageClass would accept that change too, but its volumes may not support it.
 fn check_access_mode(
     wanted: &Value,
     section: &str,
@@ -172,7 +181,8 @@ fn check_access_mode(
         .chain(claims.iter().copied())
         .filter_map(|claim| claim.spec.as_ref()?.access_modes.as_ref()?.first())
         .collect();
-    // A StatefulSet whose pods have never run is recreated with its PVCs.
+    // Allow the change if no pod is ready: a StatefulSet whose pods have never run is recreated
+    // with its PVCs.
     let is_serving = set.status.as_ref().and_then(|it| it.ready_replicas) > Some(0);
     match (wanted.as_str(), modes.last()) {
         (Some(wanted), Some(old)) if is_serving && modes.iter().all(|mode| *mode != wanted) => {
@@ -189,7 +199,8 @@ fn check_access_mode(
     }
 }
 
-/// Before the apply, the StatefulSets that are recreated for a replacement, or for the return from one.
+/// Returns the StatefulSets that must be recreated in order to replace their PVCs, or to revert
+/// such a replacement. Returns none once the manifests are applied.
 ///
 /// # Errors
 /// When the StorageClass changes without `replaceVolumes`, or the access mode changes with the size or the StorageClass.
@@ -229,7 +240,8 @@ pub fn new_templates<'a>(
         {
             continue;
         }
-        // Neither a Git revert nor an upgrade that reuses the last successful values has a lower revision.
+        // `is_rollback` misses a Git revert and an upgrade that reuses the last successful values,
+        // because neither has a lower revision number.
         let is_unfinished = claims
             .iter()
             .any(|it| !it.annotation(REPLACE_ANNOTATION).is_empty());
@@ -255,7 +267,8 @@ pub fn new_templates<'a>(
     Ok(found)
 }
 
-/// Before the apply, marks the PVCs that the revision replaces, and removes the mark from all others.
+/// Marks the PVCs that the revision replaces, and unmarks all others. Has an effect only before the
+/// manifests are applied.
 pub(crate) fn mark(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let moves = moves(rollout, live);
     let claims = of_members(rollout, live).filter(|_| rollout.applied.is_some());
@@ -267,7 +280,8 @@ pub(crate) fn mark(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     marks.collect()
 }
 
-/// The StatefulSets to delete, without their pods, so that the apply can create them with the new template.
+/// Returns the StatefulSets to delete while orphaning their pods, so that the new manifests can
+/// recreate them with the new volume claim template.
 pub(crate) fn outdated_sets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let templates = new_templates(rollout, live).unwrap_or_default();
     let targets = templates
@@ -276,7 +290,8 @@ pub(crate) fn outdated_sets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     targets.collect()
 }
 
-/// The PVCs that an abandoned StorageClass has never provisioned. Their pods would stay Pending.
+/// Returns the PVCs to delete because the previous StorageClass never provisioned them. They hold
+/// no data, and their pods would stay Pending.
 pub(crate) fn unprovisioned(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let templates = new_templates(rollout, live).unwrap_or_default();
     let claims = of_members(rollout, live).filter(|(workload, claim, _)| {

@@ -1,4 +1,5 @@
-//! Builds the pod and the PVC that a StatefulSet would create in place of a member's, and interprets their dry run.
+//! Builds the pod and the PVC that a StatefulSet would create to replace existing ones, and
+//! interprets the result of creating them in a dry run.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
@@ -14,15 +15,16 @@ use super::replacement::complete;
 use crate::objects::{Object, controller, is_ready, template};
 use crate::snapshot::Snapshot;
 
-/// An object that will be created after another one is gone.
+/// A pod or PVC that a StatefulSet will create after its predecessor is deleted.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Successor<K> {
-    /// The object for a dry run. It has the name of the probe, to which the Job's Role is limited.
+    /// The object to submit in a dry run. It is named `FULLNAME-probe`, because the Job's Role is
+    /// limited to that name.
     pub object: K,
-    /// The kind and the name of the one that it replaces.
+    /// The kind and name of the object that is replaced, for error messages.
     subject: String,
-    /// The share of a quota that this one releases.
+    /// The quota usage that deleting the old object releases.
     freed: Amounts,
 }
 
@@ -38,7 +40,7 @@ fn rename(metadata: &mut ObjectMeta, set: &StatefulSet) {
 }
 
 impl Successor<Pod> {
-    /// The successor of the pod `name`, unless no StatefulSet recreates it.
+    /// Returns the replacement of the pod `name`, or `None` if no StatefulSet would recreate it.
     #[must_use]
     pub fn of_pod(live: &Snapshot, name: &str) -> Option<Self> {
         let set = owner(live, name)?;
@@ -52,7 +54,8 @@ impl Successor<Pod> {
         })
     }
 
-    /// The same, if that pod is ready. Replacing any other stops no server, and may be what repairs it.
+    /// Like [`Self::of_pod`], but only for a ready pod. Replacing an unready pod stops no working
+    /// server, and may repair it.
     #[must_use]
     pub fn of_server(live: &Snapshot, name: &str) -> Option<Self> {
         let is_serving = |pod: &Pod| pod.name() == name && is_ready(pod);
@@ -61,7 +64,7 @@ impl Successor<Pod> {
 }
 
 impl Successor<PersistentVolumeClaim> {
-    /// The successor of the PVC of the pod `name`, unless it has none.
+    /// Returns the replacement of the PVC of the pod `name`, or `None` if the pod has no PVC.
     #[must_use]
     pub fn of_claim(live: &Snapshot, name: &str) -> Option<Self> {
         let (set, old) = (owner(live, name)?, data_claim(name, &live.claims)?);
@@ -69,7 +72,8 @@ impl Successor<PersistentVolumeClaim> {
         let mut object = templates.first()?.clone();
         object.status = None;
         rename(&mut object.metadata, set);
-        // The controller adds these, and a policy may require them.
+        // The StatefulSet controller adds the selector's labels, and an admission policy may
+        // require them.
         let selector = set.spec.as_ref()?.selector.match_labels.clone();
         let labels = object.metadata.labels.get_or_insert_default();
         labels.extend(selector.into_iter().flatten());
@@ -98,11 +102,12 @@ pub fn is_dry_run_unavailable(message: &str) -> bool {
 }
 
 impl<K> Successor<K> {
-    /// Why the old object must stay, given the `error` of the dry run. `None` if the new one would be admitted when the old one is
-    /// gone, or if this cluster allows no dry run.
+    /// Interprets the `error` of the dry run, and returns why the old object must not be deleted.
+    /// Returns `None` if the new object would be admitted once the old one is gone, or if this
+    /// cluster allows no dry run.
     ///
     /// # Errors
-    /// When the API server has not decided, so that the dry run must be repeated.
+    /// When the error is not an admission decision, so that the dry run must be repeated.
     pub fn refusal(&self, error: Error) -> Result<Option<Problem>, Error> {
         let Error::Refused {
             code: 400 | 403 | 422,

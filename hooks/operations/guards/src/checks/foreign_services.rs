@@ -7,10 +7,11 @@ use midships_engine::step::Problem;
 use crate::objects::Object;
 use crate::rollout::Rollout;
 
-/// Labels that do not tell one release from another.
+/// Labels that do not distinguish one release from another.
 const GENERIC: [&str; 2] = ["app.kubernetes.io/name", "app.kubernetes.io/managed-by"];
 
-/// The selector of a Service that would select the new pods, unless the user allows that.
+/// Returns the Service's selector if it would select the release's pods, unless the Service is
+/// annotated with `midships/shared=true`.
 #[must_use]
 pub fn matching(rollout: &Rollout, service: &Service) -> Option<String> {
     let selector = service
@@ -31,10 +32,11 @@ pub fn matching(rollout: &Rollout, service: &Service) -> Option<String> {
     (matches && service.annotation("midships/shared") != "true").then(|| terms.join(","))
 }
 
-/// Checks a [`matching`] Service with the pods that it selects now. Users also create Services for a release in advance.
+/// Checks a [`matching`] Service against the pods that it currently selects. A match alone is no
+/// error, because users also create Services for a release in advance.
 ///
 /// # Errors
-/// When it belongs to another system.
+/// When the Service belongs to another system.
 pub fn check(
     rollout: &Rollout,
     service: &Service,

@@ -1,4 +1,4 @@
-//! What pods and PVCs count against a `ResourceQuota`.
+//! Computes how much of a `ResourceQuota` pods and PVCs use.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use midships_model::fields::quantity::thousandths;
 
 use crate::objects::spec;
 
-/// Thousandths of each resource.
+/// Quantities by resource name, in thousandths of a unit.
 pub type Amounts = BTreeMap<String, u128>;
 
 const ONE: u128 = 1000;
@@ -26,7 +26,7 @@ fn parse<'a>(all: impl Iterator<Item = &'a BTreeMap<String, Quantity>>) -> Amoun
         .collect()
 }
 
-/// The `requests` or `limits` of some pods, as the scheduler and a quota count them.
+/// Sums the resources of `pods` as the scheduler and a quota do. `side` is `requests` or `limits`.
 pub fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> Amounts {
     // A request defaults to its limit.
     let own = |container: &Container| {
@@ -37,7 +37,7 @@ pub fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> Amounts
     };
     let mut sum = Amounts::new();
     for pod in pods.into_iter().map(spec) {
-        // An init container runs beside only the sidecars that precede it.
+        // An init container runs concurrently only with the sidecars that precede it.
         let (mut running, mut phases) = (Amounts::new(), Vec::new());
         for container in pod.init_containers.iter().flatten() {
             let mut phase = running.clone();
@@ -58,7 +58,7 @@ pub fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> Amounts
     sum
 }
 
-/// The share of some pods, by the names that a quota uses.
+/// Returns the quota usage of `pods`, by the resource names of a `ResourceQuota`.
 pub fn of_pods<'a>(pods: impl IntoIterator<Item = &'a Pod>) -> Amounts {
     let mut share = Amounts::new();
     for pod in pods {
@@ -83,7 +83,7 @@ pub fn of_pods<'a>(pods: impl IntoIterator<Item = &'a Pod>) -> Amounts {
     share
 }
 
-/// The share of a PVC whose size is in thousandths of a byte.
+/// Returns the quota usage of a PVC. `size` is in thousandths of a byte.
 pub fn of_claim(class: &str, size: u128) -> Amounts {
     let mut share = Amounts::from([("count/persistentvolumeclaims".to_owned(), ONE)]);
     for prefix in [
@@ -96,7 +96,8 @@ pub fn of_claim(class: &str, size: u128) -> Amounts {
     share
 }
 
-/// Whether the quota in an `exceeded quota` message is still exceeded when `freed` is released. A message that cannot be read stands.
+/// Whether the quota in an `exceeded quota` message is still exceeded once `freed` is released.
+/// Returns `true` if the message cannot be parsed.
 pub fn is_exceeded(message: &str, freed: &Amounts) -> bool {
     let list = |title: &str| -> Option<Amounts> {
         let entries = message.split_once(title)?.1.split(' ').next()?;

@@ -1,4 +1,5 @@
-//! Refuses a new name prefix or another chart, which the templates can detect only with `lookup`.
+//! Refuses an upgrade that changes the name prefix or the chart, because the new servers would
+//! start empty. The templates can detect this only with `lookup`, which Argo CD does not support.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::batch::v1::Job;
@@ -10,7 +11,7 @@ use crate::objects::{Object, template};
 use crate::rollout::Rollout;
 use crate::snapshot::Snapshot;
 
-/// Identifies the Application of an object, with either of Argo CD's tracking methods.
+/// Returns the name of an object's Argo CD Application, with either annotation or label tracking.
 fn application(object: &dyn Object) -> &str {
     object
         .annotation("argocd.argoproj.io/tracking-id")
@@ -24,7 +25,8 @@ pub fn selector(rollout: &Rollout) -> String {
     format!("{CLUSTER_LABEL}!={}", rollout.desired.full_name)
 }
 
-/// Whether the first sync of this chart takes the place of a StatefulSet of the same Application.
+/// Whether the first sync of this chart would replace `set`, a StatefulSet of the same Argo CD
+/// Application.
 fn is_replaced(rollout: &Rollout, set: &StatefulSet) -> bool {
     let name = set.label(CLUSTER_LABEL);
     if set.annotation("midships/shared") == "true" {
@@ -37,7 +39,8 @@ fn is_replaced(rollout: &Rollout, set: &StatefulSet) -> bool {
             .iter()
             .any(|sibling| sibling == name);
     }
-    // A subchart cannot see its siblings. It may replace a chart of the same name or product.
+    // A subchart cannot see its sibling charts, so assume that it replaces only a chart with the
+    // same name or product.
     let has_name = |subchart: &str| {
         ["helm.sh/chart", "chart"].into_iter().any(|key| {
             let version = set.label(key).strip_prefix(&format!("{subchart}-"));
@@ -78,8 +81,9 @@ fn chart_change(rollout: &Rollout, old: &str, otherwise: &str) -> Problem {
     )
 }
 
-/// Checks those StatefulSets, given the pre-upgrade Job. If both names have servers, it only returns a warning, because a refusal would
-/// also block the way back.
+/// Checks whether this revision would replace one of `others`, the StatefulSets that match
+/// [`selector`]. `job` is the pre-upgrade Job. If both the old and the new name have servers,
+/// returns only a warning, because a refusal would also block reverting the rename.
 ///
 /// # Errors
 /// When this is the first sync under a new name, or of another chart.

@@ -1,6 +1,7 @@
 //! Selects the pods whose replacements are checked before a healthy server stops.
 //!
-//! A Job may not read nodes or admission policies, so it asks Kubernetes with a short-lived probe pod. Only a definite no is a refusal.
+//! The hook Job may not read nodes or admission policies, so it tests a replacement with a
+//! short-lived probe pod. Only a definite failure refuses the upgrade.
 
 pub mod evidence;
 mod pods;
@@ -17,7 +18,8 @@ use crate::objects::{DIGEST, Object, controller, is_ready, pod_of, spec, templat
 use crate::rollout::Rollout;
 use crate::snapshot::{Snapshot, next_revision};
 
-/// The pods that the revision replaces, one for each component and node. With `checks_install`, also those of a first install.
+/// Returns the pods that the revision replaces, one per component and node. With `checks_install`,
+/// also returns the pods of a first install.
 ///
 /// # Errors
 /// When the values have given a pod template a field of the wrong type.
@@ -72,7 +74,8 @@ pub fn replacements<'a>(
                     }),
                 });
         if changes || next_revision(set, pod).is_some() {
-            // A refusal would block the repair. Unhealthy pods are replaced first, so they test the template anyway.
+            // Skip the check if a pod is unhealthy, because a refusal would block its repair.
+            // Unhealthy pods are replaced first, so they test the new template anyway.
             if !is_ready(pod) {
                 return Ok(Vec::new());
             }
@@ -104,7 +107,8 @@ pub fn replacements<'a>(
     Ok(found.collect())
 }
 
-/// The pod that a start would create from the live template, for each component with a ready pod.
+/// Returns the pod that the live template would create when a stopped release starts again, for
+/// each component with a ready pod.
 #[doc(hidden)]
 #[must_use]
 pub fn unchanged<'a>(rollout: &Rollout, live: &'a Snapshot) -> Vec<Replacement<'a>> {
@@ -130,7 +134,8 @@ fn parse_pod(template: &Value) -> serde_json::Result<Pod> {
     PodTemplateSpec::deserialize(template).map(pod_of)
 }
 
-/// Whether a probe pod, as admitted, could preempt a server. It has the priority of the cluster's default `PriorityClass`.
+/// Whether an admitted probe pod could preempt a server pod. A probe gets the priority of the
+/// cluster's default `PriorityClass`.
 #[must_use]
 pub fn may_preempt(probe: &Pod, live: &Snapshot) -> bool {
     let priority = |pod| spec(pod).priority.unwrap_or(0);

@@ -1,4 +1,5 @@
-//! Before the apply, keeps a new chart version with unchanged values from restarting servers or changing their claim templates.
+//! Keeps an upgrade that changes only the chart version from restarting servers, or failing on
+//! their immutable volume claim templates. Runs before the manifests are applied.
 
 use std::collections::BTreeSet;
 
@@ -19,8 +20,9 @@ impl Rollout {
         is_unsaved && workload.replicas == 1 && matches!(workload.component, "server" | "broker")
     }
 
-    /// Before the apply, the JSON pointer to the `className` of a StatefulSet that was created before `global.storageClass` had an
-    /// effect. The pre-upgrade checks must not take that for a new StorageClass.
+    /// Returns the JSON pointer to the `className` value, if the StatefulSet was created before the
+    /// chart honored `global.storageClass`. The pre-upgrade checks must not treat that as a change
+    /// of StorageClass. Returns `None` once the manifests are applied.
     #[must_use]
     pub fn new_class_field(&self, set: &StatefulSet) -> Option<String> {
         let pointer = format!("/{}/storage/className", self.workload(set)?.section());
@@ -43,7 +45,8 @@ impl Rollout {
     }
 }
 
-/// Marks the running pods that hold the only copy of their data, so that the post-upgrade Job relabels them.
+/// Marks the running pods that hold the only copy of their data, so that the post-upgrade Job
+/// labels them as up to date instead of restarting them.
 pub fn skip_restarts(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let is_chart_update = rollout.updated_chart().is_some();
     let marks = live.members().filter_map(|(set, pod)| {
@@ -57,8 +60,9 @@ pub fn skip_restarts(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     marks.collect()
 }
 
-/// Marks pods with the template that they run, before a chart with other startup probes is replaced. Its hook cannot tell that they
-/// need no restart, so after a revert to that chart only this mark keeps the pods running.
+/// Annotates pods with the digest of their current template, before an upgrade from a chart version
+/// with different startup probes. That version's hook cannot detect that the pods need no restart,
+/// so only this annotation keeps them running after a revert.
 pub fn allow_revert(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let old = rollout
         .applied
@@ -87,7 +91,8 @@ pub fn allow_revert(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     marks.collect()
 }
 
-/// A claim template is immutable, so the StatefulSet is recreated around its running pods. Existing PVCs keep their StorageClass.
+/// Selects the StatefulSets to delete while orphaning their pods, because their volume claim
+/// template is immutable and gains a StorageClass. Existing PVCs keep their StorageClass.
 pub fn replace_claim_templates(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let sets = live
         .sets

@@ -1,4 +1,5 @@
-//! Keeps the labels and annotations of PVCs as the values declare them. A claim template is immutable, so it cannot carry them.
+//! Reconciles the labels and annotations of PVCs with the Helm values. The volume claim template
+//! cannot carry them, because it is immutable.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +15,8 @@ use crate::steps::{Kind, Target};
 const OWN_LABELS: &str = "midships/labels";
 const OWN_ANNOTATIONS: &str = "midships/annotations";
 
-/// The declared entries, and `None` for each key of the `previous` list that is no longer declared.
+/// Returns the declared labels or annotations, plus a `None` value for each key in the
+/// comma-separated `previous` list that is no longer declared.
 fn entries(declared: &Passed, previous: &str) -> BTreeMap<String, Option<String>> {
     let removed = previous.split_terminator(',').map(|key| (key, None));
     let wanted = declared.iter().map(|(key, value)| (&**key, value.as_str()));
@@ -30,7 +32,8 @@ fn keys(declared: &Passed) -> Option<String> {
     (!keys.is_empty()).then(|| keys.join(","))
 }
 
-/// The PVCs with their metadata. After the apply, the Role allows a patch only if the values declare some.
+/// Returns the PVCs with their desired labels and annotations. In the post-upgrade Job, skips PVCs
+/// for which the values declare none, because the Role then allows no patch.
 pub fn targets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let targets = of_members(rollout, live).filter_map(|(workload, claim, _)| {
         let declared = rollout.claims(workload);

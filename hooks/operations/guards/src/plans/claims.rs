@@ -1,4 +1,5 @@
-//! Selects the PVCs to delete. For `onScaleIn: Delete`, Kubernetes' own policy would also delete those of pods that no hook has drained.
+//! Selects the PVCs to delete. The hook implements `onScaleIn: Delete` itself, because Kubernetes'
+//! PVC retention policy would also delete the PVCs of pods that were never drained.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +10,7 @@ use crate::rollout::{Rollout, Workload};
 use crate::snapshot::Snapshot;
 use crate::steps::{DRAINED, Kind, Target};
 
-/// The PVCs of the desired StatefulSets, each between its StatefulSet and its ordinal.
+/// Returns the PVCs of the desired StatefulSets, as tuples of StatefulSet, PVC and pod ordinal.
 pub fn of_members<'a>(
     rollout: &'a Rollout,
     live: &'a Snapshot,
@@ -25,7 +26,8 @@ pub fn of_members<'a>(
     })
 }
 
-/// The same PVCs, each with whether the revision removes its pod and asks to delete it.
+/// Returns the PVCs of the desired StatefulSets, each with a flag that is true if the revision
+/// removes its pod and sets `onScaleIn: Delete`.
 fn own<'a>(
     rollout: &'a Rollout,
     live: &'a Snapshot,
@@ -36,8 +38,9 @@ fn own<'a>(
     })
 }
 
-/// Marks the PVCs of drained pods, and removes the mark from those that stay after all. A pod that was not `present` has not been
-/// drained, so its PVC may hold the only copy of some data.
+/// Marks the PVCs of drained pods for deletion, and unmarks PVCs that are no longer being removed.
+/// A pod that is not in `present` has not been drained, so its PVC may hold the only copy of some
+/// data and is not marked.
 pub fn mark(rollout: &Rollout, live: &Snapshot, present: &BTreeSet<String>) -> Vec<Target> {
     let marks = own(rollout, live).map(|(claim, is_removed)| {
         let was_present = claim
@@ -50,7 +53,8 @@ pub fn mark(rollout: &Rollout, live: &Snapshot, present: &BTreeSet<String>) -> V
     marks.collect()
 }
 
-/// The PVCs that the revision asks to delete. The step deletes only marked ones.
+/// Returns the PVCs of removed pods with `onScaleIn: Delete`. The step deletes only those that are
+/// marked as drained.
 pub fn removed(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     own(rollout, live)
         .filter(|(_, is_removed)| *is_removed)
@@ -58,7 +62,8 @@ pub fn removed(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
         .collect()
 }
 
-/// The PVCs that a first install would reuse. The step deletes only blank ones, which may name a StorageClass that does not exist.
+/// Returns the PVCs that a first install would reuse. The step deletes only those that were never
+/// bound: they hold no data, and may name a StorageClass that does not exist.
 pub fn of_workloads(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     own(rollout, live)
         .map(|(claim, _)| Target::new(Kind::Claim, claim))

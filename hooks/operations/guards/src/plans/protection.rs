@@ -1,7 +1,10 @@
-//! Keeps an apply that skips the hooks from deleting a shard or a broker. Only the pre-upgrade Job lifts the protection, after a drain.
+//! Keeps an upgrade that skips the hooks from deleting a shard or a broker. Only the pre-upgrade
+//! Job lifts the protection, after a drain.
 //!
-//! The chart renders Argo CD's annotation. It cannot render Helm's, because an uninstall would then keep the servers too. An upgrade
-//! reads that annotation from the live object and an uninstall from the manifest, so the hook sets it on the live object.
+//! The chart renders Argo CD's `Prune=false` annotation. It cannot render Helm's `keep` resource
+//! policy, because an uninstall would then keep the servers too. Helm reads that policy from the
+//! live object in an upgrade, but from the manifest in an uninstall, so the hook sets it on the
+//! live object.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 
@@ -13,7 +16,7 @@ use crate::steps::{Kind, Target};
 const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 const NO_PRUNE: &str = "Prune=false";
 const RESOURCE_POLICY: &str = "helm.sh/resource-policy";
-/// Marks a resource policy as the hook's own.
+/// The annotation that shows that the hook, and not the user, set Helm's resource policy.
 const KEPT: &str = "midships/kept-until-drained";
 
 fn objects(live: &Snapshot) -> impl Iterator<Item = (Kind, &dyn Object)> {
@@ -33,7 +36,8 @@ fn is_member(object: &dyn Object) -> bool {
     !object.label("midships/shard").is_empty() || !object.label("midships/group").is_empty()
 }
 
-/// A release that Argo CD has taken over from Helm still has Helm's annotation.
+/// Whether Helm manages the object. Argo CD's tracking ID is checked too, because an object keeps
+/// Helm's annotation after a move to Argo CD.
 fn is_from_helm(object: &dyn Object) -> bool {
     !object.annotation("meta.helm.sh/release-name").is_empty()
         && object
@@ -41,12 +45,13 @@ fn is_from_helm(object: &dyn Object) -> bool {
             .is_empty()
 }
 
-/// A post-renderer can add the policy so that an object outlives the release. It must then get no owner.
+/// Whether the user set the `keep` resource policy, for example with a post-renderer, so that the
+/// object outlives the release. Such an object must get no owner reference.
 fn is_kept_by_user(object: &dyn Object) -> bool {
     object.annotation(RESOURCE_POLICY) == "keep" && object.annotation(KEPT).is_empty()
 }
 
-/// The object's sync options, with or without the protection.
+/// Returns the object's Argo CD sync options, with `Prune=false` added or removed.
 fn sync_options(object: &dyn Object, is_protected: bool) -> Option<String> {
     let others = object
         .annotation(SYNC_OPTIONS)
@@ -56,7 +61,8 @@ fn sync_options(object: &dyn Object, is_protected: bool) -> Option<String> {
     (!options.is_empty()).then(|| options.join(","))
 }
 
-/// The object's owners, with those that any version of the hook has added replaced by `own`.
+/// Returns the object's owner references, with those added by any version of the hook replaced by
+/// `own`.
 fn owners(object: &dyn Object, cluster: &str, own: &[OwnerReference]) -> Vec<OwnerReference> {
     let is_own =
         |owner: &OwnerReference| owner.api_version == "v1" && owner.name.starts_with(cluster);
@@ -69,10 +75,13 @@ fn owners(object: &dyn Object, cluster: &str, own: &[OwnerReference]) -> Vec<Own
     others.chain(own).cloned().collect()
 }
 
-/// Protects the members. After an apply, those that it removes are left for the deployment tool to delete.
+/// Protects the StatefulSets and Services of shards and brokers from deletion. Once the manifests
+/// are applied, objects that the revision removes are skipped, so that the deployment tool can
+/// delete them.
 ///
-/// Removing a subchart runs none of its hooks, so garbage collection has to remove what Helm keeps. It waits for both owners, the
-/// headless Service and the server configuration, and no cleanup of one kind of object deletes both.
+/// Removing a subchart runs none of its hooks, so owner references let garbage collection delete
+/// the objects that Helm keeps. There are two owners, the headless Service and the server
+/// ConfigMap, so that deleting all objects of one kind does not delete the servers.
 pub fn protect(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let due = objects(live).filter(|(_, object)| {
         is_member(*object) && (rollout.applied.is_some() || rollout.workload(*object).is_some())
@@ -90,7 +99,8 @@ pub fn protect(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
                 .annotated(RESOURCE_POLICY, Some("keep"))
                 .annotated(KEPT, Some("true"));
         }
-        // Argo CD neither prunes nor deletes an object that has Helm's protection.
+        // Remove the hook's Helm resource policy, because Argo CD neither prunes nor deletes an
+        // object that has it.
         if !object.annotation(KEPT).is_empty() {
             target = target
                 .annotated(RESOURCE_POLICY, None)
@@ -104,7 +114,8 @@ pub fn protect(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     targets.collect()
 }
 
-/// Lets the apply delete the objects that the revision removes.
+/// Removes the deletion protection from the objects that the revision removes, so that the
+/// deployment tool can delete them.
 pub fn lift(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let user_keeps = rollout.desired.values["commonAnnotations"][SYNC_OPTIONS]
         .as_str()
@@ -114,7 +125,8 @@ pub fn lift(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
             && (is_member(*object) || object.annotation(SYNC_OPTIONS).contains(NO_PRUNE))
     });
     let targets = removed.map(|(kind, object)| {
-        // A changed value would conflict with Helm's server-side apply if the member came back.
+        // Under Helm, remove the sync options instead of editing them. A changed value would
+        // conflict with server-side apply if the shard or broker were added again.
         let options = sync_options(object, user_keeps).filter(|_| !is_from_helm(object));
         Target::new(kind, object)
             .annotated(RESOURCE_POLICY, is_kept_by_user(object).then_some("keep"))
@@ -136,7 +148,8 @@ fn surplus<'a>(
         .map(|(_, object)| object)
 }
 
-/// The Services of removed brokers that Helm has lost track of. The step keeps those whose StatefulSet still exists.
+/// Returns the Services of removed brokers, which Helm no longer tracks. The step keeps those whose
+/// StatefulSet still exists.
 pub fn surplus_services(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let services = surplus(rollout, live, Kind::Service).filter(|service| is_from_helm(*service));
     services
@@ -144,7 +157,8 @@ pub fn surplus_services(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
         .collect()
 }
 
-/// After an apply, the names of the StatefulSets that are not in the values and still wait for a drain.
+/// Returns the names of the StatefulSets that the applied values no longer include, but that still
+/// exist because they have not been drained.
 #[must_use]
 pub fn undrained<'a>(rollout: &'a Rollout, live: &'a Snapshot) -> Vec<&'a str> {
     surplus(rollout, live, Kind::StatefulSet)

@@ -1,4 +1,4 @@
-//! Gives running pods more CPU or memory where that is the only change, so that they need no restart.
+//! Resizes running pods in place, without a restart, if more CPU or memory is the only change.
 //!
 //! A resized pod is labeled as up to date. Only then does it get new settings, so `maxmemory` never exceeds the real limit.
 
@@ -11,13 +11,15 @@ use crate::rollout::Rollout;
 use crate::snapshot::Snapshot;
 use crate::steps::{Kind, Target};
 
-/// The new resources of each container that grows, if nothing else changes.
+/// Returns the new resources of each container, or `None` unless the templates differ only by more
+/// CPU or memory.
 fn growth(old: &PodTemplateSpec, new: &PodTemplateSpec) -> Option<Resources> {
     let (mut grown, mut new, mut changed) = (old.clone(), new.clone(), Resources::new());
     let (own, wanted) = (grown.spec.as_mut()?, new.spec.as_mut()?);
     ignore_startup_period(own);
     ignore_startup_period(wanted);
-    // The chart derives this from the memory limit. It cannot change in place, and applies from the next restart.
+    // Ignore the grace period, which the chart derives from the memory limit. It cannot change in
+    // place, and applies from the next restart.
     own.termination_grace_period_seconds = wanted.termination_grace_period_seconds;
     for (container, wanted) in own
         .containers
@@ -39,7 +41,8 @@ fn growth(old: &PodTemplateSpec, new: &PodTemplateSpec) -> Option<Resources> {
     (grown == new && !changed.is_empty()).then_some(changed)
 }
 
-/// The ready pods that only need to grow, each with the label that it gets afterward.
+/// Returns the ready pods that only need more CPU or memory, each with the revision label that it
+/// gets after the resize.
 pub fn targets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let due = live.outdated().filter(|(set, pod, _)| {
         rollout.rendering.resizes_pods && rollout.workload(*set).is_some() && is_ready(pod)
@@ -52,7 +55,8 @@ pub fn targets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
         Some(Target {
             labels: [(REVISION.to_owned(), next.to_owned())].into(),
             resources,
-            // The pod no longer matches the template that this annotation names.
+            // Remove the skipped-template annotation, because the resized pod no longer matches
+            // that template.
             ..Target::new(Kind::Pod, pod).annotated(SKIPPED_TEMPLATE, None)
         })
     });

@@ -1,4 +1,5 @@
-//! Labels pods as up to date when only a new chart version has changed their template. They get it at their next restart.
+//! Labels pods as up to date if only a new chart version has changed their template. They get the
+//! new template at their next restart.
 
 use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec};
 use midships_model::input::Legacy;
@@ -9,9 +10,10 @@ use crate::rollout::Rollout;
 use crate::snapshot::Snapshot;
 use crate::steps::{Kind, Target};
 
-/// The pod annotation with the digest of a template that the pod is not restarted for.
+/// The pod annotation with the digest of a pod template for which the pod must not be restarted.
 pub const SKIPPED_TEMPLATE: &str = "midships/skipped-template";
-/// The pod annotation that lets Cluster Autoscaler evict a pod with temporary volumes. A running pod can take it.
+/// The pod annotation that lets Cluster Autoscaler evict a pod with temporary volumes. It can be
+/// set on a running pod, so it needs no restart.
 const SCALE_DOWN: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
 /// The subcommands with which server pods run the hook image.
 const HOOK_COMMANDS: [&str; 3] = ["place", "rabbitmq-agent", "service-address"];
@@ -23,8 +25,10 @@ fn containers(spec: &mut PodSpec) -> impl Iterator<Item = &mut Container> {
         .chain(&mut spec.containers)
 }
 
-/// Expresses each startup probe as one per second, as charts since 0.4.0 do. The time that it allows stays the same.
-/// Since 0.5.0, a script replaces the TCP probe of a RocketMQ master, which makes no difference to a pod that has started.
+/// Normalizes startup probes so that templates of different chart versions compare equal. Each
+/// probe gets a period of one second, as in charts since 0.4.0, and keeps its total time. A
+/// RocketMQ broker's probe handler is cleared: since 0.5.0 a script replaces the master's TCP
+/// probe, which makes no difference to a pod that has started.
 pub(super) fn ignore_startup_period(spec: &mut PodSpec) {
     let broker = containers(spec).find(|container| container.name == "broker");
     if let Some(probe) = broker.and_then(|broker| broker.startup_probe.as_mut()) {
@@ -63,7 +67,8 @@ fn ignore_chart_version(spec: &mut PodSpec) {
     }
 }
 
-/// Removes what qualified image names and `global` have added.
+/// Removes the registry prefixes and pull Secrets that newer charts add through fully qualified
+/// image names and `global` values.
 fn ignore_new_defaults(spec: &mut PodSpec, legacy: &Legacy, values: &Value) {
     let registry = values["imageRegistry"]
         .as_str()
@@ -95,7 +100,8 @@ fn take_scale_down(template: &mut PodTemplateSpec) -> Option<String> {
 }
 
 fn is_equivalent(mut templates: [PodTemplateSpec; 2], rollout: &Rollout) -> bool {
-    // Two revisions that look equal differ in a field that this program does not know.
+    // If two revisions parse as equal, they differ in a field that this program does not know, so
+    // they are not equivalent.
     let differs = templates[0] != templates[1];
     let has_user = templates.each_ref().map(|template| {
         template
@@ -129,7 +135,7 @@ fn is_equivalent(mut templates: [PodTemplateSpec; 2], rollout: &Rollout) -> bool
     differs && templates[0] == templates[1]
 }
 
-/// The outdated pods that need no restart, with their new label.
+/// Returns the outdated pods that need no restart, each with its new revision label.
 pub fn relabel(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let kept = live.outdated().filter(|(set, pod, next)| {
         let is_skipped = !pod.annotation(SKIPPED_TEMPLATE).is_empty()
@@ -158,7 +164,8 @@ pub fn relabel(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     targets.collect()
 }
 
-/// The snapshot as it will be when the pods have been relabeled, so that the checks see only real restarts.
+/// Returns the snapshot as it will be after the pods that need no restart are labeled as up to
+/// date, so that the checks see only real restarts.
 #[must_use]
 pub fn assume_relabeled(rollout: &Rollout, mut live: Snapshot) -> Snapshot {
     for target in relabel(rollout, &live) {

@@ -1,4 +1,4 @@
-//! Interprets what Kubernetes reports about a probe pod.
+//! Interprets the status and Events of a probe pod, to predict whether the real pod would start.
 
 use k8s_openapi::api::core::v1::{Event, Pod};
 use midships_client_kubernetes::diagnosis::Finding;
@@ -7,14 +7,14 @@ use super::pods::Replacement;
 use crate::checks::quota;
 use crate::objects::{condition, is_scaling_up, spec};
 
-/// Whether the real pod would get past a stage.
+/// Whether the real pod would pass one stage of its creation: admission, scheduling or startup.
 #[derive(Debug, Eq, PartialEq)]
 pub enum Evidence {
-    /// It would.
+    /// The real pod would pass the stage.
     Yes,
-    /// The probe proves nothing, for this reason.
+    /// The probe is inconclusive, for the given reason.
     Unknown(String),
-    /// It would not.
+    /// The real pod would fail the stage.
     No(Finding),
 }
 
@@ -30,7 +30,8 @@ impl Evidence {
     }
 }
 
-/// Whether a built-in admission check rejects the pod, whoever creates it.
+/// Whether the message comes from a built-in admission check, which rejects the pod regardless of
+/// its creator.
 fn is_rejected_for_everyone(message: &str) -> bool {
     [
         "is invalid",
@@ -45,9 +46,11 @@ fn is_rejected_for_everyone(message: &str) -> bool {
     .any(|phrase| message.contains(phrase))
 }
 
-/// Interprets the rejection of a complete pod. `None` if it may come from a policy that only objects to pods that a Job creates.
+/// Interprets the admission error for the full replacement pod. Returns `None` if the error may
+/// come from a policy that only rejects pods created by a Job.
 ///
-/// `is_early` says that the apply may still create objects, and `may_raise_quota` that it may also change a quota.
+/// Set `is_early` if the manifests are not applied yet and may still create missing objects. Set
+/// `may_raise_quota` if they may also change a quota.
 #[must_use]
 pub fn admission(
     new: &Replacement<'_>,
@@ -56,7 +59,8 @@ pub fn admission(
     may_raise_quota: bool,
 ) -> Option<Evidence> {
     let is_definite = if message.contains("exceeded quota") {
-        // The hook Job has ended before the pods of a first install are created.
+        // In a first install, the hook Job's pod has ended before the servers are created, so it no
+        // longer counts.
         let mut freed = new.freed();
         if new.current.is_none() {
             freed.extend(quota::of_pods([&Pod::default()]));
@@ -79,7 +83,8 @@ pub fn admission(
     })
 }
 
-/// `None` until the scheduler has tried. `may_preempt` says that the real pod has a `PriorityClass`.
+/// Interprets the scheduling of a probe pod. Returns `None` until the scheduler has tried. Set
+/// `may_preempt` if the real pod has a `PriorityClass`.
 #[must_use]
 pub fn scheduling(pod: &Pod, events: &[Event], may_preempt: bool) -> Option<Evidence> {
     if spec(pod).node_name.is_some() || is_scaling_up(events) {
@@ -103,7 +108,8 @@ pub fn scheduling(pod: &Pod, events: &[Event], may_preempt: bool) -> Option<Evid
     )
 }
 
-/// `None` while the kubelet is working without errors.
+/// Interprets the image pulls and volume mounts of a probe pod. Returns `None` while the kubelet is
+/// still working without errors.
 #[must_use]
 pub fn starting(pod: &Pod, events: &[Event]) -> Option<Evidence> {
     if condition(pod, "PodScheduled").is_some_and(|state| state.status == "False") {
@@ -126,7 +132,8 @@ pub fn starting(pod: &Pod, events: &[Event]) -> Option<Evidence> {
         .iter()
         .copied()
         .find(|(reason, _)| reason.contains("Image") || *reason == "CreateContainerConfigError");
-    // The Event outlives the problem. A pod gets its address after its volumes.
+    // A `FailedMount` Event remains after the mount succeeds. A pod gets its IP only after its
+    // volumes are mounted, so ignore the Event once the pod has an IP.
     let unmounted = events.iter().find(|event| {
         event.reason.as_deref() == Some("FailedMount")
             && !waiting.is_empty()

@@ -1,4 +1,5 @@
-//! Builds the probe pods. Their command does not exist, so no process ever runs in them.
+//! Builds the probe pods that test whether a replacement pod could be scheduled and started. Their
+//! command does not exist, so no process ever runs in them.
 
 use std::collections::BTreeSet;
 
@@ -13,19 +14,20 @@ use midships_model::fields::quantity::thousandths;
 use crate::checks::quota::{self, Amounts, total};
 use crate::objects::{Object, spec};
 
-/// The container runtime needs these limits to get as far as the missing command.
+/// The smallest limits with which the container runtime gets as far as trying to run the probe's
+/// command.
 const MINIMUM_LIMITS: [(&str, u128); 2] = [("cpu", 100), ("memory", 32_000 << 20)];
 
-/// A pod that is about to be created.
+/// A server pod that is about to be created, with the pod that it replaces.
 #[derive(Clone, Debug)]
 pub struct Replacement<'a> {
-    /// Its component.
+    /// The chart component, such as `server` or `broker`.
     pub component: String,
-    /// The new pod.
+    /// The pod that the new template describes.
     pub template: Pod,
     /// The pod that the live StatefulSet would create.
     pub current: Option<Pod>,
-    /// The pod that it replaces; none in a first install.
+    /// The running pod that is replaced, or `None` in a first install.
     pub(crate) old: Option<&'a Pod>,
     /// The pods that the same revision removes.
     pub(crate) removed: Vec<&'a Pod>,
@@ -81,7 +83,8 @@ fn resources(mut requests: Amounts) -> ResourceRequirements {
     }
 }
 
-/// A probe pod that meets the minimums and ratios of the `LimitRange` whose denial is `message`, if that changes it.
+/// Raises a probe pod's resources to the minimums and ratios in `message`, a `LimitRange` denial.
+/// Returns `None` if nothing changes.
 #[must_use]
 pub fn within_limit_range(probe: &Pod, message: &str) -> Option<Pod> {
     let mut pod = probe.clone();
@@ -106,7 +109,8 @@ pub fn within_limit_range(probe: &Pod, message: &str) -> Option<Pod> {
     (pod != *probe).then_some(pod)
 }
 
-/// The pod that a StatefulSet creates from a template. Only for a dry run.
+/// Adds the `data` volume to a pod template, as a StatefulSet does. The PVC name is a placeholder,
+/// so use the result only for a dry run.
 #[must_use]
 pub fn complete(template: &Pod) -> Pod {
     let mut pod = template.clone();
@@ -130,18 +134,18 @@ pub fn complete(template: &Pod) -> Pod {
 }
 
 impl Replacement<'_> {
-    /// The share of a quota that is released before the new pod is created.
+    /// Returns the quota usage that is released before the new pod is created.
     pub(crate) fn freed(&self) -> Amounts {
         quota::of_pods(self.removed.iter().copied().chain(self.old))
     }
 
-    /// The requests beyond what is released.
+    /// Returns how much more the new pod requests than the replaced and removed pods release.
     fn growth(&self) -> Amounts {
         let freed = total(self.removed.iter().copied().chain(self.old), "requests");
         subtract(total([&self.template], "requests"), &freed)
     }
 
-    /// Whether the current node may no longer be eligible.
+    /// Whether new node selectors, affinity or tolerations may exclude the old pod's node.
     fn may_move(&self) -> bool {
         let (new, old) = (spec(&self.template), self.old.map(spec));
         let is_dropped = |toleration: &Toleration| {
@@ -162,13 +166,14 @@ impl Replacement<'_> {
             || old.is_some_and(|old| old.tolerations.iter().flatten().any(is_dropped))
     }
 
-    /// Whether the new pod needs anything that the old one does not have.
+    /// Whether the new pod requests more resources than are released, or may need another node.
     #[must_use]
     pub fn needs_scheduling(&self) -> bool {
         self.may_move() || !self.growth().is_empty()
     }
 
-    /// After the apply, whether a post-renderer may have invalidated the check of the `chart`'s pod.
+    /// Whether the post-upgrade Job must check the pod again, because a post-renderer may have made
+    /// it differ from `chart`, the pod that the pre-upgrade Job checked.
     pub(super) fn needs_second_check(&self, chart: &Pod) -> bool {
         let requests = |pod| total([pod], "requests");
         self.may_move()
@@ -190,7 +195,8 @@ impl Replacement<'_> {
             .any(|secret| !old.contains(secret))
     }
 
-    /// A pod that no Service or PodDisruptionBudget of the release selects. `edit` completes its spec.
+    /// Builds a probe pod that no Service or PodDisruptionBudget of the release selects. `edit`
+    /// completes its spec.
     fn probe(
         &self,
         images: &[&Container],
@@ -269,7 +275,8 @@ impl Replacement<'_> {
         pod
     }
 
-    /// Fits if the new pod fits on the node of the old one, which still holds its own share.
+    /// Builds a probe that can be scheduled only if the new pod fits on the old pod's node. It
+    /// requests only the increase, because the old pod still holds its resources.
     #[must_use]
     pub fn in_place(&self) -> Option<Pod> {
         Some(self.probe(
@@ -280,7 +287,8 @@ impl Replacement<'_> {
         ))
     }
 
-    /// Fits if the new pod fits on another node that can reach its volume. The volume is never mounted.
+    /// Builds a probe that can be scheduled only if the new pod fits on another node that can reach
+    /// its volume. The volume is never mounted.
     #[must_use]
     pub fn elsewhere(&self, claims: &[PersistentVolumeClaim]) -> Option<Pod> {
         let volume = self.old.and_then(data_volume);
@@ -305,7 +313,8 @@ impl Replacement<'_> {
         }))
     }
 
-    /// Pulls the new images and, with `mounts`, needs the same Secrets and ConfigMaps. `None` if there is nothing to find out.
+    /// Builds a probe that pulls the new images. With `mounts`, it also uses the pod's Secrets and
+    /// ConfigMaps. Returns `None` if there is nothing to test.
     #[must_use]
     pub fn starting(&self, mounts: bool) -> Option<Pod> {
         let mut known: BTreeSet<_> = self

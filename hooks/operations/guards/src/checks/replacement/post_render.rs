@@ -1,6 +1,8 @@
-//! Predicts what a post-renderer makes of the chart's pod, from what it made of the last one.
+//! Predicts how a post-renderer will change the chart's pod, from how it changed the previous
+//! revision's pod.
 //!
-//! Helm shows a hook nothing of the new manifests, so only the post-upgrade Job can check the real pod.
+//! Helm does not pass the new manifests to a hook, so only the post-upgrade Job can check the real
+//! pod.
 
 use std::collections::BTreeMap;
 
@@ -11,17 +13,18 @@ use super::pods::{containers, node_affinity};
 use crate::objects::{REVISION, spec, template};
 use crate::snapshot::next_revision;
 
-/// Takes the live value of a field that the upgrade does not change.
+/// Sets `new` to the live value if the upgrade does not change the field.
 fn inherit<T: Clone + PartialEq>(new: &mut T, old: &T, live: &T) {
     if new == old {
         new.clone_from(live);
     }
 }
 
-/// The `new` pod of the chart, with what distinguishes the live one from the chart's `old` pod.
+/// Applies to the chart's `new` pod the differences between the live pod and the chart's `old` pod.
 pub(super) fn predict(mut new: Pod, old: &Pod, set: &StatefulSet, pod: &Pod) -> Pod {
     let mut live = template(set);
-    // No pod has proven this template. It may be the mistake that the upgrade corrects.
+    // The pod does not run the StatefulSet's template yet, and that template may be the mistake
+    // that this upgrade corrects. Use the running pod instead.
     if next_revision(set, pod).is_some() {
         live.spec.clone_from(&pod.spec);
         let labels = live
@@ -87,7 +90,7 @@ pub(super) fn predict(mut new: Pod, old: &Pod, set: &StatefulSet, pod: &Pod) -> 
     new
 }
 
-/// Adds the items that only the live list has.
+/// Appends to `new` the items that only the live list has, which a post-renderer must have added.
 fn append<T: Clone + PartialEq>(new: &mut Option<Vec<T>>, old: Option<&[T]>, live: Option<&[T]>) {
     for item in live.unwrap_or_default() {
         if !old
@@ -101,7 +104,8 @@ fn append<T: Clone + PartialEq>(new: &mut Option<Vec<T>>, old: Option<&[T]>, liv
     }
 }
 
-/// If images are rewritten, the address of a new one is unknown, so a live image stands in for it.
+/// Applies the post-renderer's container changes to `new`. If it rewrites images, the rewritten
+/// name of a new image is unknown, so a live image is used instead.
 fn rewrite_containers(new: &mut Pod, old: &Pod, live: &Pod) {
     let pairs: BTreeMap<_, _> = containers(old)
         .filter_map(|old| {
