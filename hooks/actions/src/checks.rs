@@ -1,4 +1,4 @@
-//! The refusals that an action's command and its Job share.
+//! Precondition checks and error messages that both the CLI command of an action and its Job use.
 
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use midships_client_kubernetes::fields::has_condition;
@@ -12,8 +12,8 @@ pub const RESTARTS: &str = "restart_";
 /// The lease key with the creation time of the last pre-upgrade Job.
 pub const UPGRADE_STARTED: &str = "upgradeStartedMilliseconds";
 
-/// The refusal of an action while another operation is unfinished, since that may depend on where the masters are. Operations whose
-/// names start with `own` do not count.
+/// Returns an error if the journal has an unfinished operation, because that operation may depend
+/// on which pods are masters. Operations whose names start with `own` are ignored.
 #[must_use]
 pub fn open_plan(journal: &Stored, own: Option<&str>) -> Option<Problem> {
     let journal = match Journal::verify(journal) {
@@ -38,7 +38,8 @@ pub fn open_plan(journal: &Stored, own: Option<&str>) -> Option<Problem> {
     })
 }
 
-/// The first pod that serves from a PVC which is being deleted.
+/// Returns the first ready pod whose PVC is being deleted. Such a pod loses its data when it
+/// restarts.
 #[must_use]
 pub fn doomed_pod<'a>(pods: &'a [Pod], claims: &[PersistentVolumeClaim]) -> Option<&'a str> {
     let serving = pods
@@ -50,7 +51,7 @@ pub fn doomed_pod<'a>(pods: &'a [Pod], claims: &[PersistentVolumeClaim]) -> Opti
         .find(|pod| nodes::data_claim(pod, claims).is_some_and(is_deleted))
 }
 
-/// The refusal to restart or stop servers while there is a [`doomed_pod`].
+/// Builds the error that refuses to restart or stop servers while there is a [`doomed_pod`].
 #[must_use]
 pub fn doomed_volume(pod: &str) -> Problem {
     Problem::new(
@@ -60,7 +61,7 @@ pub fn doomed_volume(pod: &str) -> Problem {
     )
 }
 
-/// The refusal of an action while the pre-upgrade Job runs.
+/// Builds the error that refuses an action while the pre-upgrade Job runs.
 #[must_use]
 pub fn upgrade_in_progress(full_name: &str) -> Problem {
     Problem::new(

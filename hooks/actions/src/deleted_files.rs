@@ -1,6 +1,8 @@
-//! Finds data files that were deleted while a server has them open, and has a Redis server write them again.
+//! Finds data files that were deleted while a server has them open, and makes a Redis server write
+//! them again.
 //!
-//! Only the pod can tell. The Jobs of a Redis release may not exec into it, but its probe writes the files again.
+//! Such files are visible only from inside the pod. The Jobs of a Redis release may not exec into
+//! pods, but the pod's own probe rewrites the files.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,14 +16,15 @@ use midships_client_kubernetes::{Client, Refusal};
 
 use crate::stop_risk::StopRisk;
 
-/// The command whose output [`parse`] reads.
+/// The shell command that lists a container's open, deleted files. [`parse`] reads its output.
 pub const LIST: &str = "ls -l /proc/[0-9]*/fd 2>/dev/null | grep ' (deleted)$'";
 const AT_ONCE: usize = 16;
 const TIMEOUT: Duration = Duration::from_secs(8);
 const POLL: Duration = Duration::from_secs(1);
 const POLLS: u32 = 600;
 
-/// The deleted files below `directory` that hold data. Servers keep other files open after deleting them.
+/// Extracts the deleted data files under `directory` from the output of [`LIST`]. Other files are
+/// ignored, because servers routinely keep them open after deleting them.
 #[must_use]
 pub fn parse(listing: &str, directory: &str) -> BTreeSet<String> {
     let files = listing
@@ -45,12 +48,14 @@ async fn run(client: &Client, pod: &Pod, script: &str) -> Option<String> {
     Some(output.ok()?.stdout)
 }
 
-/// The deleted data files that a pod's server has open, unless the pod cannot be asked.
+/// Returns the deleted data files that a pod's server has open, or `None` if the exec into the pod
+/// fails.
 pub async fn find(client: &Client, pod: &Pod) -> Option<BTreeSet<String>> {
     Some(parse(&run(client, pod, LIST).await?, data_mount(pod)?.1))
 }
 
-/// Why a pod must not stop, unless it cannot be asked. A server may delete a file just before it closes it, so this looks twice.
+/// Checks whether stopping a pod would lose a deleted data file. The outer `None` means that the
+/// exec failed. The check runs twice, because a server may delete a file just before it closes it.
 #[doc(hidden)]
 #[allow(clippy::option_option, reason = "silence is not the absence of a risk")]
 pub async fn stop_risk(client: &Client, pod: &Pod) -> Option<Option<StopRisk>> {
@@ -58,7 +63,7 @@ pub async fn stop_risk(client: &Client, pod: &Pod) -> Option<Option<StopRisk>> {
         component_of(&pod.metadata).as_deref(),
         Some("server" | "broker")
     );
-    // An exec on a node that is down takes longer than the lease allows.
+    // Skip unready pods, because an exec on a node that is down takes longer than the lease allows.
     if !is_server || !has_condition(pod, "Ready") {
         return Some(None);
     }
@@ -71,7 +76,7 @@ pub async fn stop_risk(client: &Client, pod: &Pod) -> Option<Option<StopRisk>> {
     Some(files.pop_first().map(StopRisk::DeletedFile))
 }
 
-/// Rewrites the AOF of each Redis server that writes to a deleted one, and waits for the new files.
+/// Rewrites the AOF of each Redis server whose AOF was deleted, and waits for the new files.
 pub(crate) async fn save_redis(client: &Client, pods: &[Pod]) -> Result<()> {
     let mut servers = pods.to_vec();
     servers.retain(|pod| component_of(&pod.metadata).as_deref() == Some("server"));

@@ -1,4 +1,4 @@
-//! Checks a request, and creates its Job.
+//! Validates a requested action, and creates the Job that performs it.
 
 use std::collections::BTreeSet;
 
@@ -42,10 +42,12 @@ pub enum Action {
     RecoverControllers,
 }
 
-/// Starts an action, and returns the name of its Job. With `accepts_loss`, a rebuild may discard data that only its pods hold, and
-/// a reconcile acknowledges what was lost in a stop.
+/// Starts an action, and returns the name of its Job. With `accepts_loss`, a rebuild may discard
+/// data that only its pods hold, and a reconcile acknowledges the data that was lost when the
+/// release was stopped.
 ///
-/// It fails when the action does not fit the release, or the caller may not start it. Refusals that depend on the servers come from the Job.
+/// Fails if the action does not apply to the release, or the caller lacks permission. Checks that
+/// depend on the servers' state run later, in the Job.
 pub fn start<'a>(
     api: &'a dyn DynApi,
     place: &'a Place,
@@ -153,7 +155,8 @@ async fn launch(
     }
 }
 
-/// Creates a Job whose account has more rules for as long as it exists.
+/// Creates a Job, and grants its ServiceAccount additional RBAC rules for as long as the Job
+/// exists.
 async fn create_job_with(
     client: &Client,
     place: &Place,
@@ -164,7 +167,8 @@ async fn create_job_with(
         detail: format!("{need} and to create Roles and RoleBindings: {refusal}"),
         ..refusal
     };
-    // The Job starts before its Role exists, and could do the first steps without it.
+    // Check first that the Role can be created. The Job starts before its Role exists, and could
+    // run its first steps without it.
     let account = format!("{}-after", place.full_name);
     let rules = lendable(client, &account, rules).await.map_err(explain)?;
     let job = create_job(client, place, arguments).await?;
@@ -176,7 +180,8 @@ async fn create_job_with(
     Ok(job.name_any())
 }
 
-/// The start of a refusal, and the RBAC rules that an action's Job needs beyond those of the release.
+/// The RBAC rules that an action's Job needs beyond those of the release, preceded by the start of
+/// the error message for a caller who cannot grant them.
 type Rules = (&'static str, Value);
 
 fn rebuild_rules(pods: &BTreeSet<String>, probe: Option<String>) -> Rules {
@@ -202,7 +207,7 @@ fn recovery_rules(release: &Desired<Value>, pods: &[Pod]) -> Result<Rules> {
         .iter()
         .filter(|pod| component_of(&pod.metadata).as_deref() == Some("broker"));
     let names: Vec<_> = brokers.map(ResourceExt::name_any).collect();
-    // A rule without names would cover every pod of the namespace.
+    // A rule with empty `resourceNames` would cover every pod of the namespace.
     if names.is_empty() {
         return Err(Refusal::conflict(
             "no broker pod exists; start the brokers first",
@@ -215,8 +220,9 @@ fn recovery_rules(release: &Desired<Value>, pods: &[Pod]) -> Result<Rules> {
     ))
 }
 
-/// Starts a Job that runs a journaled task of the release's family, such as a resend, and returns its name. `request` is the task's
-/// input. It appears in the Job's arguments, so it must not be secret.
+/// Starts a Job that runs a journaled task, such as a resend of dead letters, and returns the Job's
+/// name. `request` is the task's input. It appears in the Job's arguments, so it must not be
+/// secret.
 pub fn start_task<'a>(
     api: &'a dyn DynApi,
     place: &'a Place,
@@ -247,7 +253,8 @@ async fn create_job(client: &Client, place: &Place, arguments: Vec<String>) -> R
     })
 }
 
-/// Refuses a stopped release, and one whose hook is older than the minor version that something needs.
+/// Refuses a stopped release, and one whose hook is too old. `needed` is the start of the error
+/// message and the required minor version.
 fn check_release(applied: &Input, needed: Option<(&str, u32)>) -> Result<()> {
     if applied.rendering.is_stopped() {
         return Err(Refusal::conflict(
@@ -264,7 +271,7 @@ fn check_release(applied: &Input, needed: Option<(&str, u32)>) -> Result<()> {
     }
 }
 
-/// The arguments that name each pod's PVC by UID.
+/// Returns the `--claim` arguments that identify each pod's PVC by UID.
 async fn claim_arguments(client: &Client, pods: &BTreeSet<String>) -> Result<Vec<String>> {
     let mut arguments = Vec::new();
     for pod in pods {
@@ -279,7 +286,8 @@ async fn claim_arguments(client: &Client, pods: &BTreeSet<String>) -> Result<Vec
     Ok(arguments)
 }
 
-/// The Job checks this too. Here it comes before any pod is marked, and also protects releases with an older hook.
+/// Refuses an action while the pre-upgrade Job runs. The action's Job checks this too, but this
+/// check runs before any pod is marked, and also protects releases with an older hook.
 async fn require_no_upgrade(client: &Client, place: &Place) -> Result<()> {
     let name = format!("{}-before", place.full_name);
     if client
@@ -292,9 +300,10 @@ async fn require_no_upgrade(client: &Client, place: &Place) -> Result<()> {
     Ok(())
 }
 
-/// The start of the last upgrade, if Helm has given up on it. The Job may not read Helm's records, and would wait for the apply.
+/// Returns the start time of the last upgrade, if Helm has already ended it. The Job may not read
+/// Helm's release records, so it would otherwise wait for manifests that are never applied.
 async fn failed_upgrade(client: &Client, release: &Desired<Value>) -> Option<u64> {
-    // The lease comes first, so that the status is that of the same upgrade or of a later one.
+    // Read the lease first, so that Helm's status belongs to the same upgrade or a later one.
     let lease = client
         .get::<ConfigMap>(&format!("{}-operations", release.full_name))
         .await
@@ -304,12 +313,14 @@ async fn failed_upgrade(client: &Client, release: &Desired<Value>) -> Option<u64
     ends_upgrade(&newest.status, newest.created(), started).then_some(started)
 }
 
-/// Whether Helm's newest revision shows that the upgrade has ended. An older record may predate the move to another deployment tool.
+/// Whether Helm's newest revision shows that the upgrade has ended. A `deployed` revision from
+/// before `started` does not count, because the release may have moved to another deployment tool
+/// since.
 fn ends_upgrade(status: &str, created: Option<u64>, started: u64) -> bool {
     status == "failed" || (status == "deployed" && created >= Some(started))
 }
 
-/// The pod with this name, which may omit the release's prefix.
+/// Finds a pod by its name, with or without the release's prefix.
 fn find<'a>(pods: &'a [Pod], place: &Place, name: &str) -> Result<&'a Pod> {
     let names = [name.to_owned(), place.pod_name(name)];
     pods.iter()
@@ -335,8 +346,9 @@ fn binding(metadata: &Value, account: &str, namespace: &str) -> Value {
     })
 }
 
-/// The rules, followed by smaller sets with which a rebuild works too. It needs the third rule only for a dry run of the new PVC, and
-/// `patch` only to expand that to the size of a grown one.
+/// Returns `rules`, followed by smaller sets with which a rebuild still works. A rebuild needs the
+/// third rule only for a dry run of the new PVC, and `patch` only to expand the new PVC to the size
+/// of an expanded old one.
 fn alternatives(rules: Value) -> Vec<Value> {
     let mut without_dry_run = rules.clone();
     if let Some(rules) = without_dry_run.as_array_mut() {
@@ -351,7 +363,8 @@ fn alternatives(rules: Value) -> Vec<Value> {
     all
 }
 
-/// Finds with dry runs the rules that the caller may lend. Kubernetes allows only those that the caller has.
+/// Uses dry runs to find the largest set of `rules` that the caller may grant to the Job.
+/// Kubernetes lets callers grant only permissions that they hold.
 async fn lendable(client: &Client, account: &str, rules: Value) -> Result<Value> {
     let metadata = json!({"name": format!("{account}-dry-run")});
     let mut lendable = Ok(Value::Null);
@@ -373,13 +386,15 @@ async fn lendable(client: &Client, account: &str, rules: Value) -> Result<Value>
         )
         .await
     {
-        // With the permission, it fails only because its Role does not exist.
+        // If the caller may create RoleBindings, the dry run fails only because the Role does not
+        // exist.
         Err(error) if !error.to_string().contains("not found") => Err(error.into()),
         _ => Ok(rules),
     }
 }
 
-/// Gives the Job's account more rules for as long as the owner in `metadata` exists.
+/// Grants `rules` to the Job's ServiceAccount, with a Role and a RoleBinding that are deleted with
+/// the owner in `metadata`.
 async fn lend(client: &Client, metadata: &Value, account: &str, rules: &Value) -> Result<()> {
     let api = client.resources::<Role>().cast::<Value>();
     api.apply(role(metadata, rules), Apply::Normal).await?;

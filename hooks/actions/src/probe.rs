@@ -1,4 +1,5 @@
-//! Runs the check of `helm test` in a pod, also for a release that Helm does not know.
+//! Runs the check of `helm test` in a new pod. This also works for a release that Helm does not
+//! manage.
 
 use std::time::{Duration, Instant};
 
@@ -15,13 +16,13 @@ use midships_model::{rabbitmq, rocketmq};
 const LIMIT: Duration = Duration::from_mins(3);
 const POLL: Duration = Duration::from_millis(500);
 
-/// The result of the check.
+/// The result of the `helm test` check, which writes to the servers and reads the data back.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Probe {
     /// Whether every write was read back.
     pub has_passed: bool,
-    /// The last lines of its log.
+    /// The last lines of the check pod's log.
     pub lines: Vec<String>,
 }
 
@@ -43,13 +44,14 @@ pub async fn run(client: &Client, full_name: &str, chart: &str) -> Result<Probe>
     result
 }
 
-/// The pod of the post-upgrade Job has the same mounts and network access as that of `helm test`.
+/// Builds the check pod from the post-upgrade Job's template, which has the same mounts and network
+/// access as the pod of `helm test`.
 fn pod_of(template: &CronJob, full_name: &str, chart: &str) -> Option<Pod> {
     let job = serde_json::json!(template.spec);
     let mut pod: Pod =
         serde_json::from_value(job["jobTemplate"]["spec"]["template"].clone()).ok()?;
     pod.metadata.generate_name = Some(format!("{full_name}-check-"));
-    // If this process is killed, the pod goes with the release.
+    // If this process is killed, garbage collection deletes the pod together with the release.
     pod.metadata.owner_references = Some(vec![template.owner_ref(&())?]);
     let spec = pod.spec.as_mut()?;
     spec.automount_service_account_token = Some(false);
@@ -74,7 +76,8 @@ async fn outcome(client: &Client, name: &str) -> Result<Probe> {
             .as_ref()
             .and_then(main_container)
             .map(|it| &it.name);
-        // A mesh's sidecar can keep the pod running.
+        // Watch the main container instead of the pod's phase, because a service mesh sidecar can
+        // keep the pod running.
         let mut statuses = pod
             .status
             .iter()

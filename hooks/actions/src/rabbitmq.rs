@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::write::Preview;
 
-/// A write that takes one request.
+/// A change to RabbitMQ that takes a single management API request.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Intervention<'a> {
@@ -22,7 +22,8 @@ pub enum Intervention<'a> {
 }
 
 impl<'a> Intervention<'a> {
-    /// What it would do. It fails when the object does not exist or cannot be changed.
+    /// Describes the effect without changing anything. Fails if the connection or queue does not
+    /// exist or cannot be changed.
     #[must_use]
     pub fn preview(
         self,
@@ -34,7 +35,8 @@ impl<'a> Intervention<'a> {
             match self {
                 Self::Close(name) => preview_close(client, address, name).await,
                 Self::Purge(vhost, name) => {
-                    // Statistics would lag, and reading a single queue needs access to its virtual host.
+                    // List all queues with live counts, because statistics lag, and reading a
+                    // single queue needs access to its virtual host.
                     let query = [("disable_stats", "true"), ("enable_queue_totals", "true")];
                     let mut found = None;
                     let visit = |queue: Value| {
@@ -50,7 +52,7 @@ impl<'a> Intervention<'a> {
         })
     }
 
-    /// Does it, and returns the result.
+    /// Closes the connection or purges the queue, and returns a message for the user.
     #[must_use]
     pub fn apply(self, client: &'a Client, scope: &'a Scope) -> LocalBoxFuture<'a, Result<String>> {
         Box::pin(async move {

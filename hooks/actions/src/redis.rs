@@ -1,7 +1,8 @@
 //! Closes Redis client connections, kills a running script, or ends a pause.
 //!
-//! A busy server refuses `INFO`, so nothing is discovered: the caller names each server. The write uses the connection of the
-//! preview, so a client ID cannot refer to another client of a restarted server.
+//! A busy server refuses `INFO`, so servers are not discovered: the caller names each one. The
+//! command is sent on the same connection as the preview, so a client ID cannot refer to a
+//! different client after a server restart.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -23,20 +24,21 @@ use serde_json::json;
 
 use crate::write::Preview;
 
-/// A server that holds back a script for this long counts as paused. A wrong guess only costs a needless `CLIENT UNPAUSE`.
+/// A server that delays a trivial script for this long counts as paused. A wrong guess only costs a
+/// needless `CLIENT UNPAUSE`.
 const PAUSED_AFTER: Duration = Duration::from_secs(2);
 /// How many rows of a preview are printed.
 const SHOWN: usize = 30;
 
-/// What to stop.
+/// The kind of Redis activity to stop.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum Intervention {
-    /// The connections that match.
+    /// Close the client connections that match the selector.
     KillClient(Selector),
-    /// Scripts and functions that block their server.
+    /// Kill the scripts and functions that block their server.
     KillScript,
-    /// `CLIENT PAUSE … WRITE`.
+    /// End a `CLIENT PAUSE … WRITE`.
     Unpause,
 }
 
@@ -74,25 +76,27 @@ fn ip(client: &Connected) -> Option<IpAddr> {
     )
 }
 
-/// What an intervention leaves alone, in addition to replication links. The default protects nothing else.
+/// The release's own connections and pauses, which an intervention must skip. Replication links are
+/// always skipped, and the default value protects nothing else.
 #[derive(Debug, Default)]
 pub struct Protection {
     is_on: bool,
-    /// The IPs of the release's pods, and those of its Jobs among them.
+    /// The IPs of the release's pods. `jobs` is the subset that belongs to Jobs.
     pods: BTreeSet<IpAddr>,
     jobs: BTreeSet<IpAddr>,
     terminating: BTreeSet<String>,
 }
 
 impl Protection {
-    /// Protects Sentinels, and whatever runs in the pods of a release.
+    /// Protects the connections of Sentinels, and of all processes in the release's `pods`.
     #[must_use]
     pub fn of(pods: &[Pod]) -> Self {
         let mut own = Self {
             is_on: true,
             ..Self::default()
         };
-        // Applications connect through HAProxy, and the IP of a finished pod may be theirs by now.
+        // Skip HAProxy, because applications connect through it. Skip finished pods, because an
+        // application may have their IP by now.
         for pod in pods
             .iter()
             .filter(|pod| component_of(&pod.metadata).as_deref() != Some("haproxy"))
@@ -126,7 +130,7 @@ impl Protection {
         ) {
             return Some("is a replication link, which is never closed");
         }
-        // Probes use the Unix socket, which has no IP.
+        // Kubernetes probes connect through the Unix socket, so they have no IP.
         let is_own = ip(client).is_none_or(|ip| self.pods.contains(&ip))
             || client
                 .name
@@ -137,7 +141,9 @@ impl Protection {
         )
     }
 
-    /// A master that hands over pauses writes so that it loses none, and a backup so that its shards are consistent.
+    /// Whether the release itself may have paused the server. A terminating master pauses writes so
+    /// that its switchover loses none, and a backup Job pauses them so that the shards are
+    /// consistent.
     fn may_have_paused(&self, server: &str, clients: &[Connected]) -> bool {
         server
             .split(':')
@@ -150,7 +156,7 @@ impl Protection {
     }
 }
 
-/// One connection, script or pause.
+/// A connection, script or pause to end, with the Redis command that ends it.
 #[derive(Debug, Serialize)]
 struct Target {
     server: String,
@@ -161,21 +167,22 @@ struct Target {
 /// An intervention that is ready to run.
 #[derive(Debug)]
 pub struct Plan {
-    /// The reason of the Event, the verb, and the things that it counts.
+    /// The wording for messages: the Event's reason, the summary's verb, and the plural noun for
+    /// the targets.
     words: [&'static str; 3],
     servers: Vec<(Connection, Vec<Target>)>,
-    /// What is left alone, and why.
+    /// One message for each server or connection that is skipped, with the reason.
     skipped: Vec<String>,
 }
 
 /// Opens a new connection to a server.
 pub type Connect<'a> = &'a dyn Fn(&'a str) -> LocalBoxFuture<'a, Result<Connection, CallError>>;
 
-/// What one server has to stop, and what it skips.
+/// The targets found on one server, and the messages about those that are skipped.
 type Findings = (Vec<Target>, Vec<String>);
 
 impl Intervention {
-    /// Examines the servers at these addresses.
+    /// Connects to `servers`, and finds the connections, scripts or pauses to end. Changes nothing.
     pub fn plan<'a>(
         &'a self,
         servers: &'a [String],
@@ -297,7 +304,8 @@ impl Intervention {
     }
 }
 
-/// Most versions do not report a pause, but all hold back scripts during one. That blocks the connection, so it is used up.
+/// Detects a write pause with a trivial script. Most Redis versions do not report a pause, but all
+/// delay scripts during one. The script may block the connection, so this function consumes it.
 async fn is_paused(mut connection: Connection) -> bool {
     let response = tokio::time::timeout(PAUSED_AFTER, connection.ask(&["EVAL", "return 1", "0"]));
     // If `EVAL` is disabled, the pause cannot be ruled out.
@@ -316,7 +324,8 @@ async fn clients(server: &str, connection: &mut Connection) -> Result<Vec<Connec
     ))
 }
 
-/// A failure with its way out. `address` is how the error names the server.
+/// Formats an error with advice on how to fix it. `address` is the server's address as it appears
+/// in `error`.
 fn explain(server: &str, address: &str, error: &CallError) -> String {
     let advice = match error {
         CallError::Refused { refusal, .. } if refusal.code == "BUSY" => {
@@ -331,7 +340,7 @@ fn explain(server: &str, address: &str, error: &CallError) -> String {
 }
 
 impl Plan {
-    /// What it would do.
+    /// Describes the planned commands without running them.
     ///
     /// # Errors
     /// When there is nothing to do, but something was skipped.
@@ -373,7 +382,8 @@ impl Plan {
             .with(text + &skipped.join("\n"), details))
     }
 
-    /// Does it on every server, and returns the result. It fails if any server does.
+    /// Runs the planned commands on every server, and returns a summary. Fails if they fail on any
+    /// server.
     #[must_use]
     pub fn apply(&self) -> LocalBoxFuture<'_, Result<String>> {
         Box::pin(async move {

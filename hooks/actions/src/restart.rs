@@ -1,4 +1,4 @@
-//! Decides whether a release may be restarted, and marks its pods for that.
+//! Checks whether a release may be restarted, and annotates its pods to request the restart.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,9 @@ use serde_json::{Value, json};
 use crate::checks::{RESTARTS, conflict, doomed_pod, doomed_volume, open_plan};
 use crate::successors::check_eviction;
 
-/// The Job checks this too, but a refused restart must not leave pods marked. What cannot be read is therefore a refusal.
+/// Refuses a restart while a PVC is being deleted or an operation is unfinished. The Job checks
+/// this too, but a refused restart must not leave pods annotated. For the same reason, a failed
+/// read is a refusal.
 pub(crate) async fn check(client: &Client, place: &Place, pods: &[Pod]) -> Result<()> {
     let claims = client
         .list(&format!("{CLUSTER_LABEL}={}", place.full_name))
@@ -49,7 +51,8 @@ pub(crate) async fn check(client: &Client, place: &Place, pods: &[Pod]) -> Resul
 
 /// Refuses a restart before it begins, if one of the ready pods that are `named` could not be created again.
 ///
-/// It passes if the caller may not read the release. The result is an error for a denial, and if the API server does not decide.
+/// The check passes if the caller may not read the release. It fails if admission denies the pod,
+/// or the dry run is inconclusive.
 pub fn check_admission<'a>(
     api: &'a dyn DynApi,
     place: &'a Place,
@@ -72,7 +75,7 @@ async fn denial(
     let Some(client) = api.client(&place.namespace).filter(|_| is_on) else {
         return Ok(None);
     };
-    // The pods of one StatefulSet have the same successor.
+    // Check one pod per StatefulSet, because all its pods are recreated from the same template.
     let mut checked = BTreeSet::new();
     for pod in place.objects::<Pod>(api).await? {
         let name = pod.name_any();
@@ -87,7 +90,8 @@ async fn denial(
     Ok(None)
 }
 
-/// Marks pods as outdated. The mark goes with the pod, so a Job that is retried restarts none twice.
+/// Annotates pods to request their restart. The annotation disappears with the pod, so a retried
+/// Job restarts no pod twice.
 pub(crate) async fn request(client: &Client, release: &Desired<Value>, pods: &[Pod]) -> Result<()> {
     if let Some(why) = refusal(&release.chart, &release.values) {
         return Err(Refusal::conflict(why));
@@ -125,14 +129,16 @@ pub(crate) async fn request(client: &Client, release: &Desired<Value>, pods: &[P
     Ok(())
 }
 
-/// Marks one pod, unless it has been deleted or replaced since it was listed, and so has restarted already.
+/// Annotates one pod for a restart. Succeeds without a change if the pod was deleted or replaced
+/// since it was listed, because it has then restarted already.
 async fn mark<'a>(pods: impl Fn() -> Resources<'a, Pod>, pod: &Pod, now: &str) -> Result<()> {
     let name = pod.name_any();
     let patch = json!({"metadata": {"uid": pod.uid(), "annotations": {RESTART_ANNOTATION: now}}});
     let Err(error) = pods().patch_existing(&name, patch).await else {
         return Ok(());
     };
-    // The API server rejects another UID as invalid input, with the same status as other mistakes.
+    // The API server rejects a mismatched UID with the same status as any invalid input, so read
+    // the pod to find the cause.
     match pods().get(&name).await {
         Ok(current) if current.uid() != pod.uid() => Ok(()),
         _ => Err(error.into()),
@@ -145,7 +151,8 @@ pub fn rollout_patch(time: &str) -> Value {
     json!({"spec": {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": time}}}}})
 }
 
-/// Why the values of a chart do not allow a rolling restart, if they do not.
+/// Returns why a rolling restart is unsafe or disabled with these values, or `None` if it is
+/// allowed.
 #[must_use]
 pub fn refusal(chart: &str, values: &Value) -> Option<&'static str> {
     match chart {

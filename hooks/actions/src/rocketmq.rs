@@ -1,4 +1,5 @@
-//! Writes to RocketMQ's messages and offsets.
+//! Actions that change RocketMQ messages and offsets: resending dead letters, and resetting a
+//! consumer group's offsets.
 
 pub mod destination;
 pub mod resend;

@@ -5,19 +5,20 @@
 use midships_client_redis::Information;
 use midships_engine::step::Problem;
 
-/// Data that only a running server has.
+/// A reason why stopping a server would lose data that only the running process has.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum StopRisk {
     /// A Redis server cannot write its data to disk, according to this field of `INFO`.
     Unsaved(&'static str),
-    /// A Redis server saves only snapshots, and cannot be asked whether it still can, for this reason.
+    /// A Redis server persists only through RDB snapshots, and could not be queried to verify that
+    /// it can still save. The text gives the reason.
     Unverified(String),
     /// A server still has this data file open, but the file has been deleted.
     DeletedFile(String),
 }
 
 impl StopRisk {
-    /// Reads the `INFO` of a Redis server that is meant to keep its data.
+    /// Detects a persistence failure in the `INFO` of a Redis server that has persistence enabled.
     #[must_use]
     pub fn of_redis(info: &Information) -> Option<Self> {
         let fields: &[_] = match ["aof_enabled", "aof_rewrite_scheduled"].map(|it| info.truth(it)) {
@@ -30,13 +31,14 @@ impl StopRisk {
         failed.map(|field| Self::Unsaved(field))
     }
 
-    /// The same before a restart, which a replica that follows its master survives.
+    /// Like [`Self::of_redis`], for a restart. A replica that is connected to its master is not at
+    /// risk, because it can resynchronize.
     #[must_use]
     pub fn of_redis_restart(info: &Information) -> Option<Self> {
         Self::of_redis(info).filter(|_| info.text("master_link_status") != Some("up"))
     }
 
-    /// What was observed, as the rest of a sentence about the pod.
+    /// Describes the observation, as a phrase that follows the pod's name in a sentence.
     #[must_use]
     pub fn evidence(&self) -> String {
         match self {
@@ -46,7 +48,8 @@ impl StopRisk {
         }
     }
 
-    /// The refusal to stop a pod. `consent` is how a user gives up the data.
+    /// Builds the error that refuses to stop a pod. `consent` explains how the user can accept the
+    /// data loss.
     #[must_use]
     pub fn refusal(&self, pod: &str, consent: &str) -> Problem {
         let cure = match self {
@@ -73,7 +76,7 @@ impl StopRisk {
         )
     }
 
-    /// The same for a restart.
+    /// Builds the error that refuses to restart a pod, with advice on how to accept the data loss.
     #[must_use]
     pub fn refusal_of_restart(&self, pod: &str) -> Problem {
         self.refusal(pod, "delete the pod yourself, then run `reconcile`")

@@ -1,4 +1,4 @@
-//! Checks with a dry run that Kubernetes would admit what replaces a pod or a PVC.
+//! Checks with a dry run that Kubernetes would admit the replacement of a pod or a PVC.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
@@ -12,7 +12,7 @@ use midships_operations_guards::objects::Object;
 use serde::Serialize;
 use serde_json::json;
 
-/// One pod with its StatefulSet.
+/// Reads one pod and its StatefulSet into a snapshot.
 async fn read(client: &Client, cluster: &str, pod: &str) -> Result<Snapshot, Error> {
     let (selector, mut live) = (format!("{CLUSTER_LABEL}={cluster}"), Snapshot::default());
     let own = |set: StatefulSet| pod.starts_with(set.name()).then_some(set);
@@ -36,10 +36,11 @@ async fn dry_run<K: Namespaced + Serialize>(
     }
 }
 
-/// Why a pod must not be evicted, if it serves and could not be created again.
+/// Returns a problem if the pod is ready and Kubernetes would deny its replacement. The pod must
+/// then not be evicted.
 ///
 /// # Errors
-/// When the API server does not decide.
+/// When a request fails without an admission decision.
 pub async fn check_eviction(
     client: &Client,
     cluster: &str,
@@ -49,10 +50,11 @@ pub async fn check_eviction(
     dry_run(client, Successor::of_server(&live, pod)).await
 }
 
-/// Why a pod's PVC must not be deleted, if either could not be created again.
+/// Returns a problem if Kubernetes would deny the replacement of the pod or of its PVC. The PVC
+/// must then not be deleted.
 ///
 /// # Errors
-/// When the API server does not decide.
+/// When a request fails without an admission decision.
 pub async fn check_rebuild(
     client: &Client,
     cluster: &str,

@@ -1,27 +1,28 @@
-//! What all writes to messages and clients share: a preview before, and an Event.
+//! The preview and the Kubernetes Event that precede every change to messages or client
+//! connections.
 
 use midships_client_kubernetes::caller::Result;
 use midships_client_kubernetes::{DynApi, Place, Refusal, Store};
 use serde::Serialize;
 use serde_json::Value;
 
-/// What a write would do.
+/// Describes the effect of a change to messages or clients, before the change is made.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Preview {
     /// The name of the write in upper camel case, which is also the reason of its Event.
     pub action: &'static str,
-    /// One sentence, with counts.
+    /// A one-sentence description of the change, with counts.
     pub summary: String,
-    /// How many things it changes. With 0, there is nothing to do.
+    /// How many messages, offsets or connections are affected. If 0, there is nothing to do.
     pub count: u64,
     /// Whether the count may be out of date, so that the write is performed even with 0.
     #[serde(skip)]
     pub may_be_stale: bool,
-    /// More lines for people.
+    /// Additional details as human-readable text.
     #[serde(skip)]
     pub text: String,
-    /// The same for programs.
+    /// Additional details as JSON, for machine-readable output.
     pub details: Value,
 }
 
@@ -39,7 +40,7 @@ impl Preview {
         }
     }
 
-    /// Adds the details.
+    /// Sets the human-readable and the JSON details.
     #[must_use]
     pub fn with(self, text: String, details: Value) -> Self {
         Self {
@@ -49,7 +50,8 @@ impl Preview {
         }
     }
 
-    /// Leaves an Event on the release's journal, with the caller's permissions. Call it before the write, which may be interrupted.
+    /// Creates a Kubernetes Event on the release's journal, with the caller's permissions. Call
+    /// this before the write, because the write may be interrupted.
     ///
     /// # Errors
     /// When the Event cannot be created.
@@ -58,7 +60,8 @@ impl Preview {
             .client(&place.namespace)
             .ok_or_else(|| Refusal::unusable("this connection cannot create Events"))?;
         let mut store = Store::new(client, &place.full_name);
-        // `kubectl describe` finds an Event by the UID of its object.
+        // Read the journal to learn its UID, because `kubectl describe` finds Events by the UID of
+        // their object.
         let _ = store.read_journal().await;
         Ok(store
             .create_notice(self.action, &self.summary, "midships")

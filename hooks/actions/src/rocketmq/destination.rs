@@ -40,23 +40,27 @@ pub(super) fn push_topic(group: &str) -> String {
     format!("{RETRY_PREFIX}{group}")
 }
 
-/// Brokers take this name for the retry topic of a group `GROUP_TOPIC`.
+/// Returns the pop retry topic for a group and a topic. Brokers also interpret this name as the
+/// push retry topic of a group named `GROUP_TOPIC`.
 pub(super) fn pop_topic(group: &str, topic: &str) -> String {
     format!("{RETRY_PREFIX}{group}_{topic}")
 }
 
-/// Whether a broker has the retry topic that only pop consumers of this group can have caused.
+/// Whether a broker has the retry topic `%RETRY%GROUP+TOPIC`, which proves that the group has had
+/// pop consumers.
 pub(super) fn has_newer_pop_topic(master: &Master<'_>, group: &str, topic: &str) -> bool {
     master
         .topics
         .contains_key(&format!("{RETRY_PREFIX}{group}+{topic}"))
 }
 
-/// The pop retry topics that receive a group's dead letters on a broker, unless the type of its consumers is known.
+/// Returns the pop retry topics on a broker to which a group's dead letters go when its consumer
+/// type is unknown.
 pub(super) async fn pop_topics(master: &Master<'_>, group: &str) -> Result<Vec<String>, Problem> {
     let groups = master.groups().await?;
     let is_popped = |topic: &&String| {
-        // The placeholder of an unfinished resend is disabled.
+        // A disabled group of this name is the placeholder of an unfinished resend, not a real
+        // group.
         let is_foreign = groups
             .get(&format!("{group}_{topic}"))
             .is_some_and(|other| other.consume_enabled);
@@ -86,7 +90,8 @@ pub(super) async fn has_push_consumer(
     Ok(false)
 }
 
-/// Why a broker would not deliver from the pop retry topics to which a client can send, if it would not.
+/// Returns a problem if the broker's settings keep pop consumers from reading `%RETRY%GROUP_TOPIC`,
+/// the only pop retry topic to which a client can send.
 pub(super) async fn pop_obstacle(master: &Master<'_>) -> Result<Option<Problem>, Problem> {
     const READS_OLDER: &str = "retrieveMessageFromPopRetryTopicV1";
     let settings = master.configuration().await?;
@@ -101,10 +106,10 @@ pub(super) async fn pop_obstacle(master: &Master<'_>) -> Result<Option<Problem>,
     }))
 }
 
-/// The way out of a [`pop_obstacle`].
+/// The advice that is shown with a [`pop_obstacle`].
 pub(super) const POP_REMEDY: &str = "set it to true in brokers.configuration, upgrade and resend again; if the group has push consumers, pass --consumer-type push";
 
-/// What a preview says about the choice of retry topics.
+/// Returns the preview text that explains which retry topics receive the messages.
 pub(super) fn explanation(group: &str, consumers: Option<ConsumerType>) -> String {
     let (push, pop) = (
         printable(push_topic(group)),

@@ -26,10 +26,12 @@ use super::destination::{self, ConsumerType, POP_REMEDY, pop_topic, push_topic};
 use super::survey::{all_masters, unanswered};
 use crate::write::Preview;
 
-/// Failures in a row after which the Job gives up. With the pauses, that outlasts a failover.
+/// The number of consecutive failures after which the Job gives up. With the pauses in between, the
+/// retries outlast a failover.
 const ATTEMPTS: u32 = 24;
 const PAUSE: Duration = Duration::from_secs(5);
-/// The properties that would delay a copy, make it a transaction, or count its earlier failures.
+/// The message properties to remove from a resent copy, because they would delay it, make it a
+/// transaction, or count its earlier failures.
 const SPENT: [&str; 13] = [
     "DELAY",
     "TRAN_MSG",
@@ -46,48 +48,52 @@ const SPENT: [&str; 13] = [
     "INNER_MULTI_DISPATCH",
 ];
 const SPENT_PREFIXES: [&str; 2] = ["TIMER_", "__CRC32#"];
-/// The key under which a request has a plan with a consumer type. A 0.4.0 Job would ignore the type, so it must fail to read the plan.
+/// The JSON key that wraps a plan with a consumer type. A Job of version 0.4.0 would ignore the
+/// type, so the wrapper makes it fail to parse the plan instead.
 const WITH_CONSUMER_TYPE: &str = "withConsumerType";
 
-/// The input of the Job.
+/// A planned resend of a consumer group's dead letters. It is passed to the Job as its input.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Resend {
     group: String,
-    /// When it was planned. It tells two resends of the same offsets apart.
+    /// When the resend was planned. This distinguishes two resends of the same offsets.
     planned: String,
-    /// Whether it includes the dead letters that were resent before.
+    /// Whether to include the dead letters that were resent before.
     is_repeat: bool,
-    /// Without it, a message goes to the pop retry topic for its topic if the broker has one.
+    /// The type of the group's consumers. If `None`, a message goes to the pop retry topic for its
+    /// original topic if the broker has one, and otherwise to the push retry topic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     consumer_type: Option<ConsumerType>,
     queues: Vec<Span>,
 }
 
-/// The dead letters of one queue.
+/// The offset range to resend from one dead-letter queue.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 struct Span {
     broker: String,
     queue: u32,
     start: u64,
     end: u64,
-    /// Where they can go, for the preview.
+    /// The retry topics that may receive the messages, shown in the preview.
     #[serde(default, rename = "retryTopics")]
     retry_topics: Vec<String>,
 }
 
-/// What the journal keeps between the attempts of a Job. The progress is on the brokers.
+/// The state that the journal keeps for a restarted Job. The progress itself is stored on the
+/// brokers, as committed offsets.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default)]
 pub(super) struct Checkpoint {
     planned: String,
-    /// The queues, as `BROKER/QUEUE`, in which a repeat has moved the offset back.
+    /// The queues, as `BROKER/QUEUE`, whose offset a repeated resend has already rewound.
     rewound: BTreeSet<String>,
-    /// The placeholder groups that this task has created and not deleted yet, with their brokers.
+    /// The temporary consumer groups that this resend has created and not yet deleted, as pairs of
+    /// broker and group name.
     placeholders: BTreeSet<(String, String)>,
 }
 
-/// What a resend needs of its Job.
+/// The checkpoint, lease and logging functions that a resend needs from the Job that runs it.
 pub(super) trait Job {
     fn checkpoint(&self) -> Checkpoint;
     fn save(&self, checkpoint: &Checkpoint) -> Result<(), Failure>;
@@ -119,7 +125,7 @@ impl Job for Control {
     }
 }
 
-/// Why an attempt has ended.
+/// The error that ended one attempt of a resend.
 enum Stop {
     /// A broker has failed; the next attempt may succeed.
     Broker(Problem),
@@ -139,7 +145,8 @@ impl From<Failure> for Stop {
 }
 
 impl Resend {
-    /// Plans the resend of the dead letters that wait now. With `is_repeat`, it also takes those that were resent before.
+    /// Plans the resend of the group's current dead letters. With `is_repeat`, also includes those
+    /// that were resent before.
     pub fn plan<'a>(
         brokers: &'a dyn Brokers,
         scope: &'a Scope,
@@ -149,7 +156,8 @@ impl Resend {
         Self::plan_for(brokers, scope, group, is_repeat, None)
     }
 
-    /// Like [`Self::plan`], for consumers of a stated type. Without one, connected consumers and existing retry topics decide.
+    /// Like [`Self::plan`], for consumers of a given type. If `consumer_type` is `None`, it is
+    /// inferred from the connected consumers and the existing retry topics.
     pub fn plan_for<'a>(
         brokers: &'a dyn Brokers,
         scope: &'a Scope,
@@ -207,7 +215,8 @@ impl Resend {
                 found.push((master, topics.map_err(unanswered)?));
             }
         }
-        // A pop retry topic remains after its group has returned to push consumers.
+        // A pop retry topic remains after its group has switched back to push consumers, so a
+        // connected push consumer takes precedence.
         if self.consumer_type.is_none()
             && found.iter().any(|(_, topics)| !topics.is_empty())
             && destination::has_push_consumer(masters, group)
@@ -243,7 +252,7 @@ impl Resend {
         Ok(())
     }
 
-    /// The argument of its Job.
+    /// Serializes the plan as the Job's `--request` argument.
     #[must_use]
     pub fn request(&self) -> Value {
         match self.consumer_type {
@@ -261,7 +270,8 @@ impl Resend {
         Self::deserialize(request.get(WITH_CONSUMER_TYPE).unwrap_or(&request))
     }
 
-    /// Leaves out what arrived after an earlier preview. `end_of` gives the end of a broker's queue in that preview.
+    /// Excludes the dead letters that arrived after an earlier preview. `end_of` returns the end
+    /// offset that the preview showed for a broker and queue ID.
     #[must_use]
     pub fn up_to(mut self, end_of: impl Fn(&str, u32) -> Option<u64>) -> Self {
         self.queues.retain_mut(|span| {
@@ -271,7 +281,7 @@ impl Resend {
         self
     }
 
-    /// What it would do.
+    /// Describes the planned resend without sending anything.
     #[must_use]
     pub fn preview(&self) -> Preview {
         let count = self.queues.iter().map(|span| span.end - span.start).sum();
@@ -304,7 +314,7 @@ impl Resend {
             .with(text, json!({"group": self.group, "queues": self.queues}))
     }
 
-    /// Runs it in a Job, and returns its summary.
+    /// Resends the dead letters from within a Job, and returns a summary.
     pub fn run<'a>(
         &'a self,
         brokers: &'a dyn Brokers,
@@ -374,7 +384,8 @@ async fn is_ordered(master: &Master<'_>, group: &str) -> Result<bool, Problem> {
     let Some(client) = master.clients(group).await?.pop() else {
         return Ok(false);
     };
-    // Not every client responds to this. A message that is returned anyway waits as a new dead letter.
+    // Not every client responds to this request, so treat silence as unordered. If a broker does
+    // return a resent message, it becomes a new dead letter and is not lost.
     let reply = master
         .call_for_messages(MessageRequest::IsOrdered {
             group: group.to_owned(),
@@ -390,9 +401,10 @@ struct Run<'a> {
     checkpoint: Checkpoint,
     /// How many messages this pod has sent and committed.
     sent: u64,
-    /// How many have expired since the plan, by the index of their span.
+    /// How many dead letters have expired since the plan was made, by index into the plan's
+    /// `queues`.
     expired: BTreeMap<usize, u64>,
-    /// The pop retry topics that are ready for messages, with their brokers.
+    /// The pop retry topics that are ready for messages, as pairs of broker and topic name.
     prepared: BTreeSet<(String, String)>,
 }
 
@@ -541,7 +553,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// The retry topic that only this group reads. Pop consumers have one per topic.
+    /// Chooses the retry topic for a dead letter, so that only this group receives it. Pop
+    /// consumers have one retry topic per original topic.
     async fn retry_topic(
         &mut self,
         master: &Master<'_>,
@@ -628,14 +641,15 @@ impl Run<'_> {
     }
 }
 
-/// A dead letter as a new message for a retry topic. It keeps its ID, keys, tag and user properties.
+/// Converts a dead letter into a new message for a retry topic. The copy keeps its ID, keys, tag
+/// and user properties.
 fn copy(mut letter: StoredMessage, retry_topic: String, group: &str) -> StoredMessage {
     let original = original_topic(&letter, group).to_owned();
     letter.properties.retain(|name, _| {
         !SPENT.contains(&name.as_str())
             && !SPENT_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
     });
-    // Clients show the message under this topic.
+    // Clients report `RETRY_TOPIC` to the application as the message's topic.
     letter.properties.insert("RETRY_TOPIC".to_owned(), original);
     (letter.topic, letter.queue) = (retry_topic, 0);
     letter

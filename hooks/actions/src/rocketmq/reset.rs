@@ -1,7 +1,8 @@
 //! Resets the offsets of a consumer group.
 //!
-//! The group must be stopped: a client would overwrite the offsets with its own, and the brokers' reset only notifies clients.
-//! That reset is added where the key-value pop service runs, because the service ignores committed offsets.
+//! The group must be stopped: a running client would overwrite the offsets with its own, and the
+//! brokers' reset request only notifies clients. That request is also sent to brokers that run the
+//! key-value pop service, because the service ignores committed offsets.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -21,10 +22,10 @@ use serde_json::json;
 use super::survey::{POP_SERVICE, all_masters, unanswered};
 use crate::write::Preview;
 
-/// How many queues are worked on at a time.
+/// How many queues are read or written concurrently.
 const AT_ONCE: usize = 16;
 
-/// Where the group continues.
+/// The position from which a consumer group continues after a reset.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Target {
@@ -34,7 +35,7 @@ pub enum Target {
     End,
     /// The first message stored at this time or later, in Unix milliseconds.
     Time(i64),
-    /// These offsets. Other queues stay as they are.
+    /// Explicit offsets for some queues. Other queues are unchanged.
     Offsets(Vec<Position>),
 }
 
@@ -42,11 +43,11 @@ pub enum Target {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Position {
-    /// The topic.
+    /// The name of the topic that the queue belongs to.
     pub topic: String,
-    /// The broker name.
+    /// The name of the broker group that stores the queue.
     pub broker: String,
-    /// The queue ID.
+    /// The queue's ID within its topic and broker.
     pub queue: u32,
     /// The offset of the message that is consumed next.
     pub offset: u64,
@@ -81,19 +82,20 @@ impl FromStr for Position {
     }
 }
 
-/// The change of one queue.
+/// The planned change of the group's offset in one queue.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 struct Move {
     #[serde(flatten)]
     to: Position,
-    /// The stored offset; none if the group has never committed one.
+    /// The committed offset before the reset, or `None` if the group has never committed one.
     from: Option<u64>,
-    /// That offset within the messages that the queue holds, or else the oldest of them.
+    /// `from`, clamped to the messages that the queue holds. Without a committed offset, this is
+    /// the oldest message.
     #[serde(skip)]
     effective: u64,
 }
 
-/// A planned reset.
+/// A planned reset of a consumer group's offsets.
 #[derive(Clone, Debug)]
 pub struct Reset {
     group: String,
@@ -101,7 +103,8 @@ pub struct Reset {
 }
 
 impl Reset {
-    /// Plans the reset of the scope's topic, or of all topics in which the group has an offset. Retries are left alone.
+    /// Plans the reset of the scope's topic, or of all topics in which the group has an offset. The
+    /// latter excludes retry and dead-letter topics.
     pub fn plan<'a>(
         brokers: &'a dyn Brokers,
         scope: &'a Scope,
@@ -161,7 +164,8 @@ impl Reset {
                     offset,
                 };
                 let effective = from.unwrap_or(0).min(held.end).max(held.start);
-                // The pop service's own position is unknown, so an equal committed offset proves nothing.
+                // The pop service keeps its own position, which cannot be read, so reset it even if
+                // the committed offset already matches.
                 let may_differ = from != Some(offset) || with_pop_service.contains(&master.name);
                 Ok(may_differ.then_some(Move {
                     to,
@@ -181,7 +185,7 @@ impl Reset {
         })
     }
 
-    /// The positions that undo it.
+    /// Returns the positions to reset to in order to undo this reset.
     #[must_use]
     pub fn undo(&self) -> Vec<Position> {
         let before = |it: &Move| Position {
@@ -191,7 +195,8 @@ impl Reset {
         self.moves.iter().map(before).collect()
     }
 
-    /// What it would do. `undo` is the command that takes it back.
+    /// Describes the planned reset without changing anything. `undo` is the command line that
+    /// reverts it.
     #[must_use]
     pub fn preview(&self, undo: &str) -> Preview {
         let again: u64 = self
@@ -231,7 +236,8 @@ impl Reset {
         Preview::new("ResetOffsets", rows.len() as u64, summary).with(text, details)
     }
 
-    /// Writes the offsets and reads them back. It refuses if the group has run since the plan, because the undo would be wrong.
+    /// Writes the offsets, and verifies them by reading them back. Fails if the offsets have
+    /// changed since the plan, because the undo command would then be wrong.
     pub fn apply<'a>(
         &'a self,
         brokers: &'a dyn Brokers,

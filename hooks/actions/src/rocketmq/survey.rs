@@ -1,4 +1,4 @@
-//! Finds the masters for a write.
+//! Finds the master of every broker group before a resend or an offset reset.
 
 use midships_answers::Problem;
 use midships_client_kubernetes::Refusal;
@@ -9,7 +9,8 @@ use midships_questions_rocketmq::masters::{Brokers, Master, masters};
 /// The broker setting for the key-value pop service of RocketMQ 5.
 pub(super) const POP_SERVICE: &str = "popConsumerKVServiceEnable";
 
-/// All masters, if each responds and one knows the group. A write to only some would be hard to notice.
+/// Returns all masters. Fails unless every master responds and at least one knows the consumer
+/// group, because a write to only some brokers would be hard to notice.
 pub(super) async fn all_masters<'a>(
     brokers: &'a dyn Brokers,
     scope: &'a Scope,
