@@ -10,7 +10,7 @@ use midships_backup_redis::restore;
 use midships_engine::step::Problem;
 
 use super::times;
-use crate::input::arguments::{Access, Output};
+use crate::input::arguments::{OutputFormat, SecretMounts};
 use crate::input::confirmation::Confirmation;
 
 const LOCAL: &str = "Without Kubernetes";
@@ -19,54 +19,54 @@ const IN_CLUSTER: [&str; 2] = ["release", "desired"];
 
 /// The backup subcommands.
 #[derive(Debug, Subcommand)]
-pub enum Backup {
+pub enum BackupCommand {
     /// Take a backup now.
-    Create(Create),
+    Create(CreateArguments),
     /// List the complete backups, newest first, and the recoverable windows with their gaps.
     List {
         #[command(flatten)]
-        place: Place,
+        place: StoreArguments,
         #[command(flatten)]
-        origin: Origin,
+        origin: SourceRelease,
         /// Output format
         #[arg(long, short, value_enum, default_value = "text")]
-        output: Output,
+        output: OutputFormat,
     },
     /// Read a whole backup and check its checksums and content.
     Verify {
         #[command(flatten)]
-        selection: Selection,
+        selection: BackupSelection,
         /// Output format
         #[arg(long, short, value_enum, default_value = "text")]
-        output: Output,
+        output: OutputFormat,
     },
     /// Report the largest keys of a Redis backup, and its memory by type and prefix. No server is contacted.
-    Keys(Keys),
+    Keys(KeysArguments),
     /// Show when Redis keys were written or deleted, and when databases were flushed (needs backup.continuous.enabled).
-    History(History),
+    History(HistoryArguments),
     /// Record Redis or RocketMQ servers for point-in-time recovery, until SIGTERM.
     #[command(hide = true)]
-    Record(Record),
+    Record(RecordArguments),
     /// Feed the servers of a Redis Cluster standby from the primary's recording, until SIGTERM.
     #[command(hide = true)]
-    Feed(Feed),
+    Feed(FeedArguments),
     /// Run the temporary servers of a replay, until SIGTERM.
     #[command(hide = true)]
     Sandbox,
     /// Restore the newest window, and a Redis backup, into a temporary server, and compare key counts or RocketMQ queues.
     Drill {
         #[command(flatten)]
-        selection: Selection,
+        selection: BackupSelection,
         /// Server to start [default: redis-server, valkey-server or mqbroker]
         #[arg(long, value_name = "PROGRAM", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
         server_program: Option<PathBuf>,
     },
     /// Restore Redis or RocketMQ to a point in time, or restore a backup or some of its keys.
-    Restore(Restore),
+    Restore(RestoreArguments),
     /// Save a backup as plain files, verified and decrypted (needs --store).
     Download {
         #[command(flatten)]
-        selection: Selection,
+        selection: BackupSelection,
         /// Directory for the files
         #[arg(long, visible_alias = "out", value_name = "DIRECTORY")]
         to: PathBuf,
@@ -79,7 +79,7 @@ pub enum Backup {
 /// Where the backups are.
 #[derive(Args, Debug)]
 #[command(group = ArgGroup::new("origin").required(true).args(["release", "desired", "store"]))]
-pub struct Place {
+pub struct StoreArguments {
     /// Helm release with backups enabled; the command runs in a Job
     #[arg(value_name = "RELEASE")]
     pub release: Option<String>,
@@ -90,7 +90,7 @@ pub struct Place {
     #[arg(long, value_name = "FILE")]
     pub desired: Option<PathBuf>,
     #[command(flatten)]
-    pub access: Access,
+    pub access: SecretMounts,
     /// Location of one release's backups: a directory, or `s3://BUCKET/PREFIX/NAMESPACE/FULLNAME`
     #[arg(long, value_name = "LOCATION", help_heading = LOCAL)]
     pub store: Option<String>,
@@ -110,7 +110,7 @@ pub struct Place {
 
 /// Another release's backups.
 #[derive(Args, Debug)]
-pub struct Origin {
+pub struct SourceRelease {
     /// Read the backups of this release, which had the same destination and may no longer exist
     #[arg(long, value_name = "NAMESPACE/FULLNAME", conflicts_with = "store", value_parser = directory)]
     pub from: Option<String>,
@@ -130,11 +130,11 @@ fn event(text: &str) -> Result<Point, String> {
 
 /// The arguments of `backup history`.
 #[derive(Args, Debug)]
-pub struct History {
+pub struct HistoryArguments {
     #[command(flatten)]
-    pub place: Place,
+    pub place: StoreArguments,
     #[command(flatten)]
-    pub origin: Origin,
+    pub origin: SourceRelease,
     /// Also show the changes of this key, or of the keys that match a pattern as in KEYS; repeatable
     #[arg(long, value_name = "PATTERN", alias = "key")]
     pub keys: Vec<String>,
@@ -152,14 +152,14 @@ pub struct History {
     pub identity: Option<PathBuf>,
     /// Output format
     #[arg(long, short, value_enum, default_value = "text")]
-    pub output: Output,
+    pub output: OutputFormat,
 }
 
 /// The arguments of `backup keys`.
 #[derive(Args, Debug)]
-pub struct Keys {
+pub struct KeysArguments {
     #[command(flatten)]
-    pub selection: Selection,
+    pub selection: BackupSelection,
     /// Read this RDB file, relative to --store, instead of a backup; repeatable
     #[arg(long, value_parser = below_store, value_name = "PATH", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER, conflicts_with = "backup")]
     pub file: Vec<String>,
@@ -174,7 +174,7 @@ pub struct Keys {
     pub depth: u8,
     /// Output format
     #[arg(long, short, value_enum, default_value = "text")]
-    pub output: Output,
+    pub output: OutputFormat,
 }
 
 fn below_store(text: &str) -> Result<String, &'static str> {
@@ -194,11 +194,11 @@ fn separators(text: &str) -> Result<String, String> {
 
 /// The arguments of `backup record`.
 #[derive(Args, Debug)]
-pub struct Record {
+pub struct RecordArguments {
     #[command(flatten)]
-    pub place: Place,
+    pub place: StoreArguments,
     #[command(flatten)]
-    pub addresses: Addresses,
+    pub addresses: ServerAddresses,
     /// The servers are RocketMQ brokers, in groups of this size
     #[arg(long, value_name = "N", requires = "servers")]
     pub group_size: Option<NonZeroUsize>,
@@ -215,9 +215,9 @@ pub struct Record {
 
 /// The arguments of `backup feed`.
 #[derive(Args, Debug)]
-pub struct Feed {
+pub struct FeedArguments {
     #[command(flatten)]
-    pub source: crate::input::arguments::Source,
+    pub source: crate::input::arguments::JobInput,
     /// Port for Prometheus metrics
     #[arg(long)]
     pub port: u16,
@@ -225,9 +225,9 @@ pub struct Feed {
 
 /// One backup.
 #[derive(Args, Debug)]
-pub struct Selection {
+pub struct BackupSelection {
     #[command(flatten)]
-    pub place: Place,
+    pub place: StoreArguments,
     /// Backup ID
     #[arg(long, value_name = "ID", default_value = "latest")]
     pub backup: String,
@@ -238,7 +238,7 @@ pub struct Selection {
 
 /// Servers that are not part of a release.
 #[derive(Args, Debug)]
-pub struct Addresses {
+pub struct ServerAddresses {
     /// The master and its replicas, or any node of a cluster
     #[arg(long, value_name = "HOST:PORT,...", value_delimiter = ',', value_parser = crate::input::arguments::address)]
     #[arg(help_heading = LOCAL, conflicts_with_all = IN_CLUSTER, required_unless_present_any = IN_CLUSTER)]
@@ -247,9 +247,9 @@ pub struct Addresses {
 
 /// The arguments of `backup create`.
 #[derive(Args, Debug)]
-pub struct Create {
+pub struct CreateArguments {
     #[command(flatten)]
-    pub place: Place,
+    pub place: StoreArguments,
     /// Run as the pre-upgrade hook
     #[arg(long, hide = true)]
     pub before_upgrade: bool,
@@ -260,7 +260,7 @@ pub struct Create {
     #[arg(long, value_name = "BOOL", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
     pub checksums: Option<bool>,
     #[command(flatten)]
-    pub addresses: Addresses,
+    pub addresses: ServerAddresses,
     /// Compression format
     #[arg(long, value_enum, default_value = "zstd", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
     pub compression: Compression,
@@ -281,16 +281,16 @@ pub struct Create {
 #[derive(Args, Debug)]
 #[command(group = ArgGroup::new("moment").args(["to", "before"]))]
 #[allow(clippy::struct_excessive_bools, reason = "flags")]
-pub struct Restore {
+pub struct RestoreArguments {
     #[command(flatten)]
-    pub selection: Selection,
+    pub selection: BackupSelection,
     #[command(flatten)]
-    pub addresses: Addresses,
+    pub addresses: ServerAddresses,
     /// Restore this RDB file, relative to --store, instead of a backup; repeatable
     #[arg(long, value_name = "PATH", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER, conflicts_with = "backup")]
     pub file: Vec<String>,
     #[command(flatten)]
-    pub origin: Origin,
+    pub origin: SourceRelease,
     /// Restore the data of a time, such as "2026-01-31 14:03 UTC" or "10m ago"; or `latest`, a window's ID, or `before-delete` with --keys
     #[arg(long, visible_alias = "at", value_name = "TIME", value_parser = times::moment, conflicts_with_all = ["backup", "file"])]
     pub to: Option<Moment>,
@@ -322,7 +322,7 @@ pub struct Restore {
     pub on_request: bool,
 }
 
-impl Restore {
+impl RestoreArguments {
     /// The moment to restore; `None` for a backup.
     pub fn moment(&self) -> Result<Option<Moment>, Problem> {
         Ok(match &self.to {

@@ -17,15 +17,15 @@ use midships_model::backup as values;
 use midships_model::redis::cluster_standby;
 use midships_model::redis::replication::Role;
 
-use super::arguments::{self as flags, Create};
-use super::job::{LOCAL_PATIENCE, Settings, expect_progress, note, succeeded};
+use super::arguments::{self as flags, CreateArguments};
+use super::job::{LOCAL_PATIENCE, ReleaseSettings, expect_progress, note, succeeded};
 use super::running;
-use super::subject::Subject;
+use super::subject::BackupSubject;
 use super::{delegate, restore, storage};
 use crate::families::redis;
-use crate::input::arguments::{Access, job_name};
+use crate::input::arguments::{SecretMounts, job_name};
 use crate::output::failure::Failure;
-use crate::output::log::told;
+use crate::output::log::format_problem;
 
 const TASK: Task = Task {
     name: "create_backup",
@@ -33,24 +33,26 @@ const TASK: Task = Task {
     log: note,
 };
 
-struct Request {
-    subject: Subject,
+struct BackupRequest {
+    subject: BackupSubject,
     destination: Destination,
     write_pause_milliseconds: u32,
     retention: Option<Retention>,
 }
 
-pub fn run(arguments: &Create) -> Result<(), Failure> {
+pub fn run(arguments: &CreateArguments) -> Result<(), Failure> {
     let Some(path) = &arguments.place.desired else {
-        return succeeded(TASK.run_detached(&|control| Request::local(arguments)?.run(control)));
+        return succeeded(
+            TASK.run_detached(&|control| BackupRequest::local(arguments)?.run(control)),
+        );
     };
-    let (settings, access) = (Settings::read(path)?, &arguments.place.access);
+    let (settings, access) = (ReleaseSettings::read(path)?, &arguments.place.access);
     if arguments.before_restore {
         return succeeded(TASK.run_detached(&|control| {
             let request =
-                Request::of_release(&settings, access, &Stored::default(), BEFORE_RESTORE)?;
+                BackupRequest::of_release(&settings, access, &Stored::default(), BEFORE_RESTORE)?;
             // Retention could delete the backup that is about to be restored.
-            Request {
+            BackupRequest {
                 retention: None,
                 ..request
             }
@@ -83,12 +85,12 @@ pub fn run(arguments: &Create) -> Result<(), Failure> {
                 format!("to finish it, {Reapply}; or set restore.enabled=false"),
             ));
         }
-        Request::of_release(&settings, access, control.journal(), trigger)?.run(control)
+        BackupRequest::of_release(&settings, access, control.journal(), trigger)?.run(control)
     })
 }
 
 /// Whether an upgrade that did not reach its apply has demoted a Redis Cluster. Its retry and its rollback must not need a backup.
-fn is_demoted(applied: &Settings) -> bool {
+fn is_demoted(applied: &ReleaseSettings) -> bool {
     if applied.file.rendering.values.replication.role == Role::None {
         return false;
     }
@@ -103,8 +105,8 @@ fn is_demoted(applied: &Settings) -> bool {
 
 fn before_upgrade(
     control: &Control,
-    settings: &Settings,
-    access: &Access,
+    settings: &ReleaseSettings,
+    access: &SecretMounts,
 ) -> Result<String, Problem> {
     let journal = settings.release.journal()?;
     // Argo CD also runs pre-upgrade hooks on the first sync.
@@ -144,12 +146,14 @@ fn before_upgrade(
             "WARNING: no backup taken: {missing} does not exist yet"
         )),
         (None, Some(spec)) => delegate::run(control, &settings.release, &spec),
-        (None, None) => Request::of_release(settings, access, &journal, "upgrade")?.run(control),
+        (None, None) => {
+            BackupRequest::of_release(settings, access, &journal, "upgrade")?.run(control)
+        }
     }
 }
 
-impl Request {
-    fn local(arguments: &Create) -> Result<Self, Problem> {
+impl BackupRequest {
+    fn local(arguments: &CreateArguments) -> Result<Self, Problem> {
         let compression = match arguments.compression {
             flags::Compression::Zstd => Compression::Zstd,
             flags::Compression::Gzip => Compression::Gzip,
@@ -178,8 +182,8 @@ impl Request {
     }
 
     fn of_release(
-        settings: &Settings,
-        access: &Access,
+        settings: &ReleaseSettings,
+        access: &SecretMounts,
         journal: &Stored,
         trigger: &'static str,
     ) -> Result<Self, Problem> {
@@ -216,7 +220,7 @@ impl Request {
         control.begin(&format!("backing up to {}", destination.store), 0);
         Catalog::read(&destination.store)?;
         let (manifest, unit) = match &self.subject {
-            Subject::Redis(servers) => {
+            BackupSubject::Redis(servers) => {
                 expect_progress(control);
                 let pause = Duration::from_millis(self.write_pause_milliseconds.into());
                 (
@@ -224,7 +228,7 @@ impl Request {
                     "keys",
                 )
             }
-            Subject::Metadata(family) => {
+            BackupSubject::Metadata(family) => {
                 let manifest = destination
                     .create(control, &|draft| metadata::write(draft, family.export()?))?;
                 (manifest, "definitions (messages are not included)")
@@ -237,7 +241,7 @@ impl Request {
         {
             control.log(&format!(
                 "WARNING: old backups were not deleted: {}",
-                told(&problem)
+                format_problem(&problem)
             ));
         }
         summary(&manifest, unit)

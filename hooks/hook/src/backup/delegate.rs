@@ -14,7 +14,7 @@ use midships_engine::task::Control;
 use midships_operations_guards::objects::{Object, reference};
 use serde_json::{Value, json};
 
-use super::job::Release;
+use super::job::ReleaseHandle;
 
 /// Returns the spec of the second Job, or `None` if this Job takes the backup itself.
 pub fn spec() -> Option<Value> {
@@ -22,7 +22,7 @@ pub fn spec() -> Option<Value> {
 }
 
 /// Returns `PVC NAME` if the PVC does not exist.
-pub fn missing_claim(release: &Release, name: &str) -> Result<Option<String>, Problem> {
+pub fn missing_claim(release: &ReleaseHandle, name: &str) -> Result<Option<String>, Problem> {
     let claims = release.request(async |client| client.list::<PersistentVolumeClaim>("").await)?;
     Ok(claims
         .iter()
@@ -31,7 +31,7 @@ pub fn missing_claim(release: &Release, name: &str) -> Result<Option<String>, Pr
 }
 
 /// Runs the second Job and relays its log.
-pub fn run(control: &Control, release: &Release, spec: &Value) -> Result<String, Problem> {
+pub fn run(control: &Control, release: &ReleaseHandle, spec: &Value) -> Result<String, Problem> {
     let name = format!("{}-pvc-backup", release.full_name);
     release.request(async |client| {
         let jobs = client.resources::<Job>();

@@ -21,12 +21,12 @@ use midships_model::redis::cluster_standby::{
 };
 use midships_operations_redis::cluster_standby::{configuration, incompatibility};
 
-use super::arguments::Feed;
-use super::job::{Release, mismatch, note};
+use super::arguments::FeedArguments;
+use super::job::{ReleaseHandle, mismatch, note};
 use super::record::mounted;
 use super::storage;
 use crate::families::redis;
-use crate::input::arguments::Access;
+use crate::input::arguments::SecretMounts;
 use crate::input::certificates::{certificates, private_key, unusable};
 use crate::kubernetes::connection::{self, identity};
 use crate::output::clock::Clock;
@@ -41,7 +41,7 @@ const POLL: Duration = Duration::from_millis(500);
 const HEARTBEAT: Duration = Duration::from_secs(10);
 
 struct Feeder {
-    access: Access,
+    access: SecretMounts,
     replication: ClusterReplication,
     /// The primary's `NAMESPACE/FULLNAME`.
     primary: String,
@@ -51,11 +51,11 @@ struct Feeder {
 }
 
 impl Feeder {
-    fn new(arguments: &Feed) -> Result<(Self, Release), Problem> {
+    fn new(arguments: &FeedArguments) -> Result<(Self, ReleaseHandle), Problem> {
         let values = mounted(&arguments.source.desired)?;
         let (
             desired,
-            Release {
+            ReleaseHandle {
                 namespace,
                 full_name,
             },
@@ -96,7 +96,7 @@ impl Feeder {
 
     /// Whether the mounted values have other settings for the same role. A new role does not count,
     /// because Helm then deletes the feeder.
-    fn is_outdated(&self, arguments: &Feed) -> Option<bool> {
+    fn is_outdated(&self, arguments: &FeedArguments) -> Option<bool> {
         let file = mounted(&arguments.source.desired).ok()?.file;
         let replication = &file.rendering.values.replication;
         let digest = configuration(&redis::desired(&file).ok()?, replication);
@@ -178,7 +178,7 @@ impl Site for Feeder {
     }
 }
 
-pub fn run(arguments: &Feed) -> Result<(), Failure> {
+pub fn run(arguments: &FeedArguments) -> Result<(), Failure> {
     let (feeder, release) = Feeder::new(arguments)?;
     let listener = TcpListener::bind(any_address(FEEDER_PORT).as_slice())
         .map_err(|error| Failure::Crash(format!("port {FEEDER_PORT}: {error}")))?;
@@ -206,7 +206,11 @@ pub fn run(arguments: &Feed) -> Result<(), Failure> {
 }
 
 /// Reads the Jobs' requests and writes the status. It returns when the mounted values have changed, so that the container restarts.
-async fn exchange(feeder: &Feeder, release: &Release, arguments: &Feed) -> Result<(), Failure> {
+async fn exchange(
+    feeder: &Feeder,
+    release: &ReleaseHandle,
+    arguments: &FeedArguments,
+) -> Result<(), Failure> {
     let client = kubernetes::Client::connect(Some(&release.namespace)).await?;
     let name = format!("{}-{SUFFIX}", release.full_name);
     let (query, mut is_failing) = (Query::ConfigMap { name: name.clone() }, false);
@@ -258,7 +262,7 @@ fn differs(old: &Status, new: &Status) -> bool {
 
 async fn publish(
     client: &kubernetes::Client,
-    release: &Release,
+    release: &ReleaseHandle,
     status: &Status,
     is_new: bool,
 ) -> Result<(), kubernetes::Error> {
@@ -297,7 +301,7 @@ mod tests {
         let mut status = Status::default();
         status.applied = Some(now() - 150_000_000);
         let feeder = Feeder {
-            access: Access {
+            access: SecretMounts {
                 credentials: None,
                 tls: None,
             },

@@ -3,10 +3,10 @@
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::job::Release;
+use super::job::ReleaseHandle;
 use super::running;
-use super::subject::Subject;
-use crate::input::arguments::Access;
+use super::subject::BackupSubject;
+use crate::input::arguments::SecretMounts;
 
 const CONFIGURATION: &str = "configuration";
 // The keys that gate.sh reads. The chart writes the first, and the hook the second.
@@ -14,17 +14,17 @@ const AWAIT: &str = "await-restore";
 const ADMIT: &str = "admit-clients";
 
 /// Whether servers that start on an empty volume reject clients.
-pub fn is_armed(release: &Release) -> Result<bool, Problem> {
+pub fn is_armed(release: &ReleaseHandle) -> Result<bool, Problem> {
     let keys = release.config_map(CONFIGURATION)?.unwrap_or_default().data;
     Ok(keys.contains_key(AWAIT) && !keys.contains_key(ADMIT))
 }
 
-fn disarm(release: &Release) -> Result<(), Problem> {
+fn disarm(release: &ReleaseHandle) -> Result<(), Problem> {
     release.apply(CONFIGURATION, &[(ADMIT, "true".to_owned())].into(), &[])
 }
 
 /// Before an upgrade: a release that already serves clients must not start to reject them.
-pub fn keep_open(release: &Release) -> Result<(), Problem> {
+pub fn keep_open(release: &ReleaseHandle) -> Result<(), Problem> {
     match release.config_map(CONFIGURATION)? {
         Some(map) if !map.data.contains_key(AWAIT) => disarm(release),
         _ => Ok(()),
@@ -32,12 +32,16 @@ pub fn keep_open(release: &Release) -> Result<(), Problem> {
 }
 
 /// Admits clients to the running servers, and to those that start later.
-pub fn open(control: &Control, release: &Release, access: &Access) -> Result<(), Problem> {
+pub fn open(
+    control: &Control,
+    release: &ReleaseHandle,
+    access: &SecretMounts,
+) -> Result<(), Problem> {
     if is_armed(release)? {
         disarm(release)?;
     }
     match running::servers(release, access)? {
-        Subject::Redis(servers) => midships_backup_redis::gate::open(control, &servers),
-        Subject::Metadata(_) => Ok(()),
+        BackupSubject::Redis(servers) => midships_backup_redis::gate::open(control, &servers),
+        BackupSubject::Metadata(_) => Ok(()),
     }
 }

@@ -6,10 +6,10 @@ use midships_backup_redis::continuous::history::{Effect, Event, Search};
 use midships_engine::step::Problem;
 use serde_json::{Value, json};
 
-use super::arguments::History;
+use super::arguments::HistoryArguments;
 use super::inspect;
 use super::job::succeeded;
-use crate::input::arguments::Output;
+use crate::input::arguments::OutputFormat;
 use crate::output::failure::Failure;
 use crate::output::log;
 
@@ -23,8 +23,8 @@ const COLUMNS: [Column; 7] = [
     Column::Text("KEY"),
 ];
 
-pub fn run(arguments: &History) -> Result<(), Failure> {
-    let History { place, output, .. } = arguments;
+pub fn run(arguments: &HistoryArguments) -> Result<(), Failure> {
+    let HistoryArguments { place, output, .. } = arguments;
     let store = inspect::store(place, arguments.origin.from.as_deref())?;
     let recording = Recording::read(
         &store,
@@ -41,11 +41,11 @@ pub fn run(arguments: &History) -> Result<(), Failure> {
             .caught_up(control, arguments.until)?
             .history(control, &search)?;
         match output {
-            Output::Json => log::say(
+            OutputFormat::Json => log::say(
                 &json!({"events": events.iter().map(document).collect::<Vec<_>>()}).to_string(),
             ),
-            Output::Text if events.is_empty() => {}
-            Output::Text => {
+            OutputFormat::Text if events.is_empty() => {}
+            OutputFormat::Text => {
                 log::say(table(COLUMNS, &events.iter().map(row).collect::<Vec<_>>()).trim_end());
             }
         }

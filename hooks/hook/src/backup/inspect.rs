@@ -20,15 +20,15 @@ use midships_engine::step::Problem;
 use midships_engine::task::{Control, Task};
 use serde_json::{Value, json};
 
-use super::arguments::{Origin, Place, Selection};
-use super::job::{Settings, note, succeeded};
+use super::arguments::{BackupSelection, SourceRelease, StoreArguments};
+use super::job::{ReleaseSettings, note, succeeded};
 use super::restore_request::check_latest_backup;
-use super::workshop::Tools;
+use super::workshop::TemporaryServerSetup;
 use super::{messages, storage, windows};
-use crate::input::arguments::Output;
+use crate::input::arguments::OutputFormat;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
-use crate::output::log::{self, told};
+use crate::output::log::{self, format_problem};
 
 pub const TASK: Task = Task {
     name: "read_backup",
@@ -37,10 +37,10 @@ pub const TASK: Task = Task {
 };
 
 /// Returns the read task, silenced for JSON output so that it prints only the document.
-pub fn task(output: Output) -> Task {
+pub fn task(output: OutputFormat) -> Task {
     match output {
-        Output::Text => TASK,
-        Output::Json => Task {
+        OutputFormat::Text => TASK,
+        OutputFormat::Json => Task {
             log: |_| (),
             ..TASK
         },
@@ -48,11 +48,11 @@ pub fn task(output: Output) -> Task {
 }
 
 /// Opens the backup directory of the release, or of the other release that `from` names.
-pub fn store(place: &Place, from: Option<&str>) -> Result<Store, Failure> {
+pub fn store(place: &StoreArguments, from: Option<&str>) -> Result<Store, Failure> {
     let Some(path) = &place.desired else {
         return Ok(storage::local(place, None)?);
     };
-    let settings = Settings::read(path)?;
+    let settings = ReleaseSettings::read(path)?;
     Ok(match from {
         Some(directory) => {
             storage::mounted(&settings.backup()?.common.destination)?.child(directory)
@@ -62,10 +62,10 @@ pub fn store(place: &Place, from: Option<&str>) -> Result<Store, Failure> {
 }
 
 /// The private keys of the release, or those in a local file.
-pub fn identities(place: &Place, file: Option<&Path>) -> Result<Identities, Failure> {
+pub fn identities(place: &StoreArguments, file: Option<&Path>) -> Result<Identities, Failure> {
     Ok(match &place.desired {
         Some(path) => storage::mounted_identities(
-            &Settings::read(path)?
+            &ReleaseSettings::read(path)?
                 .backup()?
                 .common
                 .encryption
@@ -75,7 +75,7 @@ pub fn identities(place: &Place, file: Option<&Path>) -> Result<Identities, Fail
     })
 }
 
-pub fn source(selection: &Selection) -> Result<Source, Failure> {
+pub fn source(selection: &BackupSelection) -> Result<Source, Failure> {
     let identities = identities(&selection.place, selection.identity.as_deref())?;
     Ok(Source::backup(
         &store(&selection.place, None)?,
@@ -85,12 +85,12 @@ pub fn source(selection: &Selection) -> Result<Source, Failure> {
 }
 
 /// Prints the JSON document on one line, or the problems as text.
-pub fn conclude(output: Output, mut document: Value, problems: &[&Problem]) -> Exit {
-    let problems: Vec<_> = problems.iter().copied().map(told).collect();
+pub fn conclude(output: OutputFormat, mut document: Value, problems: &[&Problem]) -> Exit {
+    let problems: Vec<_> = problems.iter().copied().map(format_problem).collect();
     document["problems"] = json!(problems);
     match output {
-        Output::Json => log::say(&document.to_string()),
-        Output::Text => {
+        OutputFormat::Json => log::say(&document.to_string()),
+        OutputFormat::Text => {
             for problem in &problems {
                 log::say(&format!("problem: {problem}"));
             }
@@ -103,7 +103,11 @@ pub fn conclude(output: Output, mut document: Value, problems: &[&Problem]) -> E
     }
 }
 
-pub fn list(place: &Place, origin: &Origin, output: Output) -> Result<Exit, Failure> {
+pub fn list(
+    place: &StoreArguments,
+    origin: &SourceRelease,
+    output: OutputFormat,
+) -> Result<Exit, Failure> {
     let read = |store: Store| {
         let found: Vec<_> = Catalog::read(&store)?.backups().collect();
         // A failure to read the recording is deferred, because the credentials may be limited to
@@ -124,7 +128,7 @@ pub fn list(place: &Place, origin: &Origin, output: Output) -> Result<Exit, Fail
         timeline.unwrap_or_default()
     };
     let backups = || found.iter().flatten();
-    if let Output::Text = output {
+    if let OutputFormat::Text = output {
         let rows: Vec<_> = backups().map(row).collect();
         let text = table(COLUMNS, &rows);
         log::say(if rows.is_empty() {
@@ -148,8 +152,12 @@ pub fn list(place: &Place, origin: &Origin, output: Output) -> Result<Exit, Fail
 }
 
 /// Whether the command runs for a release with `backup.continuous.enabled`.
-fn records(place: &Place) -> Result<bool, Failure> {
-    let settings = place.desired.as_deref().map(Settings::read).transpose()?;
+fn records(place: &StoreArguments) -> Result<bool, Failure> {
+    let settings = place
+        .desired
+        .as_deref()
+        .map(ReleaseSettings::read)
+        .transpose()?;
     Ok(settings.is_some_and(|settings| settings.file.rendering.records()))
 }
 
@@ -194,7 +202,7 @@ fn summary(backup: &Manifest) -> Value {
     })
 }
 
-pub fn verify(selection: &Selection, output: Output) -> Result<Exit, Failure> {
+pub fn verify(selection: &BackupSelection, output: OutputFormat) -> Result<Exit, Failure> {
     let report = |id: &str, is_checked: bool, problem: Option<&Problem>| {
         let document = json!({ "id": id, "ok": problem.is_none(), "contentChecked": is_checked });
         conclude(output, document, problem.as_slice())
@@ -236,17 +244,20 @@ fn verify_objects(control: &Control, source: &Source) -> Result<String, Problem>
 }
 
 /// Whether the backups belong to a RocketMQ release, or include a RocketMQ recording.
-fn has_messages(place: &Place, store: &Store) -> Result<bool, Failure> {
+fn has_messages(place: &StoreArguments, store: &Store) -> Result<bool, Failure> {
     if let Some(path) = &place.desired {
-        return Ok(!Settings::read(path)?.is_redis());
+        return Ok(!ReleaseSettings::read(path)?.is_redis());
     }
     let timeline = Archive::beside(store).and_then(|archive| archive.timeline());
     Ok(timeline.is_ok_and(|it| it.chains.iter().any(|chain| !chain.head.logs().is_empty())))
 }
 
-pub fn drill(selection: &Selection, program: Option<&Path>) -> Result<(), Failure> {
+pub fn drill(selection: &BackupSelection, program: Option<&Path>) -> Result<(), Failure> {
     let (place, is_latest) = (&selection.place, selection.backup == "latest");
-    let (store, tools) = (store(place, None)?, Tools::of(place, program)?);
+    let (store, tools) = (
+        store(place, None)?,
+        TemporaryServerSetup::of(place, program)?,
+    );
     if is_latest && has_messages(place, &store)? {
         let keys = identities(place, selection.identity.as_deref())?;
         let program = place
@@ -317,7 +328,7 @@ pub fn drill(selection: &Selection, program: Option<&Path>) -> Result<(), Failur
 }
 
 pub fn download(
-    selection: &Selection,
+    selection: &BackupSelection,
     directory: &Path,
     moment: Option<&Moment>,
 ) -> Result<(), Failure> {

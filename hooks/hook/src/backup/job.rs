@@ -18,10 +18,10 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::storage;
-use crate::engine::adapter::NoSteps;
-use crate::engine::succession::{Succession, Trigger};
+use crate::engine::adapter::NoOpAdapter;
+use crate::engine::succession::{JobRank, Trigger};
 use crate::engine::world::RealWorld;
-use crate::input::desired::File;
+use crate::input::desired::DesiredFile;
 use crate::kubernetes::connection;
 use crate::output::clock::Clock;
 use crate::output::failure::Failure;
@@ -52,24 +52,24 @@ pub fn succeeded(outcome: Outcome) -> Result<(), Failure> {
 
 /// Identifies a release, and gives access to its Kubernetes objects.
 #[derive(Clone, Debug)]
-pub struct Release {
+pub struct ReleaseHandle {
     pub namespace: String,
     pub full_name: String,
 }
 
 /// The contents of `desired.json`, for a release of any family.
-pub struct Settings {
-    pub file: File,
-    pub release: Release,
+pub struct ReleaseSettings {
+    pub file: DesiredFile,
+    pub release: ReleaseHandle,
 }
 
-impl Settings {
+impl ReleaseSettings {
     pub fn read(path: &Path) -> Result<Self, Failure> {
-        Ok(Self::of(File::read(path)?))
+        Ok(Self::of(DesiredFile::read(path)?))
     }
 
-    pub fn of(file: File) -> Self {
-        let release = Release {
+    pub fn of(file: DesiredFile) -> Self {
+        let release = ReleaseHandle {
             namespace: file.desired.namespace.clone(),
             full_name: file.desired.full_name.clone(),
         };
@@ -120,7 +120,7 @@ pub fn mismatch(why: impl std::fmt::Display) -> Problem {
     )
 }
 
-impl Release {
+impl ReleaseHandle {
     /// The release's backup directory, relative to the prefix of the store.
     pub fn directory(&self) -> String {
         format!("{}/{}", self.namespace, self.full_name)
@@ -259,13 +259,13 @@ impl Release {
 
     /// Reads the values that Helm applied last, which may differ from those that this Job started
     /// with.
-    pub fn applied(&self) -> Result<Option<Settings>, Problem> {
+    pub fn applied(&self) -> Result<Option<ReleaseSettings>, Problem> {
         let data = self
             .config_map("after")?
             .map(|map| map.data)
             .unwrap_or_default();
-        let file = File::applied(&self.full_name, &data).map_err(mismatch)?;
-        Ok(file.map(Settings::of))
+        let file = DesiredFile::applied(&self.full_name, &data).map_err(mismatch)?;
+        Ok(file.map(ReleaseSettings::of))
     }
 
     /// Runs a task under the release's lease. A task that yields starts again after the upgrade.
@@ -275,7 +275,7 @@ impl Release {
             clock,
             &self.namespace,
             |client| kubernetes::Store::new(client, &self.full_name),
-            NoSteps,
+            NoOpAdapter,
         )?;
         let identity = world.identity().to_owned();
         let trigger = if task.yields {
@@ -285,7 +285,7 @@ impl Release {
         };
         let mut is_waiting = false;
         let Interrupted { why } = loop {
-            world.rank(Succession::new(trigger, &self.full_name, clock.now()));
+            world.rank(JobRank::new(trigger, &self.full_name, clock.now()));
             match task.run(&mut world, &identity, work) {
                 Ok(Outcome::Superseded) if task.yields => {}
                 Ok(Outcome::Superseded) => {

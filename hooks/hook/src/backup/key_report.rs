@@ -9,14 +9,14 @@ use midships_backup::source::Source;
 use midships_backup_redis::key_report::{Group, Large, Report};
 use serde_json::json;
 
-use super::arguments::Keys;
+use super::arguments::KeysArguments;
 use super::inspect;
-use crate::input::arguments::Output;
+use crate::input::arguments::OutputFormat;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
 
-pub fn run(arguments: &Keys) -> Result<Exit, Failure> {
+pub fn run(arguments: &KeysArguments) -> Result<Exit, Failure> {
     let (output, report) = (arguments.output, OnceLock::new());
     let source = match source(arguments) {
         Err(Failure::Refused(problem)) => {
@@ -35,7 +35,7 @@ pub fn run(arguments: &Keys) -> Result<Exit, Failure> {
         )?);
         Ok(format!("read all keys of {}", source.name()))
     });
-    if let (Output::Text, Some(report)) = (output, report.get()) {
+    if let (OutputFormat::Text, Some(report)) = (output, report.get()) {
         log::say(&text(report));
     }
     let document = report
@@ -49,9 +49,9 @@ pub fn run(arguments: &Keys) -> Result<Exit, Failure> {
 }
 
 fn source(
-    Keys {
+    KeysArguments {
         selection, file, ..
-    }: &Keys,
+    }: &KeysArguments,
 ) -> Result<Source, Failure> {
     if file.is_empty() {
         return inspect::source(selection);

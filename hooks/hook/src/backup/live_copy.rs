@@ -52,17 +52,17 @@ impl<'a> LiveCopy<'a> {
     /// Takes the snapshots, and refuses them if they already lack writes.
     pub fn capture(&self, scratch: &Store) -> Result<Source, Problem> {
         self.control.pause(WATCH)?;
-        self.judge("retry")?;
+        self.check_writes("retry")?;
         let source = self.servers.capture(self.control, scratch)?;
-        self.judge("retry").map(|_| source)
+        self.check_writes("retry").map(|_| source)
     }
 
     /// Reports whether the finished copy has all writes. Fails if not, unless `allowWrites` is set.
     pub fn conclude(&self) -> Result<String, Problem> {
-        self.judge("retry with overwrite: Everything")
+        self.check_writes("retry with overwrite: Everything")
     }
 
-    fn judge(&self, retry: &str) -> Result<String, Problem> {
+    fn check_writes(&self, retry: &str) -> Result<String, Problem> {
         match self.servers.activity(self.control)?.since(&self.activity) {
             None => Ok("the source received no writes during the copy".to_owned()),
             Some(change) if self.values.allow_writes => Ok(format!(

@@ -30,33 +30,35 @@ pub mod upgrade;
 mod windows;
 mod workshop;
 
-use self::arguments::Backup;
+use self::arguments::BackupCommand;
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 
 /// Runs a subcommand.
-pub fn run(command: &Backup) -> Exit {
+pub fn run(command: &BackupCommand) -> Exit {
     let done = |()| Exit::Done;
     let result = remote::run(command).unwrap_or_else(|| match command {
-        Backup::Create(arguments) => create::run(arguments).map(done),
-        Backup::Restore(arguments) if arguments.on_request => recovery::run(arguments).map(done),
-        Backup::Restore(arguments) => restore::run(arguments).map(done),
-        Backup::History(arguments) => history::run(arguments).map(done),
-        Backup::Keys(arguments) => key_report::run(arguments),
-        Backup::Record(arguments) => record::run(arguments).map(done),
-        Backup::Feed(arguments) => feed::run(arguments).map(done),
-        Backup::Sandbox => workshop::serve_sandbox().map(done),
-        Backup::List {
+        BackupCommand::Create(arguments) => create::run(arguments).map(done),
+        BackupCommand::Restore(arguments) if arguments.on_request => {
+            recovery::run(arguments).map(done)
+        }
+        BackupCommand::Restore(arguments) => restore::run(arguments).map(done),
+        BackupCommand::History(arguments) => history::run(arguments).map(done),
+        BackupCommand::Keys(arguments) => key_report::run(arguments),
+        BackupCommand::Record(arguments) => record::run(arguments).map(done),
+        BackupCommand::Feed(arguments) => feed::run(arguments).map(done),
+        BackupCommand::Sandbox => workshop::serve_sandbox().map(done),
+        BackupCommand::List {
             place,
             origin,
             output,
         } => inspect::list(place, origin, *output),
-        Backup::Verify { selection, output } => inspect::verify(selection, *output),
-        Backup::Drill {
+        BackupCommand::Verify { selection, output } => inspect::verify(selection, *output),
+        BackupCommand::Drill {
             selection,
             server_program,
         } => inspect::drill(selection, server_program.as_deref()).map(done),
-        Backup::Download { selection, to, at } => {
+        BackupCommand::Download { selection, to, at } => {
             inspect::download(selection, to, at.as_ref()).map(done)
         }
     });

@@ -8,20 +8,20 @@ use midships_client_kubernetes::Client;
 use midships_engine::step::Problem;
 use midships_questions_releases::{Place, families};
 
-use super::arguments::{Overwrite, Restore};
+use super::arguments::{Overwrite, RestoreArguments};
 use crate::input::confirmation;
-use crate::kubernetes::lookup::Person;
+use crate::kubernetes::lookup::UserApi;
 
 const QUERY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Whether the user has to confirm this restore.
-pub fn is_needed(restore: &Restore) -> bool {
+pub fn is_needed(restore: &RestoreArguments) -> bool {
     !matches!(restore.overwrite, Overwrite::Never) && restore.confirmation.is_needed()
 }
 
 /// Prompts the user to confirm a restore into a release.
 pub async fn confirm_release(
-    restore: &Restore,
+    restore: &RestoreArguments,
     client: &Client,
     full_name: &str,
 ) -> Result<(), Problem> {
@@ -38,14 +38,14 @@ pub async fn confirm_release(
 }
 
 /// Prompts the user to confirm a restore into `target`. `keys` is its current number of keys.
-pub fn confirm(restore: &Restore, target: &str, keys: Option<u64>) -> Result<(), Problem> {
+pub fn confirm(restore: &RestoreArguments, target: &str, keys: Option<u64>) -> Result<(), Problem> {
     confirmation::ask(&text(restore, target, keys)?)
 }
 
 /// Counts the keys on all masters. Returns `None` if the user may not query the servers, or a
 /// master does not respond.
 async fn count_keys(client: &Client, place: &Place) -> Option<u64> {
-    let (family, access) = families::access(&Person::of(client.clone()), place)
+    let (family, access) = families::access(&UserApi::of(client.clone()), place)
         .await
         .ok()?;
     let topology = (family.topology)(&access).await.ok()?.json;
@@ -58,7 +58,7 @@ async fn count_keys(client: &Client, place: &Place) -> Option<u64> {
         .reduce(|sum, keys| Some(sum? + keys?))?
 }
 
-fn text(restore: &Restore, target: &str, keys: Option<u64>) -> Result<String, Problem> {
+fn text(restore: &RestoreArguments, target: &str, keys: Option<u64>) -> Result<String, Problem> {
     let source = match (restore.moment()?, restore.selection.backup.as_str()) {
         (Some(Moment::At(time)), _) => {
             let age =

@@ -7,15 +7,15 @@ use midships_engine::task::Control;
 use serde_json::Value;
 
 use super::gate;
-use super::job::{Release, Settings};
-use super::subject::Subject;
+use super::job::{ReleaseHandle, ReleaseSettings};
+use super::subject::BackupSubject;
 
 const SUFFIX: &str = "restored";
 const REQUEST: &str = "request";
 const VOLUMES: &str = "volumes";
 
 /// Records that the release's volumes hold the result of this request.
-pub fn write(release: &Release, request: &str) -> Result<(), Problem> {
+pub fn write(release: &ReleaseHandle, request: &str) -> Result<(), Problem> {
     let claims = release.claims()?;
     let volumes: Vec<_> = claims.iter().map(|claim| claim.uid.as_str()).collect();
     release.apply(
@@ -27,7 +27,7 @@ pub fn write(release: &Release, request: &str) -> Result<(), Problem> {
 
 /// Clears the receipt. Call it before a new restore writes, so that partial data is never mistaken
 /// for the earlier result.
-pub fn revoke(release: &Release) -> Result<(), Problem> {
+pub fn revoke(release: &ReleaseHandle) -> Result<(), Problem> {
     release
         .config_map(SUFFIX)?
         .map_or(Ok(()), |_| release.apply(SUFFIX, &BTreeMap::new(), &[]))
@@ -36,8 +36,8 @@ pub fn revoke(release: &Release) -> Result<(), Problem> {
 /// Whether an earlier installation finished this request, and its data is still there.
 pub fn is_valid(
     control: &Control,
-    settings: &Settings,
-    subject: &Subject,
+    settings: &ReleaseSettings,
+    subject: &BackupSubject,
     request: &str,
 ) -> Result<bool, Problem> {
     let release = &settings.release;
@@ -65,7 +65,7 @@ pub fn is_valid(
     // The PVC UIDs prove nothing with HostPath storage, or after a replica's PVC was replaced.
     // Clients cannot write to new volumes yet, so any key must come from a kept volume.
     Ok(
-        matches!(subject, Subject::Redis(servers) if gate::is_armed(release)? && servers.keys(control)? > 0),
+        matches!(subject, BackupSubject::Redis(servers) if gate::is_armed(release)? && servers.keys(control)? > 0),
     )
 }
 

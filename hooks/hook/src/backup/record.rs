@@ -19,13 +19,13 @@ use midships_model::redis::cluster_standby;
 use midships_model::redis::replication::Role;
 use midships_questions_releases::recorder as keys;
 
-use super::arguments::Record;
-use super::job::{LOCAL_PATIENCE, Release, Settings, mismatch, note, succeeded};
-use super::messages::site::{OfRelease, Plain};
+use super::arguments::RecordArguments;
+use super::job::{LOCAL_PATIENCE, ReleaseHandle, ReleaseSettings, mismatch, note, succeeded};
+use super::messages::site::{PlaintextBrokers, ReleaseBrokers};
 use super::storage;
-use super::subject::Subject;
+use super::subject::BackupSubject;
 use crate::families::{self, redis};
-use crate::input::desired::File;
+use crate::input::desired::DesiredFile;
 use crate::kubernetes::connection;
 use crate::output::failure::Failure;
 use crate::output::metrics;
@@ -36,7 +36,7 @@ const GAP: &str = "midships_recorder_gap_timestamp_seconds";
 const HEARTBEAT: Duration = Duration::from_secs(30);
 
 struct Recorder<'a> {
-    arguments: &'a Record,
+    arguments: &'a RecordArguments,
     settings: recorder::Settings,
     installation: String,
     status: Arc<Mutex<Status>>,
@@ -45,12 +45,14 @@ struct Recorder<'a> {
 
 /// Reads the mounted values again. The kubelet updates them, so a scale-out needs no recorder
 /// restart, which could leave a gap.
-pub fn mounted(path: &Path) -> Result<Settings, Problem> {
-    Ok(Settings::of(File::read(path).map_err(mismatch)?))
+pub fn mounted(path: &Path) -> Result<ReleaseSettings, Problem> {
+    Ok(ReleaseSettings::of(
+        DesiredFile::read(path).map_err(mismatch)?,
+    ))
 }
 
 impl Recorder<'_> {
-    fn values(&self) -> Option<Settings> {
+    fn values(&self) -> Option<ReleaseSettings> {
         mounted(self.arguments.place.desired.as_deref()?).ok()
     }
 }
@@ -95,7 +97,7 @@ impl Site for Recorder<'_> {
     }
 
     fn servers(&self) -> Result<Servers, Problem> {
-        let Record {
+        let RecordArguments {
             place, addresses, ..
         } = self.arguments;
         let subject = match &place.desired {
@@ -107,11 +109,11 @@ impl Site for Recorder<'_> {
             }
         };
         match subject {
-            Subject::Redis(servers) => Ok(Servers {
+            BackupSubject::Redis(servers) => Ok(Servers {
                 patience: LOCAL_PATIENCE,
                 ..servers
             }),
-            Subject::Metadata(_) => Err(mismatch("not a Redis release")),
+            BackupSubject::Metadata(_) => Err(mismatch("not a Redis release")),
         }
     }
 
@@ -124,15 +126,16 @@ impl Site for Recorder<'_> {
             let tuning = mounted(path).and_then(|it| it.section::<serde_json::Value>("tuning"));
             // If the values cannot be read, assume that the backlog is configured, so that the
             // recorder does not change it.
-            tuning.map_or(true, |it| {
-                it["configuration"].get("repl-backlog-size").is_some()
+            tuning.map_or(true, |section| {
+                section["configuration"].get("repl-backlog-size").is_some()
             })
         };
         self.arguments.place.desired.as_deref().is_some_and(is_set)
     }
 
     fn origin(&self) -> String {
-        let has_role = |it: Settings| it.file.rendering.values.replication.role != Role::None;
+        let has_role =
+            |it: ReleaseSettings| it.file.rendering.values.replication.role != Role::None;
         // If the origin is empty, the other site requires a confirmation before it follows this
         // chain.
         let record = self
@@ -163,12 +166,12 @@ impl Site for Recorder<'_> {
     }
 }
 
-pub fn run(arguments: &Record) -> Result<(), Failure> {
+pub fn run(arguments: &RecordArguments) -> Result<(), Failure> {
     let values = arguments
         .place
         .desired
         .as_deref()
-        .map(Settings::read)
+        .map(ReleaseSettings::read)
         .transpose()?;
     let settings = if let Some(values) = &values {
         let continuous = &values.file.rendering.values.backup.continuous;
@@ -179,11 +182,11 @@ pub fn run(arguments: &Record) -> Result<(), Failure> {
         settings
     };
     let brokers: Option<Box<dyn messages::Site>> = match (&values, arguments.group_size) {
-        (Some(values), _) if !values.is_redis() => Some(Box::new(OfRelease::follow(
+        (Some(values), _) if !values.is_redis() => Some(Box::new(ReleaseBrokers::follow(
             values,
             &arguments.place.access,
         )?)),
-        (_, Some(size)) => Some(Box::new(Plain(
+        (_, Some(size)) => Some(Box::new(PlaintextBrokers(
             arguments
                 .addresses
                 .servers
@@ -196,7 +199,7 @@ pub fn run(arguments: &Record) -> Result<(), Failure> {
     let release = values.map(|values| values.release);
     let installation = release
         .as_ref()
-        .map_or(Ok("local".to_owned()), Release::installation)?;
+        .map_or(Ok("local".to_owned()), ReleaseHandle::installation)?;
     let recorder = Recorder {
         arguments,
         settings,
@@ -254,7 +257,7 @@ fn scrape(status: &Status) -> String {
 }
 
 /// Keeps the ConfigMap that `doctor` reads up to date. It never returns, and a failure never disturbs the recording.
-async fn publish(release: Option<&Release>, status: impl Fn() -> Status) {
+async fn publish(release: Option<&ReleaseHandle>, status: impl Fn() -> Status) {
     let mut last: Option<(Instant, Status)> = None;
     loop {
         tokio::time::sleep(Duration::from_millis(250)).await;

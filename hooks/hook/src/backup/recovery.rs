@@ -7,10 +7,10 @@ use midships_engine::task::Task;
 use midships_model::backup as values;
 use serde_json::json;
 
-use super::arguments::Restore;
-use super::job::Settings;
+use super::arguments::RestoreArguments;
+use super::job::ReleaseSettings;
 use super::restore::{self, ON_DEMAND};
-use super::restore_request::{Checkpoint, Request, task_names};
+use super::restore_request::{Checkpoint, RestoreRequest, task_names};
 use super::{messages, times};
 use crate::input::arguments::job_name;
 use crate::output::failure::Failure;
@@ -22,13 +22,13 @@ const SOME_KEYS: Task = Task {
     ..ON_DEMAND
 };
 
-pub fn run(arguments: &Restore) -> Result<(), Failure> {
+pub fn run(arguments: &RestoreArguments) -> Result<(), Failure> {
     let place = &arguments.selection.place;
     let path = place
         .desired
         .as_deref()
         .ok_or_else(|| Failure::Usage("--on-request needs --desired".to_owned()))?;
-    let settings = Settings::read(path)?;
+    let settings = ReleaseSettings::read(path)?;
     let (release, backup) = (&settings.release, settings.backup()?.common);
     if settings.file.rendering.is_stopped() {
         return Err(Problem::new(
@@ -48,7 +48,7 @@ pub fn run(arguments: &Restore) -> Result<(), Failure> {
         identity_secret_name: backup.encryption.identity_secret_name,
         ..values::Restore::default()
     };
-    let moment = arguments.moment()?.as_ref().map(times::spelled);
+    let moment = arguments.moment()?.as_ref().map(times::as_flag);
     let digest = hash(&json!([wanted.release, wanted.backup, moment, arguments.keys]).to_string());
     let (is_whole, overwrite) = (arguments.keys.is_empty(), arguments.overwrite.into());
     release.run(if is_whole { &ON_DEMAND } else { &SOME_KEYS }, &|control| {
@@ -59,7 +59,7 @@ pub fn run(arguments: &Restore) -> Result<(), Failure> {
         };
         let unfinished = control.checkpoint::<Checkpoint>().filter(|it| it.request == digest && it.is_unfinished() && is_whole);
         let mut request =
-            Request::of_release(release, &wanted, overwrite, &place.access)?.with(arguments)?;
+            RestoreRequest::of_release(release, &wanted, overwrite, &place.access)?.with(arguments)?;
         match unfinished {
             // The keys of an unfinished restore must not block the same command.
             Some(unfinished) if overwrite == Overwrite::Never => control.save(&Checkpoint {

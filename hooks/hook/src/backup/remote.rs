@@ -4,20 +4,25 @@ use clap::ValueEnum;
 use midships_backup_redis::restore::Overwrite;
 use midships_engine::step::Problem;
 
-use super::arguments::{Backup, History, Origin, Record, Restore, Selection};
+use super::arguments::{
+    BackupCommand, BackupSelection, HistoryArguments, RecordArguments, RestoreArguments,
+    SourceRelease,
+};
 use super::{preview, times};
-use crate::input::arguments::Output;
+use crate::input::arguments::OutputFormat;
 use crate::kubernetes::{connection, job_log, lookup};
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
 
 /// Runs the command in a Job. Returns `None` if the command names no release.
-pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
-    let json = |output: &Output| matches!(output, Output::Json).then(|| "--output=json".to_owned());
+pub fn run(command: &BackupCommand) -> Option<Result<Exit, Failure>> {
+    let json = |output: &OutputFormat| {
+        matches!(output, OutputFormat::Json).then(|| "--output=json".to_owned())
+    };
     let (place, verb, flags) = match command {
-        Backup::Create(create) => (&create.place, "create", Ok(Vec::new())),
-        Backup::List {
+        BackupCommand::Create(create) => (&create.place, "create", Ok(Vec::new())),
+        BackupCommand::List {
             place,
             origin,
             output,
@@ -26,7 +31,7 @@ pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
             "list",
             Ok(from(origin).into_iter().chain(json(output)).collect()),
         ),
-        Backup::Verify { selection, output } => (
+        BackupCommand::Verify { selection, output } => (
             &selection.place,
             "verify",
             Ok([backup(selection)]
@@ -34,15 +39,17 @@ pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
                 .chain(json(output))
                 .collect()),
         ),
-        Backup::Drill { selection, .. } => (&selection.place, "drill", Ok(vec![backup(selection)])),
-        Backup::History(history) => (
+        BackupCommand::Drill { selection, .. } => {
+            (&selection.place, "drill", Ok(vec![backup(selection)]))
+        }
+        BackupCommand::History(history) => (
             &history.place,
             "history",
             Ok(history_flags(history)
                 .chain(json(&history.output))
                 .collect()),
         ),
-        Backup::Keys(report) => {
+        BackupCommand::Keys(report) => {
             let flags = [
                 backup(&report.selection),
                 format!("--limit={}", report.limit),
@@ -55,13 +62,15 @@ pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
                 Ok(flags.into_iter().chain(json(&report.output)).collect()),
             )
         }
-        Backup::Restore(restore) => (&restore.selection.place, "restore", restore_flags(restore)),
-        Backup::Sandbox | Backup::Feed(_) => return None,
-        Backup::Download {
-            selection: Selection { place, .. },
+        BackupCommand::Restore(restore) => {
+            (&restore.selection.place, "restore", restore_flags(restore))
+        }
+        BackupCommand::Sandbox | BackupCommand::Feed(_) => return None,
+        BackupCommand::Download {
+            selection: BackupSelection { place, .. },
             ..
         }
-        | Backup::Record(Record { place, .. }) => (
+        | BackupCommand::Record(RecordArguments { place, .. }) => (
             place,
             "",
             Err(Failure::Usage(
@@ -82,11 +91,11 @@ pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
     }))
 }
 
-fn backup(selection: &Selection) -> String {
+fn backup(selection: &BackupSelection) -> String {
     format!("--backup={}", selection.backup)
 }
 
-fn from(origin: &Origin) -> Option<String> {
+fn from(origin: &SourceRelease) -> Option<String> {
     origin
         .from
         .as_ref()
@@ -102,7 +111,7 @@ fn keys(patterns: &[String]) -> impl Iterator<Item = String> {
     patterns.iter().map(|pattern| literal("keys", pattern))
 }
 
-fn history_flags(history: &History) -> impl Iterator<Item = String> {
+fn history_flags(history: &HistoryArguments) -> impl Iterator<Item = String> {
     let flags = [
         from(&history.origin),
         history.since.map(|time| format!("--since={time}")),
@@ -112,14 +121,14 @@ fn history_flags(history: &History) -> impl Iterator<Item = String> {
     flags.into_iter().flatten().chain(keys(&history.keys))
 }
 
-fn restore_flags(restore: &Restore) -> Result<Vec<String>, Failure> {
+fn restore_flags(restore: &RestoreArguments) -> Result<Vec<String>, Failure> {
     Overwrite::from(restore.overwrite).check(&restore.keys)?;
     let flags = [
         Some(
             restore
                 .moment()?
                 .as_ref()
-                .map_or_else(|| backup(&restore.selection), times::spelled),
+                .map_or_else(|| backup(&restore.selection), times::as_flag),
         ),
         from(&restore.origin),
         restore
@@ -142,7 +151,7 @@ fn restore_flags(restore: &Restore) -> Result<Vec<String>, Failure> {
 }
 
 async fn in_job(
-    command: &Backup,
+    command: &BackupCommand,
     namespace: Option<&str>,
     release: &str,
     verb: &str,
@@ -152,7 +161,7 @@ async fn in_job(
     let refuse = |why: String, remedy: &str| {
         Failure::from(Problem::new(format!("release {release}"), why, remedy))
     };
-    let full_name = match &lookup::without_asked_for(&found)[..] {
+    let full_name = match &lookup::without_manual_transfers(&found)[..] {
         [one] => one.clone(),
         [] => {
             return Err(refuse(
@@ -176,7 +185,7 @@ async fn in_job(
         _ => ("backup", "upgrade with backup.enabled=true"),
     };
     let cron_job = format!("{full_name}-{suffix}");
-    let job = if let Backup::Restore(restore) = command {
+    let job = if let BackupCommand::Restore(restore) = command {
         if preview::is_needed(restore) {
             preview::confirm_release(restore, &client, &full_name).await?;
         }

@@ -11,14 +11,14 @@ use midships_model::backup::location::StoreType;
 use midships_model::{backup as values, redis_restore};
 use serde_json::json;
 
-use super::job::{Release, Settings, note, succeeded};
-use super::restore_request::{Checkpoint, Request, directory, task_names};
-use super::subject::Subject;
+use super::job::{ReleaseHandle, ReleaseSettings, note, succeeded};
+use super::restore_request::{Checkpoint, RestoreRequest, directory, task_names};
+use super::subject::BackupSubject;
 use super::{arguments as flags, gate, live_copy, preview, receipt, running};
-use crate::input::arguments::Access;
+use crate::input::arguments::SecretMounts;
 use crate::output::clock::Clock;
 use crate::output::failure::Failure;
-use crate::output::log::told;
+use crate::output::log::format_problem;
 
 const REPEAT: &str = "to restore it again, reinstall this release";
 const AT_INSTALL: Task = Task {
@@ -36,7 +36,7 @@ fn checkpoint(journal: &Stored, task: &Task) -> Checkpoint {
 }
 
 /// Whether the release still waits for its restore at install time.
-pub fn is_pending(settings: &Settings, journal: &Stored) -> Result<bool, Problem> {
+pub fn is_pending(settings: &ReleaseSettings, journal: &Stored) -> Result<bool, Problem> {
     let is_restored = [AT_INSTALL, ON_DEMAND]
         .iter()
         .any(|task| checkpoint(journal, task).result.is_some());
@@ -58,9 +58,14 @@ pub fn backups_in_use(journal: &Stored) -> Vec<String> {
         .collect()
 }
 
-pub fn run(arguments: &flags::Restore) -> Result<(), Failure> {
+pub fn run(arguments: &flags::RestoreArguments) -> Result<(), Failure> {
     let place = &arguments.selection.place;
-    match place.desired.as_deref().map(Settings::read).transpose()? {
+    match place
+        .desired
+        .as_deref()
+        .map(ReleaseSettings::read)
+        .transpose()?
+    {
         None => local(arguments),
         Some(settings) if settings.file.chart() == redis_restore::CHART => {
             on_demand(&settings, &place.access)
@@ -70,7 +75,7 @@ pub fn run(arguments: &flags::Restore) -> Result<(), Failure> {
 }
 
 /// Restores into servers that belong to no release.
-fn local(arguments: &flags::Restore) -> Result<(), Failure> {
+fn local(arguments: &flags::RestoreArguments) -> Result<(), Failure> {
     if preview::is_needed(arguments) {
         let (keys, quiet) = (
             OnceLock::new(),
@@ -81,7 +86,7 @@ fn local(arguments: &flags::Restore) -> Result<(), Failure> {
         );
         // Ignore a failed count: the restore itself reports a server that does not respond.
         let _ = quiet.run_detached(&|control| {
-            let count = Request::local(arguments)?.target_keys(control)?;
+            let count = RestoreRequest::local(arguments)?.target_keys(control)?;
             keys.get_or_init(|| count);
             Ok(String::new())
         });
@@ -91,15 +96,13 @@ fn local(arguments: &flags::Restore) -> Result<(), Failure> {
             keys.into_inner(),
         )?;
     }
-    succeeded(
-        ON_DEMAND.run_detached(&|control| {
-            Request::local(arguments)?.run(control, Checkpoint::default())
-        }),
-    )
+    succeeded(ON_DEMAND.run_detached(&|control| {
+        RestoreRequest::local(arguments)?.run(control, Checkpoint::default())
+    }))
 }
 
 /// Restores once per installation, even if the values change later.
-fn at_install(settings: &Settings, access: &Access) -> Result<(), Failure> {
+fn at_install(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), Failure> {
     const FINISHED: &str = "this release was already restored; nothing to do";
     let release = &settings.release;
     if !is_pending(settings, &release.journal()?)? {
@@ -129,12 +132,11 @@ fn at_install(settings: &Settings, access: &Access) -> Result<(), Failure> {
             })?;
             return Ok(result);
         }
-        let result = Request::of_release(release, &wanted, Overwrite::Never, access).and_then(
-            |mut request| {
+        let result = RestoreRequest::of_release(release, &wanted, Overwrite::Never, access)
+            .and_then(|mut request| {
                 request.revokes = Some(release);
                 request.run(control, fresh)
-            },
-        );
+            });
         result.map_err(|mut problem| {
             if problem.remedy == KEEP_DATA {
                 "its data may be newer than the source, so restore into a release of another name"
@@ -149,7 +151,7 @@ fn at_install(settings: &Settings, access: &Access) -> Result<(), Failure> {
 
 /// Writes the receipt and admits clients after a finished restore into a release with
 /// `restore.enabled`. Later Jobs repeat this, because a Job can be killed just before it.
-pub fn conclude(settings: &Settings, access: &Access) -> Result<(), Failure> {
+pub fn conclude(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), Failure> {
     let (release, wanted) = (
         &settings.release,
         settings.section::<values::Restore>("restore")?,
@@ -160,7 +162,7 @@ pub fn conclude(settings: &Settings, access: &Access) -> Result<(), Failure> {
     if let Err(problem) = receipt::write(release, &digest(release, &wanted)) {
         note(&format!(
             "WARNING: set restore.enabled=false before a reinstall, because the restore was not recorded: {}",
-            told(&problem)
+            format_problem(&problem)
         ));
     }
     if !settings.is_redis() {
@@ -172,12 +174,12 @@ pub fn conclude(settings: &Settings, access: &Access) -> Result<(), Failure> {
 }
 
 /// Runs once per request of a `redis-restore` release.
-fn on_demand(settings: &Settings, access: &Access) -> Result<(), Failure> {
+fn on_demand(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), Failure> {
     let (own, values) = (
         &settings.release,
         settings.file.typed::<redis_restore::Values>()?.values,
     );
-    let target = Release {
+    let target = ReleaseHandle {
         full_name: values.target,
         ..own.clone()
     };
@@ -229,12 +231,12 @@ fn on_demand(settings: &Settings, access: &Access) -> Result<(), Failure> {
         note(&format!("this backup was already restored; {REPEAT}"));
         return Ok(());
     }
-    if let Subject::Metadata(_) = running::servers(&target, access)? {
+    if let BackupSubject::Metadata(_) = running::servers(&target, access)? {
         return Err(Problem::new("target", "not a Redis release", "name a Redis release").into());
     }
     let began = Clock::start().now();
     target.run(&ON_DEMAND, &|control| {
-        let mut request = Request::of_release(&target, &wanted, overwrite, access)?;
+        let mut request = RestoreRequest::of_release(&target, &wanted, overwrite, access)?;
         request.live = live;
         request.skip_memory_check = values.skip_memory_check;
         request.backup_first = values.backup_first.then_some(&target);
@@ -246,7 +248,7 @@ fn on_demand(settings: &Settings, access: &Access) -> Result<(), Failure> {
     Ok(own.add_finished(ON_DEMAND.name, &fresh.request, began)?)
 }
 
-fn digest(target: &Release, wanted: &values::Restore) -> String {
+fn digest(target: &ReleaseHandle, wanted: &values::Restore) -> String {
     hash(
         &json!([
             target.full_name,

@@ -21,14 +21,14 @@ use midships_model::backup as values;
 use midships_model::redis_restore::LiveSource;
 use serde::{Deserialize, Serialize};
 
-use super::job::{LOCAL_PATIENCE, Release, expect_progress};
+use super::job::{LOCAL_PATIENCE, ReleaseHandle, expect_progress};
 use super::live_copy::{self, LiveCopy};
 use super::running;
-use super::subject::Subject;
-use super::workshop::Tools;
+use super::subject::BackupSubject;
+use super::workshop::TemporaryServerSetup;
 use super::{arguments as flags, receipt, storage, undo};
 use crate::families::redis;
-use crate::input::arguments::Access;
+use crate::input::arguments::SecretMounts;
 
 /// The tasks that keep a [`Checkpoint`] in the target's journal.
 pub mod task_names {
@@ -84,7 +84,7 @@ impl Checkpoint {
 }
 
 /// The directory of the source, relative to the prefix.
-pub fn directory(target: &Release, wanted: &values::Restore) -> String {
+pub fn directory(target: &ReleaseHandle, wanted: &values::Restore) -> String {
     match wanted.release.as_str() {
         _ if !wanted.files.is_empty() => String::new(),
         "" => target.directory(),
@@ -92,8 +92,8 @@ pub fn directory(target: &Release, wanted: &values::Restore) -> String {
     }
 }
 
-pub struct Request<'a> {
-    subject: Subject,
+pub struct RestoreRequest<'a> {
+    subject: BackupSubject,
     store: Store,
     backup: &'a str,
     files: &'a [String],
@@ -103,7 +103,7 @@ pub struct Request<'a> {
     /// because charts cannot select keys.
     keys: Option<&'a [String]>,
     /// The moment to restore instead of a backup.
-    moment: Option<(Moment, Tools)>,
+    moment: Option<(Moment, TemporaryServerSetup)>,
     pub skip_memory_check: bool,
     skip_failed_commands: bool,
     /// Whether the source is the target's own storage.
@@ -111,14 +111,14 @@ pub struct Request<'a> {
     /// The servers to copy instead of a backup. The store is then scratch space.
     pub live: Option<&'a LiveSource>,
     /// The release to back up before an overwrite.
-    pub backup_first: Option<&'a Release>,
+    pub backup_first: Option<&'a ReleaseHandle>,
     /// The release whose receipt of an earlier restore is revoked before the first write.
-    pub revokes: Option<&'a Release>,
+    pub revokes: Option<&'a ReleaseHandle>,
 }
 
-impl<'a> Request<'a> {
-    pub fn local(arguments: &'a flags::Restore) -> Result<Self, Problem> {
-        let flags::Selection {
+impl<'a> RestoreRequest<'a> {
+    pub fn local(arguments: &'a flags::RestoreArguments) -> Result<Self, Problem> {
+        let flags::BackupSelection {
             place,
             backup,
             identity,
@@ -147,9 +147,9 @@ impl<'a> Request<'a> {
     }
 
     /// Adds the options that only the command line has.
-    pub fn with(self, arguments: &'a flags::Restore) -> Result<Self, Problem> {
+    pub fn with(self, arguments: &'a flags::RestoreArguments) -> Result<Self, Problem> {
         self.overwrite.check(&arguments.keys)?;
-        let tools = Tools::of(
+        let tools = TemporaryServerSetup::of(
             &arguments.selection.place,
             arguments.server_program.as_deref(),
         )?;
@@ -163,10 +163,10 @@ impl<'a> Request<'a> {
     }
 
     pub fn of_release(
-        target: &Release,
+        target: &ReleaseHandle,
         wanted: &'a values::Restore,
         overwrite: Overwrite,
-        access: &Access,
+        access: &SecretMounts,
     ) -> Result<Self, Problem> {
         if crate::input::desired::is_offline() {
             crate::input::late_secrets::wait(|| {
@@ -202,14 +202,14 @@ impl<'a> Request<'a> {
     /// The number of keys that a Redis target has now.
     pub fn target_keys(&self, control: &Control) -> Result<u64, Problem> {
         match &self.subject {
-            Subject::Redis(servers) => servers.keys(control),
-            Subject::Metadata(_) => Ok(0),
+            BackupSubject::Redis(servers) => servers.keys(control),
+            BackupSubject::Metadata(_) => Ok(0),
         }
     }
 
     /// Resets the limits that killed restores have left raised, except those of the one that this run resumes.
     fn reset_limits(&self, control: &Control, resumed: Option<&Position>) {
-        let Subject::Redis(servers) = &self.subject else {
+        let BackupSubject::Redis(servers) = &self.subject else {
             return;
         };
         let checkpoints =
@@ -239,15 +239,15 @@ impl<'a> Request<'a> {
         if state.location != fresh.location {
             (state.location, state.backup) = (fresh.location, None);
         }
-        if let Subject::Redis(_) = self.subject {
+        if let BackupSubject::Redis(_) = self.subject {
             expect_progress(control);
         }
         self.reset_limits(control, state.position.as_ref());
         let summary = match (self.live, &self.moment, &self.subject) {
-            (_, Some((moment, tools)), Subject::Redis(target)) => {
+            (_, Some((moment, tools)), BackupSubject::Redis(target)) => {
                 self.restore_moment(control, moment, tools, target, &mut state)
             }
-            (Some(live), _, Subject::Redis(target)) => {
+            (Some(live), _, BackupSubject::Redis(target)) => {
                 self.copy_live(control, live, target, &mut state)
             }
             _ => self.restore_stored(control, &mut state),
@@ -275,10 +275,10 @@ impl<'a> Request<'a> {
         state.backup = source.manifest.as_ref().map(|manifest| manifest.id.clone());
         let summary = match &self.subject {
             // The first pass checks the backup, and the second writes it.
-            Subject::Redis(servers) => {
+            BackupSubject::Redis(servers) => {
                 self.restore_keys(control, servers, &source.clone().keeping_copies(), state)?
             }
-            Subject::Metadata(family) => import(control, &**family, &source, state)?,
+            BackupSubject::Metadata(family) => import(control, &**family, &source, state)?,
         };
         Ok(format!("restored {}: {summary}", source.name()))
     }
@@ -287,7 +287,7 @@ impl<'a> Request<'a> {
         &self,
         control: &Control,
         moment: &Moment,
-        tools: &Tools,
+        tools: &TemporaryServerSetup,
         target: &Servers,
         state: &mut Checkpoint,
     ) -> Result<String, Problem> {

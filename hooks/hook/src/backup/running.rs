@@ -2,14 +2,14 @@
 
 use midships_engine::step::Problem;
 
-use super::job::{Release, mismatch};
-use super::subject::Subject;
+use super::job::{ReleaseHandle, mismatch};
+use super::subject::BackupSubject;
 use crate::families;
-use crate::input::arguments::Access;
+use crate::input::arguments::SecretMounts;
 use crate::kubernetes::admission;
 
 /// Returns the servers of a release, after waiting for the network policies to admit this pod.
-pub fn servers(release: &Release, access: &Access) -> Result<Subject, Problem> {
+pub fn servers(release: &ReleaseHandle, access: &SecretMounts) -> Result<BackupSubject, Problem> {
     let applied = release.applied()?.ok_or_else(|| {
         let why = format!(
             "no release has this full name in namespace {}",

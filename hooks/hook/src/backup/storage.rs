@@ -11,7 +11,7 @@ use midships_engine::step::Problem;
 use midships_model::backup::Location;
 use midships_model::backup::location::{Addressing, Authentication, Checksum, S3, StoreType};
 
-use super::arguments::Place;
+use super::arguments::StoreArguments;
 use crate::input::late_secrets;
 
 // The mount points in the template shared/backup.
@@ -130,7 +130,7 @@ fn secret_key(secret: &str, path: &str) -> Result<Option<String>> {
 }
 
 /// Opens the store that `--store` names.
-pub fn local(place: &Place, checksums: Option<bool>) -> Result<Store> {
+pub fn local(place: &StoreArguments, checksums: Option<bool>) -> Result<Store> {
     let location = place.store.as_deref().unwrap_or_default();
     let Some(path) = location.strip_prefix("s3://") else {
         return Store::directory(Path::new(location));

@@ -4,7 +4,7 @@ use midships_backup::metadata::Metadata;
 use midships_backup_redis::Servers;
 
 /// The servers that are backed up or restored.
-pub enum Subject {
+pub enum BackupSubject {
     /// All keys and functions.
     Redis(Servers),
     /// Definitions, without messages.

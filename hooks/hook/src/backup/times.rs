@@ -25,7 +25,7 @@ pub fn moment(text: &str) -> Result<Moment, String> {
 }
 
 /// Formats a moment as a flag that has the same meaning on any machine and at any later time.
-pub fn spelled(moment: &Moment) -> String {
+pub fn as_flag(moment: &Moment) -> String {
     match moment {
         Moment::At(time) => format!("--to={time}"),
         Moment::EndOf(id) => format!("--to={id}"),
@@ -192,7 +192,7 @@ mod tests {
             "10m ago",
         ] {
             let parsed = moment(text).unwrap();
-            assert_eq!(moment(&spelled(&parsed)["--to=".len()..]), Ok(parsed));
+            assert_eq!(moment(&as_flag(&parsed)["--to=".len()..]), Ok(parsed));
         }
     }
 }

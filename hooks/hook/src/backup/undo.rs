@@ -10,7 +10,7 @@ use midships_engine::task::Control;
 use midships_model::backup::Backup;
 use midships_model::backup::location::StoreType;
 
-use super::job::Release;
+use super::job::ReleaseHandle;
 use crate::input::arguments::job_name;
 
 const START_TIMEOUT: Duration = Duration::from_mins(3);
@@ -20,7 +20,7 @@ const START_TIMEOUT: Duration = Duration::from_mins(3);
 /// `None` for the chart.
 pub fn back_up(
     control: &Control,
-    target: &Release,
+    target: &ReleaseHandle,
     keys: Option<&[String]>,
 ) -> Result<Option<String>, Problem> {
     let backup = target
@@ -54,7 +54,7 @@ pub fn back_up(
     Ok(Some(advice))
 }
 
-fn advice(target: &Release, backup: &Backup, id: &str) -> String {
+fn advice(target: &ReleaseHandle, backup: &Backup, id: &str) -> String {
     let location = &backup.destination;
     let source = match location.kind {
         StoreType::Pvc => format!("PVC {}", location.claim_name),
@@ -67,7 +67,7 @@ fn advice(target: &Release, backup: &Backup, id: &str) -> String {
 }
 
 /// Runs the target's backup Job, and returns the ID of the new backup.
-fn run_job(control: &Control, target: &Release) -> Result<String, Problem> {
+fn run_job(control: &Control, target: &ReleaseHandle) -> Result<String, Problem> {
     let (cron_job, own) = (
         format!("{}-backup", target.full_name),
         job_name().unwrap_or_default(),

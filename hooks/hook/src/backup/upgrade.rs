@@ -4,11 +4,11 @@ use midships_engine::task::Task;
 use midships_model::backup::Restore;
 
 use super::gate;
-use super::job::{Settings, note, succeeded};
-use super::subject::Subject;
+use super::job::{ReleaseSettings, note, succeeded};
+use super::subject::BackupSubject;
 use crate::families;
-use crate::input::arguments::Access;
-use crate::input::desired::File;
+use crate::input::arguments::SecretMounts;
+use crate::input::desired::DesiredFile;
 use crate::output::failure::Failure;
 
 const TASK: Task = Task {
@@ -18,8 +18,8 @@ const TASK: Task = Task {
 };
 
 /// Before an upgrade: a Redis release that already serves clients must not start to reject them.
-pub fn keep_open(file: &File) -> Result<(), Failure> {
-    let settings = Settings::of(file.clone());
+pub fn keep_open(file: &DesiredFile) -> Result<(), Failure> {
+    let settings = ReleaseSettings::of(file.clone());
     if settings.section::<Restore>("restore")?.enabled && settings.is_redis() {
         gate::keep_open(&settings.release)?;
     }
@@ -27,9 +27,9 @@ pub fn keep_open(file: &File) -> Result<(), Failure> {
 }
 
 /// Admits clients after an unfinished restore was turned off. The pods would also notice that, but only after Helm has returned.
-pub fn abandon_restore(file: &File, access: &Access) -> Result<(), Failure> {
-    if Settings::of(file.clone()).is_redis()
-        && let Subject::Redis(servers) = families::release(file)?.backup_subject(access)?
+pub fn abandon_restore(file: &DesiredFile, access: &SecretMounts) -> Result<(), Failure> {
+    if ReleaseSettings::of(file.clone()).is_redis()
+        && let BackupSubject::Redis(servers) = families::release(file)?.backup_subject(access)?
     {
         succeeded(TASK.run_detached(&|control| {
             midships_backup_redis::gate::open(control, &servers)?;

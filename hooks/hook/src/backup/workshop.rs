@@ -9,10 +9,10 @@ use midships_engine::step::Problem;
 use serde_json::Value;
 use tokio::signal::unix::{SignalKind, signal};
 
-use super::arguments::Place;
-use super::job::{Settings, mismatch};
+use super::arguments::StoreArguments;
+use super::job::{ReleaseSettings, mismatch};
 use super::storage;
-use crate::input::desired::File;
+use crate::input::desired::DesiredFile;
 use crate::kubernetes::connection;
 use crate::output::failure::Failure;
 
@@ -49,15 +49,15 @@ pub fn serve_sandbox() -> Result<(), Failure> {
 }
 
 /// Owns the paths and the configuration that a [`Workshop`] borrows to start temporary servers.
-pub struct Tools {
+pub struct TemporaryServerSetup {
     program: PathBuf,
     scratch: PathBuf,
     /// The servers' configuration and the number of shards. Older charts do not mount the configuration.
     release: Option<(String, u64)>,
 }
 
-impl Tools {
-    pub fn of(place: &Place, program: Option<&Path>) -> Result<Self, Problem> {
+impl TemporaryServerSetup {
+    pub fn of(place: &StoreArguments, program: Option<&Path>) -> Result<Self, Problem> {
         let program = program.unwrap_or_else(|| installed_program()).to_owned();
         let Some(desired) = &place.desired else {
             return Ok(Self {
@@ -66,7 +66,7 @@ impl Tools {
                 release: None,
             });
         };
-        let shards = Settings::of(File::read(desired).map_err(mismatch)?)
+        let shards = ReleaseSettings::of(DesiredFile::read(desired).map_err(mismatch)?)
             .section::<Value>("shards")?["count"]
             .as_u64();
         let configuration = std::fs::read_to_string(SERVER_CONFIGURATION).ok();

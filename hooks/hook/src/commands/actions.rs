@@ -5,7 +5,7 @@ use midships_actions::{Action, start};
 use midships_engine::step::Problem;
 use midships_questions_releases::Place;
 
-use crate::input::arguments::Named;
+use crate::input::arguments::ReleaseArguments;
 use crate::input::confirmation::{self, Confirmation};
 use crate::kubernetes::job_log;
 use crate::kubernetes::lookup::with_release;
@@ -15,11 +15,11 @@ use crate::output::failure::Failure;
 use crate::output::log;
 
 #[derive(Debug, Subcommand)]
-pub enum Request {
+pub enum ActionCommand {
     /// Run the post-upgrade Job again, to repair a release or finish pending work.
     Reconcile {
         #[command(flatten)]
-        named: Named,
+        named: ReleaseArguments,
         /// Acknowledge that a start has found less data than the stop before it. This deletes nothing
         #[arg(long)]
         accept_data_loss: bool,
@@ -29,24 +29,24 @@ pub enum Request {
     /// Restart one pod, or all pods in a rolling restart.
     Restart {
         #[command(flatten)]
-        named: Named,
+        named: ReleaseArguments,
         /// Restart only this pod
         pod: Option<String>,
     },
     /// Move the master role to a replica without losing an acknowledged write.
     Switchover {
         #[command(flatten)]
-        named: Named,
+        named: ReleaseArguments,
         /// The new master [default: every master hands over to its best replica]
         #[arg(long, value_name = "POD")]
         to: Option<String>,
     },
     /// Spread the queue leaders of a RabbitMQ release across its nodes.
-    Rebalance(Named),
+    Rebalance(ReleaseArguments),
     /// Delete a pod's PVC, and refill the new one from the pod's peers.
     Rebuild {
         #[command(flatten)]
-        named: Named,
+        named: ReleaseArguments,
         /// The pod whose volume is replaced. Pods that are down, such as those of a lost node, can be named together
         #[arg(required = true)]
         pod: Vec<String>,
@@ -59,7 +59,7 @@ pub enum Request {
     /// Register RocketMQ brokers with controllers that have lost their volumes.
     RecoverControllers {
         #[command(flatten)]
-        named: Named,
+        named: ReleaseArguments,
         /// Continue although no broker of a group has all of its messages. Without it, the refusal names what would be lost
         #[arg(long)]
         accept_data_loss: bool,
@@ -69,25 +69,27 @@ pub enum Request {
 }
 
 /// Starts the Job and follows it. The Job continues if this process ends.
-pub fn run(request: &Request) -> Exit {
+pub fn run(request: &ActionCommand) -> Exit {
     let (named, action, pod) = match request {
-        Request::Reconcile { named, .. } => (named, Action::Reconcile, None),
-        Request::Restart { named, pod } => (named, Action::Restart, pod.as_deref()),
-        Request::Switchover { named, to } => (named, Action::Switchover, to.as_deref()),
-        Request::Rebalance(named) => (named, Action::Rebalance, None),
-        Request::Rebuild { named, .. } => (named, Action::Rebuild, None),
-        Request::RecoverControllers { named, .. } => (named, Action::RecoverControllers, None),
+        ActionCommand::Reconcile { named, .. } => (named, Action::Reconcile, None),
+        ActionCommand::Restart { named, pod } => (named, Action::Restart, pod.as_deref()),
+        ActionCommand::Switchover { named, to } => (named, Action::Switchover, to.as_deref()),
+        ActionCommand::Rebalance(named) => (named, Action::Rebalance, None),
+        ActionCommand::Rebuild { named, .. } => (named, Action::Rebuild, None),
+        ActionCommand::RecoverControllers { named, .. } => {
+            (named, Action::RecoverControllers, None)
+        }
     };
     let (pods, accepts_loss): (Vec<_>, _) = match request {
-        Request::Rebuild {
+        ActionCommand::Rebuild {
             pod,
             accept_data_loss,
             ..
         } => (pod.iter().map(String::as_str).collect(), *accept_data_loss),
-        Request::Reconcile {
+        ActionCommand::Reconcile {
             accept_data_loss, ..
         }
-        | Request::RecoverControllers {
+        | ActionCommand::RecoverControllers {
             accept_data_loss, ..
         } => (Vec::new(), *accept_data_loss),
         _ => (Vec::from_iter(pod), false),
@@ -113,10 +115,10 @@ pub fn run(request: &Request) -> Exit {
     )
 }
 
-fn confirm(request: &Request, place: &Place) -> Result<(), Problem> {
+fn confirm(request: &ActionCommand, place: &Place) -> Result<(), Problem> {
     let release = confirmation::release(&place.full_name, &place.namespace);
     let (effect, accept_data_loss, confirmation) = match request {
-        Request::Rebuild {
+        ActionCommand::Rebuild {
             pod,
             accept_data_loss,
             confirmation,
@@ -129,7 +131,7 @@ fn confirm(request: &Request, place: &Place) -> Result<(), Problem> {
             accept_data_loss,
             confirmation,
         ),
-        Request::RecoverControllers {
+        ActionCommand::RecoverControllers {
             accept_data_loss,
             confirmation,
             ..
@@ -140,7 +142,7 @@ fn confirm(request: &Request, place: &Place) -> Result<(), Problem> {
             accept_data_loss,
             confirmation,
         ),
-        Request::Reconcile {
+        ActionCommand::Reconcile {
             accept_data_loss: true,
             confirmation,
             ..

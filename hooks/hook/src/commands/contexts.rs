@@ -7,7 +7,7 @@ use midships_answers::{Column, Problem, table};
 use midships_client_kubernetes::Selection;
 use serde::Serialize;
 
-use crate::input::arguments::Output;
+use crate::input::arguments::OutputFormat;
 use crate::kubernetes::connection::runtime;
 use crate::output::exit::Exit;
 use crate::output::log;
@@ -45,7 +45,7 @@ pub fn select(named: &[String], all: bool) -> Result<Option<Vec<String>>, String
 }
 
 /// A context, and its response or the reason why there is none.
-pub type Response<T> = (String, Result<T, String>);
+pub type ContextResponse<T> = (String, Result<T, String>);
 
 /// Queries all contexts, and returns their responses sorted by context name. For text output,
 /// `show` receives them in batches as they arrive.
@@ -53,12 +53,12 @@ pub type Response<T> = (String, Result<T, String>);
 /// Each context gets a thread, because a credential plugin blocks the thread that runs it.
 pub fn query_all<T: Send>(
     contexts: &[String],
-    output: Output,
+    output: OutputFormat,
     query: impl AsyncFn(&str) -> Result<T, String> + Sync,
-    show: impl Fn(&[Response<T>]) -> String,
-) -> Vec<Response<T>> {
+    show: impl Fn(&[ContextResponse<T>]) -> String,
+) -> Vec<ContextResponse<T>> {
     let (sender, receiver) = mpsc::channel();
-    let mut all: Vec<Response<T>> = Vec::new();
+    let mut all: Vec<ContextResponse<T>> = Vec::new();
     std::thread::scope(|scope| {
         for context in contexts {
             let (sender, query) = (sender.clone(), &query);
@@ -74,7 +74,7 @@ pub fn query_all<T: Send>(
         }
         drop(sender);
         while let Some(batch) = next_batch(&receiver, STRAGGLER) {
-            if output == Output::Text {
+            if output == OutputFormat::Text {
                 let gap = if all.is_empty() { "" } else { "\n" };
                 log::say(&format!("{gap}{}", show(&batch).trim_end()));
             }
@@ -94,8 +94,11 @@ pub fn query_all<T: Send>(
 
 /// Collects responses until none arrives for `pause`. The timer starts with the first success, so
 /// that a cluster that fails at once does not split the table.
-fn next_batch<T>(receiver: &Receiver<Response<T>>, pause: Duration) -> Option<Vec<Response<T>>> {
-    let mut batch: Vec<Response<T>> = Vec::new();
+fn next_batch<T>(
+    receiver: &Receiver<ContextResponse<T>>,
+    pause: Duration,
+) -> Option<Vec<ContextResponse<T>>> {
+    let mut batch: Vec<ContextResponse<T>> = Vec::new();
     loop {
         let next = if batch.iter().any(|(_, response)| response.is_ok()) {
             receiver.recv_timeout(pause).ok()
@@ -120,7 +123,7 @@ fn one_line(text: &str) -> String {
 pub fn cluster_table<T, const N: usize, const WIDE: usize>(
     titles: [&'static str; N],
     state: usize,
-    responses: &[Response<T>],
+    responses: &[ContextResponse<T>],
     rows: impl Fn(&T) -> Vec<[String; N]>,
 ) -> String {
     const { assert!(WIDE == N + 1) };
@@ -160,13 +163,13 @@ pub fn cluster_table<T, const N: usize, const WIDE: usize>(
 
 /// The releases that one cluster has reported.
 #[derive(Serialize)]
-pub struct Found<R> {
+pub struct ClusterReleases<R> {
     pub releases: Vec<R>,
     pub problems: Vec<Problem>,
 }
 
 /// The problems of the clusters that responded, each with its cluster.
-pub fn problems<R>(responses: &[Response<Found<R>>]) -> Vec<Problem> {
+pub fn problems<R>(responses: &[ContextResponse<ClusterReleases<R>>]) -> Vec<Problem> {
     let each = responses.iter().flat_map(|(cluster, response)| {
         let own = response.iter().flat_map(|found| &found.problems);
         own.map(move |problem| Problem::new(format!("{cluster}: {}", problem.object), &problem.why))
@@ -175,7 +178,7 @@ pub fn problems<R>(responses: &[Response<Found<R>>]) -> Vec<Problem> {
 }
 
 #[derive(Serialize)]
-struct InCluster<'a, R> {
+struct ReleaseInCluster<'a, R> {
     cluster: &'a str,
     #[serde(flatten)]
     release: &'a R,
@@ -183,9 +186,9 @@ struct InCluster<'a, R> {
 
 /// The JSON document about several clusters, with the caller's `more` fields.
 #[derive(Serialize)]
-struct Document<'a, R, M> {
+struct MultiClusterDocument<'a, R, M> {
     clusters: Vec<serde_json::Value>,
-    releases: Vec<InCluster<'a, R>>,
+    releases: Vec<ReleaseInCluster<'a, R>>,
     #[serde(flatten)]
     more: M,
     problems: &'a [Problem],
@@ -193,10 +196,10 @@ struct Document<'a, R, M> {
 
 /// Prints the JSON document if that is the format, and derives the exit code. `wanted` is the release that the caller has named.
 pub fn finish<R: Serialize>(
-    responses: &[Response<Found<R>>],
+    responses: &[ContextResponse<ClusterReleases<R>>],
     wanted: Option<&str>,
     more: impl Serialize,
-    output: Output,
+    output: OutputFormat,
 ) -> Exit {
     let mut all = problems(responses);
     let (mut clusters, mut releases) = (Vec::new(), Vec::new());
@@ -207,7 +210,7 @@ pub fn finish<R: Serialize>(
                 found
                     .releases
                     .iter()
-                    .map(|release| InCluster { cluster, release }),
+                    .map(|release| ReleaseInCluster { cluster, release }),
             ),
             Err(why) => all.push(Problem::new(format!("cluster {cluster}"), why)),
         }
@@ -217,13 +220,13 @@ pub fn finish<R: Serialize>(
             format!("release {name}"),
             "was not found in any cluster that responded; check the name and --namespace",
         );
-        if output == Output::Text {
+        if output == OutputFormat::Text {
             log::say(&format!("\nproblem: {absent}"));
         }
         all.push(absent);
     }
-    if output == Output::Json {
-        let document = Document {
+    if output == OutputFormat::Json {
+        let document = MultiClusterDocument {
             clusters,
             releases,
             more,

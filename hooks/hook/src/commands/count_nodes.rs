@@ -49,7 +49,7 @@ const JOB_LABEL: &str = "batch.kubernetes.io/controller-uid";
 pub fn count(arguments: &CountNodes) -> Exit {
     let CountNodes { wanted, field, .. } = arguments;
     run_command(async {
-        let nodes = awaited(arguments).await?;
+        let nodes = wait_for_nodes(arguments).await?;
         if nodes.len() >= *wanted {
             return Ok(Exit::Done);
         }
@@ -64,7 +64,7 @@ pub fn count(arguments: &CountNodes) -> Exit {
 }
 
 /// Polls until there are enough nodes or the timeout expires, and returns the nodes found.
-async fn awaited(arguments: &CountNodes) -> Result<Vec<String>, Error> {
+async fn wait_for_nodes(arguments: &CountNodes) -> Result<Vec<String>, Error> {
     let client = Client::connect(Some(&arguments.namespace)).await?;
     let query = Query::Pods {
         cluster: arguments.cluster.clone(),

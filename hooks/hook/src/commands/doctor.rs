@@ -16,11 +16,11 @@ use midships_questions_releases::{Place, details, families, releases};
 use serde::Serialize;
 use serde_json::Value;
 
-use super::contexts::{self, Found, Response, cluster_table};
-use super::releases::{Releases, found, problem};
-use crate::input::arguments::Output;
+use super::contexts::{self, ClusterReleases, ContextResponse, cluster_table};
+use super::releases::{ReleaseSelection, found, problem};
+use crate::input::arguments::OutputFormat;
 use crate::kubernetes::connection::run_command;
-use crate::kubernetes::lookup::{Person, with_release};
+use crate::kubernetes::lookup::{UserApi, with_release};
 use crate::output::exit::Exit;
 use crate::output::log;
 use crate::output::response::print;
@@ -32,9 +32,9 @@ const WORST: usize = 2;
 
 /// Which releases are examined.
 #[derive(Args, Debug)]
-pub struct Doctor {
+pub struct DoctorArguments {
     #[command(flatten)]
-    releases: Releases,
+    releases: ReleaseSelection,
     /// Also write to each master and read it back, from a pod, as `helm test` does
     #[arg(long, requires = "release", conflicts_with_all = ["all_namespaces", "all_contexts"])]
     probe: bool,
@@ -42,11 +42,11 @@ pub struct Doctor {
 
 /// The groups of linked sites that include an examined release.
 #[derive(Default, Serialize)]
-struct Sites {
+struct LinkedSites {
     sites: Vec<Group>,
 }
 
-impl Sites {
+impl LinkedSites {
     fn around(all: &[Site], examined: &[(&str, &Diagnosis)]) -> Self {
         let is_examined = |site: &&Site| {
             examined.iter().any(|(cluster, it)| {
@@ -88,16 +88,16 @@ impl Sites {
 
 /// The output about one cluster.
 #[derive(Serialize)]
-struct WithSites<T> {
+struct DiagnosisWithSites<T> {
     #[serde(flatten)]
     found: T,
     #[serde(flatten)]
-    sites: Sites,
+    sites: LinkedSites,
     #[serde(skip)]
     hint: &'static str,
 }
 
-impl<T: Told> Told for WithSites<T> {
+impl<T: Told> Told for DiagnosisWithSites<T> {
     fn text(&self) -> String {
         format!(
             "{}\n{}{}",
@@ -112,7 +112,7 @@ impl<T: Told> Told for WithSites<T> {
     }
 }
 
-impl Told for Found<Diagnosis> {
+impl Told for ClusterReleases<Diagnosis> {
     fn text(&self) -> String {
         let text = table(COLUMNS.map(Column::Text), &rows(self)) + &explanations("", self);
         with_problems(text, &self.problems)
@@ -123,7 +123,7 @@ impl Told for Found<Diagnosis> {
     }
 }
 
-fn rows(found: &Found<Diagnosis>) -> Vec<[String; 4]> {
+fn rows(found: &ClusterReleases<Diagnosis>) -> Vec<[String; 4]> {
     let row = |diagnosis: &Diagnosis| {
         let worst = match diagnosis.findings.first().map(|finding| finding.severity) {
             Some(severity) if severity != Severity::Notice => format!("{severity:?}"),
@@ -146,7 +146,7 @@ fn rows(found: &Found<Diagnosis>) -> Vec<[String; 4]> {
 }
 
 /// The full text of each release that has a problem.
-fn explanations(prefix: &str, found: &Found<Diagnosis>) -> String {
+fn explanations(prefix: &str, found: &ClusterReleases<Diagnosis>) -> String {
     let mut text = String::new();
     for diagnosis in found.releases.iter().filter(|it| !it.problems().is_empty()) {
         let _ = writeln!(text, "\n{prefix}{}", diagnosis.text().trim_end());
@@ -164,13 +164,13 @@ fn exit_of<'a>(mut diagnoses: impl Iterator<Item = &'a Diagnosis>, exit: Exit) -
 
 /// Examines the selected releases.
 pub fn doctor(
-    Doctor {
+    DoctorArguments {
         releases: selected,
         probe,
-    }: &Doctor,
+    }: &DoctorArguments,
     named: &[String],
 ) -> Exit {
-    let Releases {
+    let ReleaseSelection {
         release,
         whole,
         output,
@@ -187,8 +187,8 @@ pub fn doctor(
         (Ok(None), _) => run_command(async {
             let (found, all) = Box::pin(examine_cluster(selected, None)).await?;
             let examined: Vec<_> = found.releases.iter().map(|it| ("", it)).collect();
-            let sites = Sites::around(&all, &examined);
-            let result = WithSites {
+            let sites = LinkedSites::around(&all, &examined);
+            let result = DiagnosisWithSites {
                 found,
                 sites,
                 hint: "",
@@ -218,7 +218,7 @@ async fn probe_failures(client: &Client, desired: &Desired<Value>) -> Vec<String
     }
 }
 
-fn examine_one(namespace: Option<&str>, release: &str, probes: bool, output: Output) -> Exit {
+fn examine_one(namespace: Option<&str>, release: &str, probes: bool, output: OutputFormat) -> Exit {
     with_release(namespace, release, async |person, place| {
         let failures = if probes {
             probe_failures(&person.client, &details::desired(person, place).await?).await
@@ -229,16 +229,16 @@ fn examine_one(namespace: Option<&str>, release: &str, probes: bool, output: Out
             Box::pin(examine_probed(person, place, &failures)),
             details::desired(person, place)
         );
-        let mut result = WithSites {
+        let mut result = DiagnosisWithSites {
             found: found?,
-            sites: Sites::default(),
+            sites: LinkedSites::default(),
             hint: "",
         };
         let role = serde_json::from_value(desired?.values["replication"]["role"].clone())
             .unwrap_or(Role::None);
         if role != Role::None {
             let survey = Box::pin(survey(person, Some(&place.namespace))).await;
-            result.sites = Sites::around(&survey.sites, &[("", &result.found)]);
+            result.sites = LinkedSites::around(&survey.sites, &[("", &result.found)]);
             // The other site is usually in another cluster, so its absence means nothing.
             result
                 .sites
@@ -253,7 +253,7 @@ fn examine_one(namespace: Option<&str>, release: &str, probes: bool, output: Out
 }
 
 /// The sites of all namespaces if the caller may list them, because the other end of a link may be in any.
-async fn survey(api: &Person, namespace: Option<&str>) -> Survey {
+async fn survey(api: &UserApi, namespace: Option<&str>) -> Survey {
     let listed = match releases(api, None).await {
         Err(_) if namespace.is_some() => releases(api, namespace).await,
         listed => listed,
@@ -266,9 +266,9 @@ async fn survey(api: &Person, namespace: Option<&str>) -> Survey {
 }
 
 async fn examine_cluster(
-    selected: &Releases,
+    selected: &ReleaseSelection,
     context: Option<&str>,
-) -> Result<(Found<Diagnosis>, Vec<Site>), String> {
+) -> Result<(ClusterReleases<Diagnosis>, Vec<Site>), String> {
     let (member, mut listed) = found(selected, context).await?;
     listed
         .releases
@@ -291,7 +291,7 @@ async fn examine_cluster(
         pending.buffered(AT_ONCE).collect::<Vec<_>>(),
         Box::pin(survey(&member, namespace))
     );
-    let mut found = Found {
+    let mut found = ClusterReleases {
         releases: Vec::new(),
         problems: listed.unknown.into_iter().map(problem).collect(),
     };
@@ -304,7 +304,7 @@ async fn examine_cluster(
     Ok((found, survey.sites))
 }
 
-fn examine_fleet(selected: &Releases, contexts: &[String]) -> Exit {
+fn examine_fleet(selected: &ReleaseSelection, contexts: &[String]) -> Exit {
     let all = Mutex::new(Vec::new());
     let query = async |context: &str| {
         let (found, sites) = examine_cluster(selected, Some(context)).await?;
@@ -313,7 +313,7 @@ fn examine_fleet(selected: &Releases, contexts: &[String]) -> Exit {
             .extend(sites);
         Ok(found)
     };
-    let show = |batch: &[Response<Found<Diagnosis>>]| {
+    let show = |batch: &[ContextResponse<ClusterReleases<Diagnosis>>]| {
         let mut text = cluster_table::<_, 4, 5>(COLUMNS, WORST, batch, rows);
         for (cluster, found) in batch {
             text.extend(
@@ -334,8 +334,8 @@ fn examine_fleet(selected: &Releases, contexts: &[String]) -> Exit {
             .map(move |diagnosis| (cluster.as_str(), diagnosis))
     });
     let examined: Vec<_> = examined.collect();
-    let sites = Sites::around(&all, &examined);
-    if selected.output == Output::Text && !sites.sites.is_empty() {
+    let sites = LinkedSites::around(&all, &examined);
+    if selected.output == OutputFormat::Text && !sites.sites.is_empty() {
         log::say(sites.text().trim_end());
     }
     let exit = contexts::finish(

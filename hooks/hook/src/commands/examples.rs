@@ -62,7 +62,7 @@ rabbitmq purge events --queue orders --dry-run
 rabbitmq redrive events --queue orders.dead --to orders";
 
 /// Adds the examples to the help of each command. `name` is how the user has started the program.
-pub(super) fn added(program: Command, name: &str) -> Command {
+pub(super) fn add_to_help(program: Command, name: &str) -> Command {
     program.mut_subcommands(|command| add(command, name, ""))
 }
 

@@ -14,8 +14,8 @@ use midships_questions_releases::logs::saved::SavedLogs;
 use midships_questions_releases::logs::{Redactor, secrets};
 use midships_questions_releases::{Place, Refusal};
 
-use crate::input::arguments::Named;
-use crate::kubernetes::lookup::{Person, with_release};
+use crate::input::arguments::ReleaseArguments;
+use crate::kubernetes::lookup::{UserApi, with_release};
 use crate::output::exit::Exit;
 use crate::output::log;
 
@@ -28,9 +28,9 @@ pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Which logs are printed.
 #[derive(Args, Debug)]
-pub struct Logs {
+pub struct LogsArguments {
     #[command(flatten)]
-    named: Named,
+    named: ReleaseArguments,
     /// Pod name, with or without the release's prefix [default: all pods of the release]
     #[arg(value_name = "POD")]
     pod: Option<String>,
@@ -55,8 +55,8 @@ pub struct Logs {
 }
 
 /// Prints logs. The exit code is 1 if some could not be read.
-pub fn logs(arguments: &Logs) -> Exit {
-    let Named { release, namespace } = &arguments.named;
+pub fn logs(arguments: &LogsArguments) -> Exit {
+    let ReleaseArguments { release, namespace } = &arguments.named;
     with_release(namespace.as_deref(), release, async |api, place| {
         let problems = if arguments.saved {
             arguments.print_saved(api, place).await
@@ -80,9 +80,9 @@ pub fn logs(arguments: &Logs) -> Exit {
 }
 
 /// The errors of the logs that could not be read, or a refusal if none could be.
-type Problems = Result<Vec<String>, Refusal>;
+type ReadErrors = Result<Vec<String>, Refusal>;
 
-impl Logs {
+impl LogsArguments {
     fn selects_pod(&self, place: &Place, pod: &str) -> bool {
         self.pod
             .as_ref()
@@ -93,7 +93,7 @@ impl Logs {
         self.selects_pod(place, pod) && self.container.as_ref().is_none_or(|name| name == container)
     }
 
-    async fn pods(&self, api: &Person, place: &Place) -> Result<Vec<Pod>, Refusal> {
+    async fn pods(&self, api: &UserApi, place: &Place) -> Result<Vec<Pod>, Refusal> {
         let pods = pods_of(api, place).await?;
         let Some(name) = &self.pod else {
             return Ok(pods);
@@ -112,7 +112,7 @@ impl Logs {
         )))
     }
 
-    async fn print_containers(&self, api: &Person, place: &Place) -> Problems {
+    async fn print_containers(&self, api: &UserApi, place: &Place) -> ReadErrors {
         let pods = self.pods(api, place).await?;
         let mut logs: Vec<_> = pods.iter().flat_map(ContainerLog::of).collect();
         logs.retain(|log| {
@@ -151,7 +151,7 @@ impl Logs {
         Ok(problems)
     }
 
-    async fn print_saved(&self, api: &Person, place: &Place) -> Problems {
+    async fn print_saved(&self, api: &UserApi, place: &Place) -> ReadErrors {
         let saved = SavedLogs::read(api, place).await?;
         let mut logs = saved.list();
         logs.retain(|log| self.selects(place, &log.pod, &log.container));
@@ -193,7 +193,7 @@ impl Logs {
         Ok(problems)
     }
 
-    async fn list_files(&self, api: &Person, place: &Place) -> Problems {
+    async fn list_files(&self, api: &UserApi, place: &Place) -> ReadErrors {
         let pods = self.pods(api, place).await?;
         let directories = pods
             .iter()
@@ -227,7 +227,7 @@ impl Logs {
         Ok(problems)
     }
 
-    async fn print_file(&self, api: &Person, place: &Place, name: &str) -> Problems {
+    async fn print_file(&self, api: &UserApi, place: &Place, name: &str) -> ReadErrors {
         let pods = self.pods(api, place).await?;
         let directory = pods.first().and_then(Directory::of).ok_or_else(|| {
             Refusal::absent("this pod writes no log files; omit --file to print its container logs")
@@ -246,7 +246,7 @@ impl Logs {
 }
 
 /// Builds the redactor, and warns about each Secret whose values it cannot mask.
-async fn redactor(api: &Person, place: &Place) -> Redactor {
+async fn redactor(api: &UserApi, place: &Place) -> Redactor {
     let (redactor, unknown) = secrets::redactor(api, place).await;
     for unknown in unknown {
         log::complain(&format!(

@@ -28,7 +28,7 @@ use clap::{Command, CommandFactory, FromArgMatches, Parser, Subcommand};
 use midships_client_kubernetes::Selection;
 use midships_engine::remedy::{Deployer, Deployment};
 
-use crate::input::arguments::{Phase, Requested, Source};
+use crate::input::arguments::{JobInput, Phase, RequestedAction};
 use crate::input::desired::is_offline;
 use crate::output::exit::Exit;
 use crate::output::log;
@@ -45,7 +45,7 @@ use crate::{backup, families, run};
 )]
 struct Arguments {
     #[command(subcommand)]
-    action: Action,
+    action: TopLevelCommand,
     /// Kubeconfig context to use. Repeat it to query several clusters with `releases`, `operations` or `doctor`
     #[arg(long, visible_alias = "kube-context", global = true, value_name = "NAME", help_heading = CLUSTER)]
     context: Vec<String>,
@@ -64,7 +64,7 @@ struct Arguments {
 const CLUSTER: &str = "Cluster options";
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum TopLevelCommand {
     /// Reconcile a release with its values (used by the hook Jobs).
     #[command(hide = true)]
     Run {
@@ -72,9 +72,9 @@ enum Action {
         #[arg(long, value_enum)]
         phase: Phase,
         #[command(flatten)]
-        source: Source,
+        source: JobInput,
         #[command(flatten)]
-        requested: Requested,
+        requested: RequestedAction,
     },
     /// Print the steps that a hook Job would take (dry run).
     Plan {
@@ -82,31 +82,31 @@ enum Action {
         #[arg(long, value_enum)]
         phase: Option<Phase>,
         #[command(flatten)]
-        source: Source,
+        source: JobInput,
     },
     /// List midships releases and their health.
-    Releases(releases::List),
+    Releases(releases::ListArguments),
     /// Diagnose releases and the links between their sites: list what is wrong, worst first, with commands to paste.
-    Doctor(doctor::Doctor),
+    Doctor(doctor::DoctorArguments),
     #[command(flatten)]
-    Request(actions::Request),
+    Request(actions::ActionCommand),
     /// List the running and past operations of each release.
-    Operations(releases::Releases),
+    Operations(releases::ReleaseSelection),
     /// Show a release's topology: roles, replication links, lag and slots.
-    Topology(releases::TopologyOf),
+    Topology(releases::TopologyArguments),
     /// Show a release's journal and lease holder. For its health, use `doctor`.
-    Status(status::Status),
+    Status(status::StatusArguments),
     /// Print a release's container logs, saved logs or log files, with credentials and user data masked.
-    Logs(logs::Logs),
+    Logs(logs::LogsArguments),
     /// Write an archive for a bug report, without credentials or user data.
-    Report(report::Report),
+    Report(report::ReportArguments),
     /// Follow the progress of a release's operations until they finish.
-    Watch(watch::Watch),
+    Watch(watch::WatchArguments),
     /// Mark a pending-install, pending-upgrade or pending-rollback release as failed, to unblock `helm upgrade`.
-    Unlock(unlock::Unlock),
+    Unlock(unlock::UnlockArguments),
     /// Create, list, verify and restore backups.
     #[command(subcommand)]
-    Backup(Box<backup::arguments::Backup>),
+    Backup(Box<backup::arguments::BackupCommand>),
     /// Print a shell completion script.
     #[command(
         after_help = "To complete `kubectl midships`, link this program into PATH as kubectl_complete-midships, and enable kubectl's own completion."
@@ -146,9 +146,9 @@ enum Action {
 fn command_line() -> Command {
     let command = help::grouped(families::add_commands(Arguments::command()));
     if is_started_as("kubectl-midships") {
-        examples::added(command, "kubectl midships").bin_name("kubectl midships")
+        examples::add_to_help(command, "kubectl midships").bin_name("kubectl midships")
     } else {
-        examples::added(command, "midships-hook")
+        examples::add_to_help(command, "midships-hook")
     }
 }
 
@@ -189,7 +189,7 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
         return exit;
     }
     Ok(match Arguments::from_arg_matches(&matches)?.action {
-        Action::Run {
+        TopLevelCommand::Run {
             phase,
             source,
             requested,
@@ -197,26 +197,28 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
             Some(request) => families::run_task(&source, request),
             None => run::run(phase, &source, &requested),
         },
-        Action::Plan { phase, source } => plan::plan(phase, &source),
-        Action::Releases(arguments) => releases::list(&arguments, &contexts),
-        Action::Doctor(arguments) => doctor::doctor(&arguments, &contexts),
-        Action::Request(request) => actions::run(&request),
-        Action::Operations(arguments) => releases::operations(&arguments, &contexts),
-        Action::Topology(arguments) => releases::topology(&arguments),
-        Action::Status(arguments) => status::status(&arguments),
-        Action::Logs(arguments) => logs::logs(&arguments),
-        Action::Report(arguments) => report::report(&arguments),
-        Action::Watch(arguments) => watch::watch(&arguments),
-        Action::Unlock(arguments) => unlock::unlock(&arguments),
-        Action::Backup(command) => backup::run(&command),
-        Action::Completions {
+        TopLevelCommand::Plan { phase, source } => plan::plan(phase, &source),
+        TopLevelCommand::Releases(arguments) => releases::list(&arguments, &contexts),
+        TopLevelCommand::Doctor(arguments) => doctor::doctor(&arguments, &contexts),
+        TopLevelCommand::Request(request) => actions::run(&request),
+        TopLevelCommand::Operations(arguments) => releases::operations(&arguments, &contexts),
+        TopLevelCommand::Topology(arguments) => releases::topology(&arguments),
+        TopLevelCommand::Status(arguments) => status::status(&arguments),
+        TopLevelCommand::Logs(arguments) => logs::logs(&arguments),
+        TopLevelCommand::Report(arguments) => report::report(&arguments),
+        TopLevelCommand::Watch(arguments) => watch::watch(&arguments),
+        TopLevelCommand::Unlock(arguments) => unlock::unlock(&arguments),
+        TopLevelCommand::Backup(command) => backup::run(&command),
+        TopLevelCommand::Completions {
             shell,
             include_hidden,
         } => completions(shell, include_hidden),
-        Action::MakePassword(arguments) => make_password::make(&arguments),
-        Action::CountNodes(arguments) => count_nodes::count(&arguments),
-        Action::ReportFailure { namespace, jobs } => report_failure::report(&namespace, &jobs),
-        Action::Place { directory } => place::place(&directory),
+        TopLevelCommand::MakePassword(arguments) => make_password::make(&arguments),
+        TopLevelCommand::CountNodes(arguments) => count_nodes::count(&arguments),
+        TopLevelCommand::ReportFailure { namespace, jobs } => {
+            report_failure::report(&namespace, &jobs)
+        }
+        TopLevelCommand::Place { directory } => place::place(&directory),
     })
 }
 
@@ -322,7 +324,7 @@ mod tests {
                 "/etc/midships/desired.json",
             ])
         };
-        let Action::Run { phase, source, .. } = parse("before").unwrap().action else {
+        let TopLevelCommand::Run { phase, source, .. } = parse("before").unwrap().action else {
             panic!("not run");
         };
         assert_eq!(

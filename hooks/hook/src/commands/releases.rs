@@ -10,33 +10,33 @@ use midships_questions_releases::summaries::{Check, Summary, summarize};
 use midships_questions_releases::{self as questions, Place, releases};
 use serde::Serialize;
 
-use super::contexts::{self, Found, Response, cluster_table};
-use crate::input::arguments::{Drawing, Output};
+use super::contexts::{self, ClusterReleases, ContextResponse, cluster_table};
+use crate::input::arguments::{OutputFormat, TopologyFormat};
 use crate::kubernetes::connection::run_command;
-use crate::kubernetes::lookup::{Person, with_release};
+use crate::kubernetes::lookup::{UserApi, with_release};
 use crate::output::exit::Exit;
 use crate::output::log;
 use crate::output::response::{draw, print};
 
 /// Which releases are listed.
 #[derive(Args, Debug)]
-pub struct Releases {
+pub struct ReleaseSelection {
     /// Show only this release
     #[arg(value_name = "RELEASE")]
     pub release: Option<String>,
     /// Where they are
     #[command(flatten)]
-    pub whole: Whole,
+    pub whole: SearchScope,
     /// Output format
-    #[arg(long, short, value_enum, default_value_t = Output::Text)]
-    pub output: Output,
+    #[arg(long, short, value_enum, default_value_t = OutputFormat::Text)]
+    pub output: OutputFormat,
 }
 
 /// Which releases are listed, and how their health is determined.
 #[derive(Args, Debug)]
-pub struct List {
+pub struct ListArguments {
     #[command(flatten)]
-    releases: Releases,
+    releases: ReleaseSelection,
     /// Query the servers of every release [default: in a list of up to 16 releases, for up to 3 seconds]
     #[arg(long)]
     check: bool,
@@ -47,7 +47,7 @@ pub struct List {
 
 /// Where releases are looked for.
 #[derive(Args, Debug)]
-pub struct Whole {
+pub struct SearchScope {
     /// Namespace to list [default: from the current kubeconfig context]
     #[arg(long, short, value_name = "NAMESPACE")]
     pub namespace: Option<String>,
@@ -61,7 +61,7 @@ pub struct Whole {
 
 /// Whose servers are asked.
 #[derive(Args, Debug)]
-pub struct TopologyOf {
+pub struct TopologyArguments {
     /// Helm release name
     #[arg(value_name = "RELEASE")]
     pub release: String,
@@ -69,8 +69,8 @@ pub struct TopologyOf {
     #[arg(long, short, value_name = "NAMESPACE")]
     pub namespace: Option<String>,
     /// Output format
-    #[arg(long, short, value_enum, default_value_t = Drawing::Text)]
-    pub output: Drawing,
+    #[arg(long, short, value_enum, default_value_t = TopologyFormat::Text)]
+    pub output: TopologyFormat,
 }
 
 /// How many finished operations are shown for each release.
@@ -96,7 +96,7 @@ const OPERATION_COLUMNS: [&str; 6] = [
 /// The index of `HEALTH` and of `STATE`.
 const STATE: usize = 3;
 
-fn release_rows(found: &Found<Summary>) -> Vec<[String; 7]> {
+fn release_rows(found: &ClusterReleases<Summary>) -> Vec<[String; 7]> {
     let rows = found.releases.iter().map(|release| {
         let pending = (!release.pending.is_empty()).then(|| release.pending.join(", "));
         [
@@ -122,7 +122,7 @@ fn release_rows(found: &Found<Summary>) -> Vec<[String; 7]> {
     rows.collect()
 }
 
-impl Told for Found<Summary> {
+impl Told for ClusterReleases<Summary> {
     fn text(&self) -> String {
         with_problems(
             table(RELEASE_COLUMNS.map(Column::Text), &release_rows(self)),
@@ -140,7 +140,7 @@ pub(super) fn problem(Unknown { part, why }: Unknown) -> Problem {
 }
 
 /// Lists the releases of a namespace, or of all.
-pub fn list(arguments: &List, contexts: &[String]) -> Exit {
+pub fn list(arguments: &ListArguments, contexts: &[String]) -> Exit {
     let check = match (arguments.check, arguments.quick) {
         (true, _) => Check::Always,
         (_, true) => Check::Never,
@@ -149,7 +149,7 @@ pub fn list(arguments: &List, contexts: &[String]) -> Exit {
     let query = async |context: Option<&str>| {
         let (member, listed) = found(&arguments.releases, context).await?;
         let listed = summarize(&member, listed, check).await;
-        Ok(Found {
+        Ok(ClusterReleases {
             releases: listed.releases,
             problems: listed.unknown.into_iter().map(problem).collect(),
         })
@@ -161,23 +161,23 @@ pub fn list(arguments: &List, contexts: &[String]) -> Exit {
 
 /// Prints the response of one cluster, or those of several with a cluster column.
 fn report<R: Serialize + Send>(
-    Releases {
+    ReleaseSelection {
         release,
         whole,
         output,
-    }: &Releases,
+    }: &ReleaseSelection,
     named: &[String],
-    query: impl AsyncFn(Option<&str>) -> Result<Found<R>, String> + Sync,
-    table: impl Fn(&[Response<Found<R>>]) -> String,
+    query: impl AsyncFn(Option<&str>) -> Result<ClusterReleases<R>, String> + Sync,
+    table: impl Fn(&[ContextResponse<ClusterReleases<R>>]) -> String,
 ) -> Exit
 where
-    Found<R>: Told,
+    ClusterReleases<R>: Told,
 {
     match contexts::select(named, whole.all_contexts) {
         Err(why) => contexts::unusable(&why),
         Ok(None) => run_command(async { Ok(print(&query(None).await?, *output)) }),
         Ok(Some(selected)) => {
-            let show = |batch: &[Response<Found<R>>]| {
+            let show = |batch: &[ContextResponse<ClusterReleases<R>>]| {
                 with_problems(table(batch), &contexts::problems(batch))
             };
             let responses = contexts::query_all(
@@ -193,10 +193,10 @@ where
 
 /// The selected releases of the current cluster, or of one of several contexts.
 pub(super) async fn found(
-    Releases { release, whole, .. }: &Releases,
+    ReleaseSelection { release, whole, .. }: &ReleaseSelection,
     context: Option<&str>,
-) -> Result<(Person, questions::Releases), String> {
-    let member = Person::connect(context, whole.namespace.as_deref()).await?;
+) -> Result<(UserApi, questions::Releases), String> {
+    let member = UserApi::connect(context, whole.namespace.as_deref()).await?;
     let namespace = (!whole.all_namespaces).then_some(member.client.namespace());
     let found = releases(&member, namespace).await;
     let mut found = found.map_err(|refusal| refusal.detail)?;
@@ -204,11 +204,11 @@ pub(super) async fn found(
         (&one.namespace, &one.full_name).cmp(&(&other.namespace, &other.full_name))
     });
     if let Some(name) = release {
-        found.releases.retain(|it| {
+        found.releases.retain(|candidate| {
             [
-                &it.name,
-                &it.full_name,
-                &format!("{}/{}", it.name, it.full_name),
+                &candidate.name,
+                &candidate.full_name,
+                &format!("{}/{}", candidate.name, candidate.full_name),
             ]
             .contains(&name)
         });
@@ -226,17 +226,21 @@ pub(super) async fn found(
 
 /// The operations of a release.
 #[derive(Serialize)]
-struct Operated {
+struct ReleaseOperations {
     namespace: String,
     release: String,
     operations: Operations,
 }
 
-fn operation_rows(found: &Found<Operated>) -> Vec<[String; 6]> {
-    found.releases.iter().flat_map(Operated::rows).collect()
+fn operation_rows(found: &ClusterReleases<ReleaseOperations>) -> Vec<[String; 6]> {
+    found
+        .releases
+        .iter()
+        .flat_map(ReleaseOperations::rows)
+        .collect()
 }
 
-impl Told for Found<Operated> {
+impl Told for ClusterReleases<ReleaseOperations> {
     fn text(&self) -> String {
         with_problems(
             table(OPERATION_COLUMNS.map(Column::Text), &operation_rows(self)),
@@ -249,7 +253,7 @@ impl Told for Found<Operated> {
     }
 }
 
-impl Operated {
+impl ReleaseOperations {
     /// Returns a table row for the open plan and for each of the most recently finished operations.
     fn rows(&self) -> Vec<[String; 6]> {
         let row = |operation: &str, state: &str, since: &str, what: String| {
@@ -296,7 +300,7 @@ fn counted(Counted { done, total, unit }: &Counted) -> String {
 }
 
 /// Lists the running and past operations of the selected releases.
-pub fn operations(arguments: &Releases, contexts: &[String]) -> Exit {
+pub fn operations(arguments: &ReleaseSelection, contexts: &[String]) -> Exit {
     let query = async |context: Option<&str>| {
         let (member, listed) = found(arguments, context).await?;
         let all = listed.releases.into_iter().map(|release| {
@@ -310,7 +314,7 @@ pub fn operations(arguments: &Releases, contexts: &[String]) -> Exit {
                 (release.namespace, release.name, found.await)
             }
         });
-        let mut told = Found {
+        let mut told = ClusterReleases {
             releases: Vec::new(),
             problems: listed.unknown.into_iter().map(problem).collect(),
         };
@@ -320,7 +324,7 @@ pub fn operations(arguments: &Releases, contexts: &[String]) -> Exit {
                     if let Some(why) = &operations.unreadable {
                         told.problems.push(Problem::new(release.clone(), why));
                     }
-                    told.releases.push(Operated {
+                    told.releases.push(ReleaseOperations {
                         namespace,
                         release,
                         operations,
@@ -339,15 +343,15 @@ pub fn operations(arguments: &Releases, contexts: &[String]) -> Exit {
 }
 
 /// Queries the servers of a release, and prints their topology.
-pub fn topology(arguments: &TopologyOf) -> Exit {
+pub fn topology(arguments: &TopologyArguments) -> Exit {
     let namespace = arguments.namespace.as_deref();
     with_release(namespace, &arguments.release, async |person, place| {
         let report = questions::doctor::topology(person, place).await?;
         Ok(match (arguments.output, &report.graph) {
-            (Drawing::Text, _) => print(&report, Output::Text),
-            (Drawing::Json, _) => print(&report, Output::Json),
-            (Drawing::Graphviz, Some(graph)) => draw(graph, &report),
-            (Drawing::Graphviz, None) => {
+            (TopologyFormat::Text, _) => print(&report, OutputFormat::Text),
+            (TopologyFormat::Json, _) => print(&report, OutputFormat::Json),
+            (TopologyFormat::Graphviz, Some(graph)) => draw(graph, &report),
+            (TopologyFormat::Graphviz, None) => {
                 log::complain(
                     "--output graphviz is supported only for Redis and Valkey; use text or json",
                 );
@@ -388,8 +392,8 @@ mod tests {
             }),
             problem: None,
         };
-        let told = Found {
-            releases: vec![Operated {
+        let told = ClusterReleases {
+            releases: vec![ReleaseOperations {
                 namespace: "shop".to_owned(),
                 release: "carts".to_owned(),
                 operations: Operations {

@@ -10,14 +10,14 @@ use midships_questions_releases::doctor::{Depth, examine_to};
 
 use crate::kubernetes::connection::run_command;
 use crate::kubernetes::lookup::{
-    self, COPIES_JOURNAL, GUARD_JOURNAL, Person, RESTORE_JOURNAL, absent, read,
+    self, COPIES_JOURNAL, GUARD_JOURNAL, RESTORE_JOURNAL, UserApi, absent, read,
 };
 use crate::output::exit::Exit;
 use crate::output::log;
 
 /// Whose journal is printed.
 #[derive(Args, Debug)]
-pub struct Status {
+pub struct StatusArguments {
     /// Helm release name
     #[arg(value_name = "RELEASE", required_unless_present = "release")]
     name: Option<String>,
@@ -30,7 +30,7 @@ pub struct Status {
 }
 
 /// Prints the journal of each cluster of a release.
-pub fn status(arguments: &Status) -> Exit {
+pub fn status(arguments: &StatusArguments) -> Exit {
     run_command(async {
         let release = arguments
             .name
@@ -94,7 +94,7 @@ async fn describe(
         };
         // A transfer's journal belongs to no release of its own, and the caller may be allowed to read only ConfigMaps.
         let diagnosis = Box::pin(examine_to(
-            &Person::of(client.clone()),
+            &UserApi::of(client.clone()),
             &place,
             Depth::Objects,
         ))

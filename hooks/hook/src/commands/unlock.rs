@@ -20,7 +20,7 @@ use crate::output::log;
 
 /// Which release is unlocked.
 #[derive(Args, Debug)]
-pub struct Unlock {
+pub struct UnlockArguments {
     /// Helm release name
     #[arg(value_name = "RELEASE")]
     pub release: String,
@@ -36,14 +36,14 @@ const LOOK: Duration = Duration::from_secs(1);
 const DURATION_MILLISECONDS: u64 = 15_000;
 
 /// Why an attempt to unlock a release has failed.
-enum End {
+enum UnlockError {
     /// Unlocking is unsafe or not permitted.
     Refused(Problem),
     /// A temporary failure. The command can be retried.
     Crash(String),
 }
 
-impl From<Error> for End {
+impl From<Error> for UnlockError {
     fn from(error: Error) -> Self {
         match &error {
             Error::Refused { code: 401 | 403, object, message, .. } => Self::Refused(Problem {
@@ -58,23 +58,23 @@ impl From<Error> for End {
 }
 
 /// Marks a release as failed if a killed Helm client has left it pending.
-pub fn unlock(arguments: &Unlock) -> Exit {
+pub fn unlock(arguments: &UnlockArguments) -> Exit {
     run_command(async {
-        match unlocked(arguments).await {
+        match try_unlock(arguments).await {
             Ok(text) => {
                 log::say(&text);
                 Ok(Exit::Done)
             }
-            Err(End::Refused(problem)) => {
-                log::complain(&format!("Refused: {}", log::told(&problem)));
+            Err(UnlockError::Refused(problem)) => {
+                log::complain(&format!("Refused: {}", log::format_problem(&problem)));
                 Ok(Exit::Refused)
             }
-            Err(End::Crash(why)) => Err(why.into()),
+            Err(UnlockError::Crash(why)) => Err(why.into()),
         }
     })
 }
 
-async fn unlocked(arguments: &Unlock) -> Result<String, End> {
+async fn try_unlock(arguments: &UnlockArguments) -> Result<String, UnlockError> {
     // Helm locks a release with all its subcharts.
     let release = arguments.release.split('/').next().unwrap_or_default();
     let clock = Clock::start();
@@ -95,7 +95,7 @@ async fn unlocked(arguments: &Unlock) -> Result<String, End> {
             revision.number, revision.status
         ));
     }
-    let found = lookup::without_asked_for(&lookup::of_release(&client, release).await?);
+    let found = lookup::without_manual_transfers(&lookup::of_release(&client, release).await?);
     let mut held = Vec::new();
     let taken = take_all(&client, &found, &revision, clock, &mut held).await;
     let marked = match taken {
@@ -130,7 +130,7 @@ async fn take_all(
     revision: &Revision,
     clock: Clock,
     held: &mut Vec<(Store, String)>,
-) -> Result<Moment, End> {
+) -> Result<Moment, UnlockError> {
     if found.is_empty() && revision.status != "pending-install" {
         return Err(refused(
             format!("release {}", revision.release),
@@ -159,14 +159,14 @@ async fn mark(
     revision: &Revision,
     clock: Clock,
     since: Moment,
-) -> Result<(), End> {
+) -> Result<(), UnlockError> {
     // A Job may have started between the first check and the taking of the lease. It cannot act
     // now, but it would conflict with a second Helm client.
     refuse_while_a_job_runs(client, found).await?;
     if !found.is_empty()
         && clock.now().saturating_sub(since) + longest_request() > DURATION_MILLISECONDS
     {
-        return Err(End::Crash("the API server is too slow: the lease could expire before the release is updated; retry".to_owned()));
+        return Err(UnlockError::Crash("the API server is too slow: the lease could expire before the release is updated; retry".to_owned()));
     }
     let description = format!(
         "midships-hook unlock: Helm left the release {}; revision {} marked failed",
@@ -185,7 +185,7 @@ async fn mark(
     }
 }
 
-async fn refuse_while_a_job_runs(client: &Client, found: &[String]) -> Result<(), End> {
+async fn refuse_while_a_job_runs(client: &Client, found: &[String]) -> Result<(), UnlockError> {
     for full_name in found {
         for phase in ["before", "after"] {
             let name = format!("{full_name}-{phase}");
@@ -211,16 +211,16 @@ async fn take(
     full_name: &str,
     identity: &str,
     clock: Clock,
-) -> Result<Moment, End> {
+) -> Result<Moment, UnlockError> {
     let object = format!("ConfigMap {full_name}-operations");
     let mut seen: Option<(LeaseRecord, Moment)> = None;
     loop {
         let record = store
             .read_lease()
             .await
-            .map_err(|fault| store_end(&object, &fault))?;
-        match judge(seen.as_ref(), &record, clock.now()) {
-            Judgement::Free => {
+            .map_err(|fault| store_error(&object, &fault))?;
+        match lease_state(seen.as_ref(), &record, clock.now()) {
+            LeaseState::Free => {
                 let wanted = LeaseRecord {
                     holder: Some(identity.to_owned()),
                     epoch: record.epoch + 1,
@@ -231,10 +231,10 @@ async fn take(
                 store
                     .write_lease(&wanted)
                     .await
-                    .map_err(|fault| store_end(&object, &fault))?;
+                    .map_err(|fault| store_error(&object, &fault))?;
                 return Ok(since);
             }
-            Judgement::Watch => {
+            LeaseState::Watch => {
                 if seen.is_none() {
                     let holder = record.holder.clone().unwrap_or_default();
                     log::say(&format!(
@@ -244,7 +244,7 @@ async fn take(
                 }
                 tokio::time::sleep(LOOK).await;
             }
-            Judgement::Alive => {
+            LeaseState::Alive => {
                 let holder = record.holder.unwrap_or_default();
                 return Err(refused(
                     object,
@@ -258,7 +258,7 @@ async fn take(
 
 /// The state of a lease, as far as polling has shown.
 #[derive(Debug, Eq, PartialEq)]
-enum Judgement {
+enum LeaseState {
     /// The lease has no holder, or has not been renewed for longer than any command can take.
     Free,
     /// The lease has a holder that may have died. Poll again.
@@ -267,23 +267,27 @@ enum Judgement {
     Alive,
 }
 
-fn judge(seen: Option<&(LeaseRecord, Moment)>, record: &LeaseRecord, now: Moment) -> Judgement {
+fn lease_state(
+    seen: Option<&(LeaseRecord, Moment)>,
+    record: &LeaseRecord,
+    now: Moment,
+) -> LeaseState {
     if record.holder.is_none() {
-        return Judgement::Free;
+        return LeaseState::Free;
     }
     let Some((first, since)) = seen else {
-        return Judgement::Watch;
+        return LeaseState::Watch;
     };
     if (&first.holder, first.epoch, &first.renewal)
         != (&record.holder, record.epoch, &record.renewal)
     {
-        return Judgement::Alive;
+        return LeaseState::Alive;
     }
     let silence = record.duration.max(DURATION_MILLISECONDS) + longest_request();
     if now.saturating_sub(*since) > silence {
-        Judgement::Free
+        LeaseState::Free
     } else {
-        Judgement::Watch
+        LeaseState::Watch
     }
 }
 
@@ -292,7 +296,7 @@ fn longest_request() -> u64 {
     u64::try_from(TIMEOUT.as_millis()).unwrap_or(u64::MAX)
 }
 
-fn store_end(object: &str, fault: &StoreFault) -> End {
+fn store_error(object: &str, fault: &StoreFault) -> UnlockError {
     match fault {
         StoreFault::Conflict => refused(
             object.to_owned(),
@@ -310,13 +314,13 @@ fn store_end(object: &str, fault: &StoreFault) -> End {
             &format!("{Rollback}; Helm 3 and 4 allow that on a pending release"),
         ),
         StoreFault::Unanswered { .. } | StoreFault::Interrupted(_) => {
-            End::Crash(unread(object, fault))
+            UnlockError::Crash(unread(object, fault))
         }
     }
 }
 
-fn refused(object: String, why: String, remedy: &str) -> End {
-    End::Refused(Problem::new(object, why, remedy))
+fn refused(object: String, why: String, remedy: &str) -> UnlockError {
+    UnlockError::Refused(Problem::new(object, why, remedy))
 }
 
 #[cfg(test)]
@@ -335,23 +339,23 @@ mod tests {
 
     #[test]
     fn a_lease_is_taken_only_from_a_holder_that_stays_silent() {
-        assert_eq!(judge(None, &lease(None, "a"), 0), Judgement::Free);
+        assert_eq!(lease_state(None, &lease(None, "a"), 0), LeaseState::Free);
         let held = lease(Some("pod"), "a");
-        assert_eq!(judge(None, &held, 0), Judgement::Watch);
+        assert_eq!(lease_state(None, &held, 0), LeaseState::Watch);
         let seen = (held.clone(), 1_000);
-        assert_eq!(judge(Some(&seen), &held, 20_000), Judgement::Watch);
-        assert_eq!(judge(Some(&seen), &held, 20_001), Judgement::Free);
+        assert_eq!(lease_state(Some(&seen), &held, 20_000), LeaseState::Watch);
+        assert_eq!(lease_state(Some(&seen), &held, 20_001), LeaseState::Free);
         assert_eq!(
-            judge(Some(&seen), &lease(Some("pod"), "b"), 2_000),
-            Judgement::Alive
+            lease_state(Some(&seen), &lease(Some("pod"), "b"), 2_000),
+            LeaseState::Alive
         );
         assert_eq!(
-            judge(Some(&seen), &lease(Some("other"), "a"), 30_000),
-            Judgement::Alive
+            lease_state(Some(&seen), &lease(Some("other"), "a"), 30_000),
+            LeaseState::Alive
         );
         assert_eq!(
-            judge(Some(&seen), &lease(None, "b"), 2_000),
-            Judgement::Free
+            lease_state(Some(&seen), &lease(None, "b"), 2_000),
+            LeaseState::Free
         );
     }
 }

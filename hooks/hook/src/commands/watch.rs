@@ -17,7 +17,7 @@ use crate::output::log;
 
 /// Whose operations are followed.
 #[derive(Args, Debug)]
-pub struct Watch {
+pub struct WatchArguments {
     /// Helm release name
     #[arg(value_name = "RELEASE")]
     pub release: String,
@@ -35,19 +35,19 @@ const PAUSE: Duration = Duration::from_secs(1);
 const SPACING_MILLISECONDS: Moment = 10_000;
 
 /// Follows the operations of a release.
-pub fn watch(arguments: &Watch) -> Exit {
+pub fn watch(arguments: &WatchArguments) -> Exit {
     run_command(follow(arguments))
 }
 
-async fn follow(arguments: &Watch) -> Result<Exit, Box<dyn std::error::Error>> {
+async fn follow(arguments: &WatchArguments) -> Result<Exit, Box<dyn std::error::Error>> {
     let (client, found) = lookup::find(arguments.namespace.as_deref(), &arguments.release).await?;
     if found.is_empty() {
         log::complain(&absent(&arguments.release));
         return Ok(Exit::Refused);
     }
     let patience = Duration::from_secs(arguments.wait_seconds);
-    let mut screen = Screen::new();
-    let mut plans: BTreeMap<String, Followed> = BTreeMap::new();
+    let mut screen = ProgressDisplay::new();
+    let mut plans: BTreeMap<String, WatchedJournal> = BTreeMap::new();
     let mut rests_since = Instant::now();
     let mut exit = Exit::Done;
     while rests_since.elapsed() < patience {
@@ -58,9 +58,9 @@ async fn follow(arguments: &Watch) -> Result<Exit, Box<dyn std::error::Error>> {
             }
             let journal = Journal::verify(&stored)?;
             let plan = plans.entry(full_name.clone()).or_default();
-            for finished in plan.news(&journal) {
+            for finished in plan.newly_finished(&journal) {
                 screen.say(finished.line().trim());
-                exit = end_of(finished.ending);
+                exit = exit_for(finished.ending);
             }
             if let Some(open) = journal.open() {
                 screen.show(open, journal.note());
@@ -74,7 +74,7 @@ async fn follow(arguments: &Watch) -> Result<Exit, Box<dyn std::error::Error>> {
     screen.clear();
     for (operation, problem) in plans.into_values().filter_map(|plan| plan.problem) {
         let why = problem
-            .map(|problem| format!(": {}", log::told(&problem)))
+            .map(|problem| format!(": {}", log::format_problem(&problem)))
             .unwrap_or_default();
         log::complain(&format!(
             "{operation} is unfinished and no Job is running it{why}"
@@ -84,7 +84,7 @@ async fn follow(arguments: &Watch) -> Result<Exit, Box<dyn std::error::Error>> {
     Ok(exit)
 }
 
-fn end_of(ending: Ending) -> Exit {
+fn exit_for(ending: Ending) -> Exit {
     match ending {
         Ending::Done => Exit::Done,
         Ending::Unwound => Exit::Unwound,
@@ -94,16 +94,16 @@ fn end_of(ending: Ending) -> Exit {
 
 /// The state of one cluster's journal at the last poll.
 #[derive(Debug, Default)]
-struct Followed {
+struct WatchedJournal {
     /// The end time of the last plan that was printed, or that finished before the watch began.
     told: Option<Moment>,
     /// The operation that is open, and why it failed if it did.
     problem: Option<(String, Option<Problem>)>,
 }
 
-impl Followed {
+impl WatchedJournal {
     /// Returns the plans that have finished since the last poll. The first call returns none.
-    fn news<'a>(&mut self, journal: &'a Journal) -> impl Iterator<Item = &'a Finished> {
+    fn newly_finished<'a>(&mut self, journal: &'a Journal) -> impl Iterator<Item = &'a Finished> {
         let last = journal.history().last().map_or(0, |last| last.ended);
         let told = self.told.replace(last).unwrap_or(last);
         let history = journal.history().iter();
@@ -112,13 +112,13 @@ impl Followed {
 }
 
 /// Shows progress as a bar on a terminal, and as log lines otherwise.
-struct Screen {
+struct ProgressDisplay {
     bar: Option<ProgressBar>,
     /// The last text that was printed, and its time.
     last: (String, Moment),
 }
 
-impl Screen {
+impl ProgressDisplay {
     fn new() -> Self {
         let bar = std::io::stderr().is_terminal().then(|| {
             let bar = ProgressBar::new(0);
@@ -142,7 +142,7 @@ impl Screen {
     }
 
     fn show(&mut self, open: &Open, note: Option<Note>) {
-        let (text, progress, moment) = told(open, note);
+        let (text, progress, moment) = describe_progress(open, note);
         let is_new = text != self.last.0;
         if let Some(bar) = &self.bar {
             if is_new {
@@ -170,7 +170,7 @@ impl Screen {
 
 /// Returns the current activity, its progress and the time of that report. If the runner reports no
 /// progress, the finished steps are counted.
-fn told(open: &Open, note: Option<Note>) -> (String, Progress, Moment) {
+fn describe_progress(open: &Open, note: Option<Note>) -> (String, Progress, Moment) {
     let total = open.plan.steps.len();
     let steps = Progress {
         done: (0..total)

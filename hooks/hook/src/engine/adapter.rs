@@ -37,8 +37,8 @@ pub trait Adapter {
 
     /// The pods that a command evicts or deletes. Their logs are saved. Before an eviction, the
     /// replacement pod is checked.
-    fn removed_pods(_command: &Self::Command) -> Removal {
-        Removal::NONE
+    fn removed_pods(_command: &Self::Command) -> PodRemoval {
+        PodRemoval::NONE
     }
 
     /// Returns a problem if the command would stop a server that must keep running. Evictions that
@@ -61,14 +61,14 @@ pub async fn deleted_files_refusal(client: &Client, name: &str) -> Option<Proble
 }
 
 /// The pods that one command removes.
-pub enum Removal {
+pub enum PodRemoval {
     /// An evicted pod, which its StatefulSet recreates.
     Evicted(String),
     /// Pods that are deleted together with their StatefulSet.
     Deleted(Vec<String>),
 }
 
-impl Removal {
+impl PodRemoval {
     /// The value for a command that removes no pod.
     pub const NONE: Self = Self::Deleted(Vec::new());
 
@@ -85,7 +85,7 @@ impl Removal {
 pub type Operations<S> = Vec<Box<dyn Operation<Step = S>>>;
 
 /// The operations of one phase.
-pub struct Work<S> {
+pub struct PhaseOperations<S> {
     /// The operations that reconcile the release.
     pub operations: Operations<S>,
     /// The lossless repairs that self-healing runs. Each plans nothing on a healthy release.
@@ -152,9 +152,9 @@ pub async fn evict(client: &Client, name: &str, uid: &str) -> Result<(), Command
 }
 
 /// The adapter of a world that runs no steps, and is used only for its lease, journal and Events.
-pub struct NoSteps;
+pub struct NoOpAdapter;
 
-impl Adapter for NoSteps {
+impl Adapter for NoOpAdapter {
     type Query = Infallible;
     type Answer = Infallible;
     type Command = Infallible;

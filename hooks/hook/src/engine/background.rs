@@ -8,9 +8,9 @@ use tokio::sync::watch;
 
 /// A spawned request whose result can be awaited repeatedly.
 #[derive(Clone, Debug)]
-pub struct Background<T>(watch::Receiver<Option<(Instant, T)>>);
+pub struct BackgroundRequest<T>(watch::Receiver<Option<(Instant, T)>>);
 
-impl<T: Clone + Send + Sync + 'static> Background<T> {
+impl<T: Clone + Send + Sync + 'static> BackgroundRequest<T> {
     pub fn spawn(request: impl Future<Output = T> + Send + 'static) -> Self {
         let (sender, receiver) = watch::channel(None);
         tokio::spawn(Box::pin(async move {

@@ -7,10 +7,10 @@ use midships_engine::runner;
 use midships_engine::step::{Planning, Step};
 use midships_engine::world::{Interrupted, Priority, World};
 
-use super::adapter::{Adapter, Operations, Work};
+use super::adapter::{Adapter, Operations, PhaseOperations};
 use super::log_filter;
-use super::succession::Succession;
-use super::tenure::Tenure;
+use super::succession::JobRank;
+use super::tenure::LeaseKeeper;
 use super::world::RealWorld;
 use crate::input::arguments::Phase;
 use crate::output::clock::Clock;
@@ -19,7 +19,7 @@ use crate::output::log;
 
 /// One run of a hook Job.
 #[allow(clippy::struct_excessive_bools, reason = "they are independent")]
-pub struct Execution<'a> {
+pub struct PhaseExecution<'a> {
     /// The clock of this process.
     pub clock: Clock,
     /// The phase to run.
@@ -27,9 +27,9 @@ pub struct Execution<'a> {
     /// The full name of the release, unless it is an operation chart.
     pub cluster: Option<&'a str>,
     /// This Job's rank among the Jobs that compete for the lease.
-    pub succession: Option<&'a Succession>,
+    pub succession: Option<&'a JobRank>,
     /// The run's hold on the lease. Without one, each operation takes and releases the lease.
-    pub tenure: Option<&'a Tenure>,
+    pub tenure: Option<&'a LeaseKeeper>,
     /// Whether only the repairs run, as on the self-healing schedule.
     pub is_scheduled: bool,
     /// Whether the journal or the lease is missing before an upgrade.
@@ -42,9 +42,9 @@ pub struct Execution<'a> {
     pub checks_admission: bool,
 }
 
-impl<'a> Execution<'a> {
+impl<'a> PhaseExecution<'a> {
     /// Creates an execution with all release-specific settings off.
-    pub fn new(clock: Clock, phase: Phase, tenure: Option<&'a Tenure>) -> Self {
+    pub fn new(clock: Clock, phase: Phase, tenure: Option<&'a LeaseKeeper>) -> Self {
         Self {
             clock,
             phase,
@@ -60,7 +60,11 @@ impl<'a> Execution<'a> {
     }
 
     /// Reconciles the release, or only repairs it in a scheduled run.
-    pub fn carry_out<F, S>(&self, world: RealWorld<F>, work: &Work<S>) -> Result<(), Failure>
+    pub fn carry_out<F, S>(
+        &self,
+        world: RealWorld<F>,
+        work: &PhaseOperations<S>,
+    ) -> Result<(), Failure>
     where
         S: Step,
         F: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command>,
@@ -122,7 +126,7 @@ impl<'a> Execution<'a> {
     fn reconcile<F, S>(
         &self,
         world: &mut RealWorld<F>,
-        work: &Work<S>,
+        work: &PhaseOperations<S>,
         identity: &str,
     ) -> Result<Outcome, Interrupted>
     where

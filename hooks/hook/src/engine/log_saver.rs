@@ -15,8 +15,8 @@ use midships_questions_releases::logs::saved::SavedLogs;
 use midships_questions_releases::logs::secrets::is_secret_key;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use super::adapter::Removal;
-use crate::kubernetes::lookup::Person;
+use super::adapter::PodRemoval;
+use crate::kubernetes::lookup::UserApi;
 use crate::output::log;
 
 /// How long reading logs may delay a command, for example on a dead node. A command's permit has at
@@ -29,20 +29,20 @@ const LINES: u32 = 1_000;
 const BYTES: u32 = 1 << 20;
 
 /// The pods that a change evicts or deletes.
-pub fn pods_removed_by(change: &Change) -> Removal {
+pub fn pods_removed_by(change: &Change) -> PodRemoval {
     match change {
-        Change::Evict(pod) => Removal::Evicted(pod.name.clone()),
-        Change::DeleteSet(set) => Removal::Deleted(
+        Change::Evict(pod) => PodRemoval::Evicted(pod.name.clone()),
+        Change::DeleteSet(set) => PodRemoval::Deleted(
             (0..set.replicas)
                 .map(|ordinal| format!("{}-{ordinal}", set.name))
                 .collect(),
         ),
-        _ => Removal::NONE,
+        _ => PodRemoval::NONE,
     }
 }
 
 /// The logs of one pod: for each, the container, whether it is the previous log, and the text.
-pub struct Captured {
+pub struct CapturedLogs {
     pod: String,
     logs: Vec<(String, bool, String)>,
 }
@@ -73,7 +73,7 @@ impl LogSaver {
     }
 
     /// Reads the logs of pods that are about to be evicted or deleted.
-    pub async fn capture(client: &Client, pods: &[String]) -> Vec<Captured> {
+    pub async fn capture(client: &Client, pods: &[String]) -> Vec<CapturedLogs> {
         let deadline = Instant::now() + READ_TIMEOUT;
         let read = pods.iter().map(async |pod| {
             let logs = timeout_at(deadline, read(client, pod)).await;
@@ -82,7 +82,7 @@ impl LogSaver {
                 |logs| logs.map_err(|error| error.to_string()),
             );
             let logs = logs.inspect_err(|why| warn(pod, why)).ok()?;
-            (!logs.is_empty()).then(|| Captured {
+            (!logs.is_empty()).then(|| CapturedLogs {
                 pod: pod.clone(),
                 logs,
             })
@@ -92,7 +92,7 @@ impl LogSaver {
 
     /// Stores the captured logs. Call it after the command, so that it adds no delay between a
     /// step's checks and the eviction.
-    pub async fn store(&self, client: &Client, captured: Vec<Captured>) {
+    pub async fn store(&self, client: &Client, captured: Vec<CapturedLogs>) {
         if captured.is_empty() {
             return;
         }
@@ -108,14 +108,14 @@ impl LogSaver {
     async fn write(
         &self,
         client: &Client,
-        captured: Vec<Captured>,
+        captured: Vec<CapturedLogs>,
     ) -> Result<(), Box<dyn std::error::Error>> {
         let place = Place {
             namespace: client.namespace().to_owned(),
             full_name: self.full_name.clone(),
         };
-        let mut saved = SavedLogs::read(&Person::of(client.clone()), &place).await?;
-        for Captured { pod, logs } in captured {
+        let mut saved = SavedLogs::read(&UserApi::of(client.clone()), &place).await?;
+        for CapturedLogs { pod, logs } in captured {
             saved.add(&pod, Timestamp::now(), logs, &self.redactor)?;
         }
         Ok(client.replace_config_map(saved.config_map()).await?)

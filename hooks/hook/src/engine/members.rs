@@ -16,11 +16,11 @@ use midships_engine::world::CommandFault;
 use midships_operations_guards::objects::Object;
 use midships_operations_members::{Command, Group, Member, Order};
 
-use super::adapter::{Adapter, Removal, evict};
-use crate::output::log::told;
+use super::adapter::{Adapter, PodRemoval, evict};
+use crate::output::log::format_problem;
 
 /// A family's queries and commands for switchover and rebuild.
-pub trait Servers {
+pub trait MemberServers {
     /// The release's groups, with only the names of their pods.
     fn groups(&self) -> Vec<Group>;
 
@@ -68,15 +68,15 @@ pub fn declined(pod: &str, why: impl std::fmt::Display) -> CommandFault {
 }
 
 /// The engine adapter for switchover and rebuild in one release.
-pub struct Members {
+pub struct MemberAdapter {
     /// The release's full name.
     pub cluster: String,
     /// The family's access to the release's servers.
-    pub servers: Rc<dyn Servers>,
+    pub servers: Rc<dyn MemberServers>,
     /// The pods that the operation may evict.
     pub evicted: Vec<String>,
     /// The pods that earlier Jobs have recorded as in sync.
-    pub in_sync: InSync,
+    pub in_sync: InSyncRecord,
     /// Whether replicas count as repaired, as they will be when the request runs.
     pub is_preview: bool,
     /// Whether a PVC is deleted only if the new pod and the new PVC would be admitted.
@@ -84,7 +84,7 @@ pub struct Members {
 }
 
 /// The [`unbroken_since`] of each pod when its whole group was last seen in sync.
-pub type InSync = BTreeMap<String, Moment>;
+pub type InSyncRecord = BTreeMap<String, Moment>;
 
 /// The time since which a member cannot have lost data in a restart.
 pub fn unbroken_since(member: &Member) -> Option<Moment> {
@@ -92,7 +92,7 @@ pub fn unbroken_since(member: &Member) -> Option<Moment> {
 }
 
 /// Whether a member has kept all its data since its group was seen in sync.
-pub fn was_seen(in_sync: &InSync, member: &Member) -> bool {
+pub fn was_seen(in_sync: &InSyncRecord, member: &Member) -> bool {
     unbroken_since(member).is_some_and(|start| in_sync.get(&member.pod) == Some(&start))
 }
 
@@ -132,7 +132,7 @@ fn describe_pod(member: &mut Member, pod: &Pod) {
         .and_then(|spec| spec.node_name.clone());
 }
 
-impl Members {
+impl MemberAdapter {
     /// Fills in the members of these groups from their pods and PVCs.
     pub async fn read_objects(
         client: &Client,
@@ -166,7 +166,7 @@ impl Members {
     }
 }
 
-impl Adapter for Members {
+impl Adapter for MemberAdapter {
     type Query = String;
     type Answer = Group;
     type Command = Command;
@@ -211,7 +211,7 @@ impl Adapter for Members {
                 // Do not fail the query: the group's state is needed to make a fenced master
                 // writable again.
                 member.eviction_refusal = match refusal {
-                    Ok(denial) => denial.as_ref().map(told),
+                    Ok(denial) => denial.as_ref().map(format_problem),
                     Err(error) => Some(format!("its replacement cannot be checked: {error}")),
                 };
             }
@@ -219,10 +219,10 @@ impl Adapter for Members {
         Ok(group)
     }
 
-    fn removed_pods(command: &Command) -> Removal {
+    fn removed_pods(command: &Command) -> PodRemoval {
         match command {
-            Command::Evict(pod, _) => Removal::Evicted(pod.clone()),
-            _ => Removal::NONE,
+            Command::Evict(pod, _) => PodRemoval::Evicted(pod.clone()),
+            _ => PodRemoval::NONE,
         }
     }
 

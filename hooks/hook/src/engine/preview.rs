@@ -8,7 +8,7 @@ use super::adapter::Adapter;
 use super::world::RealWorld;
 use crate::kubernetes::admission;
 use crate::output::exit::Exit;
-use crate::output::log::{self, told};
+use crate::output::log::{self, format_problem};
 
 /// Prints what the operations would do.
 pub fn print<F, S>(
@@ -49,7 +49,10 @@ where
             planning = runner::plan_once(world, operation.as_ref())?;
         }
         let (name, phase) = (operation.name(), operation.phase());
-        log::say(&format!("{name} ({phase}): {}", described(&planning)));
+        log::say(&format!(
+            "{name} ({phase}): {}",
+            describe_planning(&planning)
+        ));
         if matches!(planning, Planning::Refused(_)) {
             exit = Exit::Refused;
         }
@@ -57,11 +60,11 @@ where
     Ok(exit)
 }
 
-fn described<S: Step>(planning: &Planning<S>) -> String {
+fn describe_planning<S: Step>(planning: &Planning<S>) -> String {
     match planning {
         Planning::Nothing { why } | Planning::Absent { why } => format!("nothing to do: {why}"),
         Planning::Wait { why, .. } => format!("would wait before planning: {why}"),
-        Planning::Refused(problem) => format!("would be refused: {}", told(problem)),
+        Planning::Refused(problem) => format!("would be refused: {}", format_problem(problem)),
         Planning::Steps(steps) => {
             let lines = steps.iter().enumerate().map(|(index, step)| {
                 let undoable = if step.undoable() {

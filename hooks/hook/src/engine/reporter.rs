@@ -8,7 +8,7 @@ use midships_engine::report::{Outcome, Report};
 use midships_engine::step::{Moment, Problem};
 
 use super::log_filter::{self, LogFilter};
-use super::stall::Stall;
+use super::stall::StallDetector;
 use crate::input::desired::is_offline;
 use crate::output::log;
 
@@ -32,7 +32,7 @@ pub struct Reporter {
     findings: Vec<Finding>,
     /// The objects and reasons that already have an Event.
     published: BTreeSet<(String, String)>,
-    stall: Option<Stall>,
+    stall: Option<StallDetector>,
     stalled: Option<Problem>,
 }
 
@@ -54,7 +54,7 @@ impl Reporter {
 
     /// Starts to track servers that cannot start.
     pub fn watch_stalls(&mut self) {
-        self.stall = Some(Stall::default());
+        self.stall = Some(StallDetector::default());
     }
 
     /// The server that has been unable to start for too long.

@@ -3,8 +3,8 @@
 use midships_engine::runner;
 use midships_engine::step::{Planning, Problem, Step};
 
-use super::adapter::{Adapter, Work};
-use super::execution::Execution;
+use super::adapter::{Adapter, PhaseOperations};
+use super::execution::PhaseExecution;
 use super::preview;
 use super::world::RealWorld;
 use crate::input::arguments::Phase;
@@ -14,7 +14,7 @@ use crate::output::failure::Failure;
 /// A release whose operations are ready to run.
 pub trait Session {
     /// Runs one phase.
-    fn run(self: Box<Self>, execution: &Execution<'_>) -> Result<(), Failure>;
+    fn run(self: Box<Self>, execution: &PhaseExecution<'_>) -> Result<(), Failure>;
 
     /// Prints the plans of these phases without changing anything.
     fn plan(self: Box<Self>, phases: &[Phase]) -> Exit;
@@ -28,9 +28,9 @@ impl<A, S, W> Session for (RealWorld<A>, W)
 where
     S: Step,
     A: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command>,
-    W: Fn(Phase) -> Work<S>,
+    W: Fn(Phase) -> PhaseOperations<S>,
 {
-    fn run(self: Box<Self>, execution: &Execution<'_>) -> Result<(), Failure> {
+    fn run(self: Box<Self>, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let (world, work) = *self;
         execution.carry_out(world, &work(execution.phase))
     }

@@ -15,9 +15,9 @@ const LIMIT_SECONDS: u64 = 60;
 
 /// Tracks how long one server has been unable to start.
 #[derive(Debug, Default)]
-pub struct Stall(Option<(String, Moment)>);
+pub struct StallDetector(Option<(String, Moment)>);
 
-impl Stall {
+impl StallDetector {
     /// Takes the latest diagnosis, and returns the problem once it has lasted too long.
     pub async fn observe(
         &mut self,
@@ -112,7 +112,7 @@ mod tests {
 
     #[test]
     fn each_pod_gets_the_whole_time() {
-        let mut stall = Stall::default();
+        let mut stall = StallDetector::default();
         assert_eq!(stall.record(&finding("Pod a", "Error"), 0), None);
         assert_eq!(stall.record(&finding("Pod b", "Error"), 90_000), None);
         assert_eq!(

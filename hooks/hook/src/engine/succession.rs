@@ -72,7 +72,7 @@ impl Trigger {
 
 /// The state that earlier Jobs have recorded in extra keys of the lease.
 #[derive(Debug, Default)]
-pub struct Marks {
+pub struct LeaseMarks {
     upgrade_started: Moment,
     /// Whether the last upgrade was refused, so that it supersedes no Job.
     is_refused: bool,
@@ -81,7 +81,7 @@ pub struct Marks {
     yielding_epoch: Option<u64>,
 }
 
-impl Marks {
+impl LeaseMarks {
     /// Parses the marks of the lease that `store` has read.
     pub fn of(store: &Store) -> Self {
         Self::read(|key| store.lease_mark(key))
@@ -104,7 +104,7 @@ impl Marks {
 
 /// The facts that rank this Job among the Jobs that compete for its release's lease.
 #[derive(Clone, Debug)]
-pub struct Succession {
+pub struct JobRank {
     /// The event that created this Job.
     pub trigger: Trigger,
     full_name: String,
@@ -118,7 +118,7 @@ pub struct Succession {
     pub failed_upgrade: Option<Moment>,
 }
 
-impl Succession {
+impl JobRank {
     /// Describes a Job whose trigger is not derived from its name, such as a backup.
     pub fn new(trigger: Trigger, full_name: &str, created: Moment) -> Self {
         Self {
@@ -162,7 +162,7 @@ impl Succession {
     }
 
     /// Returns the start time of the last upgrade, if it began after this Job and was refused.
-    pub fn refusal_since_start(&self, marks: &Marks) -> Option<Moment> {
+    pub fn refusal_since_start(&self, marks: &LeaseMarks) -> Option<Moment> {
         let is_later = marks.upgrade_started + SAME_REVISION >= self.created;
         (marks.is_refused && is_later && self.trigger != Trigger::PreUpgrade)
             .then_some(marks.upgrade_started)
@@ -193,12 +193,12 @@ impl Succession {
         if self.has_successor(store.client()).await {
             return Priority::Yield;
         }
-        self.rank(&Marks::of(store), lease, now)
+        self.rank(&LeaseMarks::of(store), lease, now)
     }
 
     /// How many more milliseconds this Job must wait for a deployment tool that is between its
     /// pre-upgrade and post-upgrade hooks.
-    pub fn apply_time_left(&self, marks: &Marks, now: Moment) -> Option<u64> {
+    pub fn apply_time_left(&self, marks: &LeaseMarks, now: Moment) -> Option<u64> {
         let limit = match self.trigger {
             Trigger::Schedule => LONGEST_APPLY,
             Trigger::Manual
@@ -214,7 +214,7 @@ impl Succession {
     }
 
     /// Ranks this Job against the marks of earlier ones.
-    pub fn rank(&self, marks: &Marks, lease: &LeaseRecord, now: Moment) -> Priority {
+    pub fn rank(&self, marks: &LeaseMarks, lease: &LeaseRecord, now: Moment) -> Priority {
         // An action reads the values after it has the lease, so its age does not matter.
         let is_action = self.trigger == Trigger::Manual && self.reads_values;
         let is_superseded =
@@ -276,7 +276,7 @@ mod tests {
     /// 2026-01-01T00:00:00Z.
     const NOW: Moment = 1_767_225_600_000;
 
-    fn rank(trigger: Trigger, created: Moment, marks: &Marks, epoch: u64) -> Priority {
+    fn rank(trigger: Trigger, created: Moment, marks: &LeaseMarks, epoch: u64) -> Priority {
         let lease = LeaseRecord {
             version: "1".to_owned(),
             holder: None,
@@ -284,9 +284,9 @@ mod tests {
             duration: 15_000,
             renewal: "2026-01-01T00:00:00Z".to_owned(),
         };
-        let job = Succession {
+        let job = JobRank {
             reads_values: true,
-            ..Succession::new(trigger, "r", created)
+            ..JobRank::new(trigger, "r", created)
         };
         job.rank(marks, &lease, created.max(NOW))
     }
@@ -308,9 +308,9 @@ mod tests {
 
     #[test]
     fn a_job_created_before_the_last_upgrade_never_takes_the_lease() {
-        let marks = Marks {
+        let marks = LeaseMarks {
             upgrade_started: NOW,
-            ..Marks::default()
+            ..LeaseMarks::default()
         };
         for (created, priority) in [
             (NOW - MINUTE, Priority::Yield),
@@ -327,9 +327,9 @@ mod tests {
 
     #[test]
     fn only_a_holder_that_does_not_yield_is_preempted() {
-        let marks = Marks {
+        let marks = LeaseMarks {
             yielding_epoch: Some(3),
-            ..Marks::default()
+            ..LeaseMarks::default()
         };
         assert_eq!(rank(Trigger::PreUpgrade, NOW, &marks, 3), Priority::Queue);
         assert_eq!(rank(Trigger::PreUpgrade, NOW, &marks, 4), Priority::Preempt);
@@ -338,9 +338,9 @@ mod tests {
 
     #[test]
     fn actions_and_self_healing_pause_between_the_hooks() {
-        let pending = Marks {
+        let pending = LeaseMarks {
             applying_since: Some(NOW),
-            ..Marks::default()
+            ..LeaseMarks::default()
         };
         assert_eq!(rank(Trigger::Schedule, NOW, &pending, 3), Priority::Yield);
         assert_eq!(
@@ -353,11 +353,11 @@ mod tests {
             Priority::Queue
         );
         assert_eq!(
-            rank(Trigger::Schedule, NOW, &Marks::default(), 0),
+            rank(Trigger::Schedule, NOW, &LeaseMarks::default(), 0),
             Priority::Yield
         );
         assert_eq!(
-            rank(Trigger::Schedule, NOW, &Marks::default(), 1),
+            rank(Trigger::Schedule, NOW, &LeaseMarks::default(), 1),
             Priority::Queue
         );
     }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use midships_client_kubernetes::{Client, Store};
 use midships_engine::world::{LeaseRecord, StoreFault};
 
-use super::succession::{Marks, Succession};
+use super::succession::{JobRank, LeaseMarks};
 use crate::input::signals::Signals;
 use crate::kubernetes::connection::{Runtime, identity, runtime};
 use crate::output::clock::Clock;
@@ -25,7 +25,7 @@ const WRITE_ATTEMPTS: usize = 3;
 
 /// The state of the lease from the view of one run.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Hold {
+pub enum LeaseHold {
     /// The run waits for the lease, and reads the release afterwards.
     Queued,
     /// The run has read the release under this epoch. It takes the lease only if it has work and no
@@ -37,7 +37,7 @@ pub enum Hold {
     Ended,
 }
 
-impl Hold {
+impl LeaseHold {
     /// Whether another run may have changed the release since this one read it.
     pub fn is_broken(self, lease: &LeaseRecord, identity: &str) -> bool {
         match self {
@@ -50,14 +50,14 @@ impl Hold {
 }
 
 #[derive(Debug)]
-struct State {
+struct KeeperState {
     runtime: Runtime,
     store: Store,
     signals: Signals,
     clock: Clock,
     identity: String,
-    succession: Option<Succession>,
-    hold: Hold,
+    succession: Option<JobRank>,
+    hold: LeaseHold,
     /// Whether an operation holds the lease, so that no other write may change its version.
     is_lent: bool,
     /// Whether an operation has received a signal, after which the run cleans up and ends by itself.
@@ -68,19 +68,19 @@ struct State {
 
 /// Holds and renews the release's lease across all stages of one run.
 #[derive(Clone, Debug)]
-pub struct Tenure(Arc<Mutex<State>>);
+pub struct LeaseKeeper(Arc<Mutex<KeeperState>>);
 
-impl State {
+impl KeeperState {
     /// Renews or releases the lease, if this run still has it.
     fn write(&mut self, keeps: bool, announces_apply: bool) {
         for _ in 0..WRITE_ATTEMPTS {
-            if self.hold != Hold::Held {
+            if self.hold != LeaseHold::Held {
                 return;
             }
             let written = self.runtime.block_on(async {
                 let mut lease = self.store.read_lease().await?;
-                if Hold::Held.is_broken(&lease, &self.identity) {
-                    return Ok(Hold::Ended);
+                if LeaseHold::Held.is_broken(&lease, &self.identity) {
+                    return Ok(LeaseHold::Ended);
                 }
                 if let Some(succession) = &self.succession {
                     succession.mark(
@@ -92,7 +92,11 @@ impl State {
                 }
                 lease.holder = lease.holder.filter(|_| keeps);
                 self.store.write_lease(&lease).await?;
-                Ok::<_, StoreFault>(if keeps { Hold::Held } else { Hold::Ended })
+                Ok::<_, StoreFault>(if keeps {
+                    LeaseHold::Held
+                } else {
+                    LeaseHold::Ended
+                })
             });
             if let Ok(hold) = written {
                 (self.hold, self.renewed) = (hold, Instant::now());
@@ -118,7 +122,7 @@ impl State {
             );
             std::process::exit(Exit::Crash.code());
         }
-        if self.hold == Hold::Held && self.renewed.elapsed() >= RENEWAL {
+        if self.hold == LeaseHold::Held && self.renewed.elapsed() >= RENEWAL {
             let successor = self
                 .succession
                 .as_ref()
@@ -132,7 +136,7 @@ impl State {
     }
 }
 
-impl Tenure {
+impl LeaseKeeper {
     /// Reads the lease without taking it. Returns `None` if it does not exist, as before an install.
     pub fn open(clock: Clock, namespace: &str, full_name: &str) -> Result<Option<Self>, Failure> {
         let runtime = runtime().map_err(Failure::Crash)?;
@@ -145,9 +149,9 @@ impl Tenure {
             Err(StoreFault::Missing { .. }) => return Ok(None),
             Err(fault) => return Err(Failure::Crash(format!("cannot read the lease: {fault:?}"))),
         };
-        let tenure = Self(Arc::new(Mutex::new(State {
+        let tenure = Self(Arc::new(Mutex::new(KeeperState {
             signals: Signals::listen(runtime.handle())?,
-            succession: runtime.block_on(Succession::discover(
+            succession: runtime.block_on(JobRank::discover(
                 store.client(),
                 full_name,
                 clock.now(),
@@ -156,7 +160,7 @@ impl Tenure {
             store,
             clock,
             identity: identity(clock),
-            hold: Hold::Optional(lease.epoch),
+            hold: LeaseHold::Optional(lease.epoch),
             is_lent: false,
             is_ending: false,
             operated: Instant::now(),
@@ -172,7 +176,7 @@ impl Tenure {
         Ok(Some(tenure))
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, KeeperState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -182,22 +186,22 @@ impl Tenure {
     }
 
     /// Whether the run holds the lease, waits for it, or has ended its hold.
-    pub fn hold(&self) -> Hold {
+    pub fn hold(&self) -> LeaseHold {
         self.state().hold
     }
 
     /// Makes the run wait for the lease, even if other runs take it first.
     pub fn queue(&self) {
-        self.state().hold = Hold::Queued;
+        self.state().hold = LeaseHold::Queued;
     }
 
     /// This Job's rank among the Jobs that compete for the lease.
-    pub fn succession(&self) -> Option<Succession> {
+    pub fn succession(&self) -> Option<JobRank> {
         self.state().succession.clone()
     }
 
     /// Updates this Job's rank after more is known about the release.
-    pub fn set_succession(&self, succession: Option<Succession>) {
+    pub fn set_succession(&self, succession: Option<JobRank>) {
         self.state().succession = succession;
     }
 
@@ -209,13 +213,13 @@ impl Tenure {
         let mut state = self.state();
         let written = write();
         let may_hold = match &written {
-            Ok(lease) => !Hold::Held.is_broken(lease, &state.identity),
+            Ok(lease) => !LeaseHold::Held.is_broken(lease, &state.identity),
             Err(fault) => matches!(fault, StoreFault::Unanswered { .. }),
         };
         if may_hold {
             (state.is_lent, state.renewed) = (true, Instant::now());
             if written.is_ok() {
-                state.hold = Hold::Held;
+                state.hold = LeaseHold::Held;
             }
         }
         written
@@ -226,14 +230,14 @@ impl Tenure {
         let mut state = self.state();
         if std::mem::take(&mut state.is_lent) {
             // The engine may have confirmed an unanswered write by reading it back. The next renewal shows whether it was applied.
-            (state.hold, state.operated) = (Hold::Held, Instant::now());
+            (state.hold, state.operated) = (LeaseHold::Held, Instant::now());
         }
         state.is_ending |= is_interrupted;
     }
 
     /// Reads the lease again, and returns the Jobs' marks in it.
-    pub fn marks(&self) -> Marks {
-        self.read(Marks::of)
+    pub fn marks(&self) -> LeaseMarks {
+        self.read(LeaseMarks::of)
     }
 
     /// Reads the lease again, and returns one of its extra keys unless that is empty.
@@ -266,13 +270,13 @@ impl Tenure {
     /// is free. A failed write is ignored.
     pub fn leave_mark(&self, key: &str, value: &str) {
         self.set_mark(key, value);
-        let State {
+        let KeeperState {
             runtime,
             store,
             hold,
             ..
         } = &mut *self.state();
-        if matches!(hold, Hold::Optional(_)) {
+        if matches!(hold, LeaseHold::Optional(_)) {
             let _ = runtime.block_on(store.mark_free_lease(key, value));
         }
     }
@@ -281,6 +285,6 @@ impl Tenure {
     pub fn end(&self, has_succeeded: bool) {
         let mut state = self.state();
         state.write(false, has_succeeded);
-        state.hold = Hold::Ended;
+        state.hold = LeaseHold::Ended;
     }
 }

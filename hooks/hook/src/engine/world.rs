@@ -14,11 +14,11 @@ use midships_engine::world::{
     CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, Stored, World,
 };
 
-use super::adapter::{Adapter, Removal};
+use super::adapter::{Adapter, PodRemoval};
 use super::log_saver::LogSaver;
 use super::reporter::Reporter;
-use super::succession::Succession;
-use super::tenure::Tenure;
+use super::succession::JobRank;
+use super::tenure::LeaseKeeper;
 use crate::input::signals::Signals;
 use crate::kubernetes::connection::{Runtime, identity, runtime};
 use crate::output::clock::Clock;
@@ -44,9 +44,9 @@ pub struct RealWorld<F> {
     stopped: Option<Interrupted>,
     reporter: Reporter,
     /// This Job's rank among the Jobs that compete for the lease. `None` outside such a Job.
-    succession: Option<Succession>,
+    succession: Option<JobRank>,
     /// The run's hold on the lease, if it lasts longer than this world.
-    tenure: Option<Tenure>,
+    tenure: Option<LeaseKeeper>,
     /// Saves the logs of the pods that commands remove.
     pub log_saver: Option<LogSaver>,
     /// Whether this is a first install, which polls more often because a user is waiting.
@@ -94,12 +94,12 @@ impl<F: Adapter> RealWorld<F> {
 
     /// Makes this world share the lease that `tenure` holds across stages. Call it before
     /// [`Self::join`].
-    pub fn continue_tenure(&mut self, tenure: &Tenure) {
+    pub fn continue_tenure(&mut self, tenure: &LeaseKeeper) {
         (self.identity, self.tenure) = (tenure.identity(), Some(tenure.clone()));
     }
 
     /// Attaches this world to a cluster, so that its pods are diagnosed and its Jobs are ranked.
-    pub fn join(&mut self, cluster: &str, succession: Option<Succession>, ends_on_stall: bool) {
+    pub fn join(&mut self, cluster: &str, succession: Option<JobRank>, ends_on_stall: bool) {
         self.reporter = Reporter::new(self.identity.clone(), Some(cluster.to_owned()));
         self.succession = succession;
         if ends_on_stall {
@@ -113,7 +113,7 @@ impl<F: Adapter> RealWorld<F> {
     }
 
     /// Ranks this Job among the others, without diagnosing pods.
-    pub fn rank(&mut self, succession: Succession) {
+    pub fn rank(&mut self, succession: JobRank) {
         self.succession = Some(succession);
     }
 
@@ -174,7 +174,10 @@ impl<F: Adapter> RealWorld<F> {
     }
 
     /// Runs `work`, and cancels it if a termination signal arrives.
-    fn carry<T>(&mut self, work: impl AsyncFnOnce(&Store, &F) -> T) -> Result<T, Interrupted> {
+    fn run_cancellable<T>(
+        &mut self,
+        work: impl AsyncFnOnce(&Store, &F) -> T,
+    ) -> Result<T, Interrupted> {
         self.check()?;
         let (store, family, signals) = (&self.store, &self.family, &mut self.signals);
         let carried = self.runtime.block_on(async {
@@ -190,7 +193,7 @@ impl<F: Adapter> RealWorld<F> {
     }
 
     /// Runs a journal or lease request to completion, even if a signal arrives meanwhile.
-    fn settle<T>(
+    fn run_to_completion<T>(
         &mut self,
         work: impl AsyncFnOnce(&mut Store) -> Result<T, StoreFault>,
     ) -> Result<T, StoreFault> {
@@ -234,14 +237,16 @@ impl<F: Adapter> World for RealWorld<F> {
         if let Some(why) = self.awaited.take() {
             return Err(Interrupted { why });
         }
-        self.carry(async |_, _| tokio::time::sleep(Duration::from_millis(milliseconds)).await)
+        self.run_cancellable(async |_, _| {
+            tokio::time::sleep(Duration::from_millis(milliseconds)).await
+        })
     }
 
     fn ask(
         &mut self,
         queries: &[Self::Query],
     ) -> Result<Vec<Result<Self::Answer, Unanswered>>, Interrupted> {
-        self.carry(async |store, family| {
+        self.run_cancellable(async |store, family| {
             ask_all(queries, |query| family.ask(store.client(), query)).await
         })
     }
@@ -252,7 +257,7 @@ impl<F: Adapter> World for RealWorld<F> {
         // Every command of every operation passes here, so no trigger can omit these checks.
         let risk = self.family.stop_refusal(client, command);
         self.veto = self.runtime.block_on(risk);
-        if let (Removal::Evicted(pod), Some(cluster), None) =
+        if let (PodRemoval::Evicted(pod), Some(cluster), None) =
             (&removal, &self.checked_cluster, &self.veto)
         {
             let check = self
@@ -283,15 +288,15 @@ impl<F: Adapter> World for RealWorld<F> {
     }
 
     fn read_journal(&mut self) -> Result<Stored, StoreFault> {
-        self.settle(async |store| store.read_journal().await)
+        self.run_to_completion(async |store| store.read_journal().await)
     }
 
     fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault> {
-        self.settle(async |store| store.write_journal(journal).await)
+        self.run_to_completion(async |store| store.write_journal(journal).await)
     }
 
     fn read_lease(&mut self) -> Result<LeaseRecord, StoreFault> {
-        self.settle(async |store| store.read_lease().await)
+        self.run_to_completion(async |store| store.read_lease().await)
     }
 
     fn write_lease(&mut self, lease: &LeaseRecord) -> Result<LeaseRecord, StoreFault> {
@@ -299,7 +304,7 @@ impl<F: Adapter> World for RealWorld<F> {
             succession.mark(&mut self.store, lease.epoch, false, self.clock.now());
         }
         let tenure = self.tenure.clone();
-        let mut write = || self.settle(async |store| store.write_lease(lease).await);
+        let mut write = || self.run_to_completion(async |store| store.write_lease(lease).await);
         match tenure {
             Some(tenure) => tenure.lend(write),
             None => write(),

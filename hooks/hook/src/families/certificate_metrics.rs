@@ -45,7 +45,7 @@ impl FamilyCommand for ExporterCommand {
 /// The text of a scrape. An unreadable Secret has no series, which raises the alert `CertificateUnmonitored`.
 fn metrics(directory: &Path) -> String {
     let validities = validities(directory).unwrap_or_else(|problem| {
-        log::note(&log::told(&problem));
+        log::note(&log::format_problem(&problem));
         Vec::new()
     });
     let mut expiries = format!(

@@ -12,7 +12,7 @@ const USUAL_REACH: u64 = 10;
 
 /// One reading from a running server.
 #[derive(Clone, Debug, Default)]
-pub struct Count {
+pub struct DataCount {
     /// The plural name of the counted items, with their location. It is stored, so rewording it
     /// skips the comparison once.
     pub name: String,
@@ -24,7 +24,7 @@ pub struct Count {
     pub uptime_seconds: u64,
 }
 
-impl Count {
+impl DataCount {
     /// A count that only an administrator lowers.
     pub fn exact(name: String, value: u64) -> Self {
         Self {
@@ -57,11 +57,11 @@ mod tests {
 
     #[test]
     fn the_margin_follows_what_clients_remove() {
-        let count = |value, removals, uptime_seconds| Count {
+        let count = |value, removals, uptime_seconds| DataCount {
             value,
             removals,
             uptime_seconds,
-            ..Count::default()
+            ..DataCount::default()
         };
         for (earlier, later, floor) in [
             ((1000, 0), (1000, 0, 60), 1000),

@@ -9,14 +9,14 @@ const NAMED: usize = 20;
 
 /// Objects and settings that only the replaced revision declares, and that no operation removes.
 #[derive(Debug, Default)]
-pub struct Leftovers {
+pub struct RollbackLeftovers {
     /// A description of each leftover.
     pub kept: Vec<String>,
     /// The refusal of a rollback, if a leftover would keep rejecting clients.
     pub obstacle: Option<Problem>,
 }
 
-impl Leftovers {
+impl RollbackLeftovers {
     /// A warning that lists the leftovers, if there are any.
     pub fn warning(&self) -> Option<String> {
         let named = self.kept.get(..NAMED).unwrap_or(&self.kept).join("; ");

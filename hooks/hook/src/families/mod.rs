@@ -14,9 +14,9 @@ use clap::{ArgMatches, Command};
 use midships_model::desired::Desired;
 use serde_json::Value;
 
-use crate::families::registration::{Chart, Commands, Registration, Release};
-use crate::input::arguments::Source;
-use crate::input::desired::{self, File};
+use crate::families::registration::{Chart, FamilyCommands, Registration, Release};
+use crate::input::arguments::JobInput;
+use crate::input::desired::{self, DesiredFile};
 use crate::input::secrets::SecretReference;
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
@@ -25,9 +25,9 @@ use crate::output::failure::Failure;
 const FAMILIES: &[Registration] = &[rocketmq::FAMILY, redis::FAMILY, rabbitmq::FAMILY];
 
 /// The subcommand that the charts of all families run.
-const EXPORTER: Commands = Commands::of::<certificate_metrics::ExporterCommand>();
+const EXPORTER: FamilyCommands = FamilyCommands::of::<certificate_metrics::ExporterCommand>();
 
-fn commands() -> impl Iterator<Item = &'static Commands> {
+fn commands() -> impl Iterator<Item = &'static FamilyCommands> {
     let own = FAMILIES.iter().map(|family| &family.commands);
     own.chain([&EXPORTER])
 }
@@ -42,22 +42,22 @@ pub fn chart(name: &str) -> Option<&'static Chart> {
 }
 
 /// Validates a desired state with the model of its chart.
-pub fn release(file: &File) -> Result<Box<dyn Release>, desired::Error> {
+pub fn release(file: &DesiredFile) -> Result<Box<dyn Release>, desired::Error> {
     let chart = chart(file.chart())
         .ok_or_else(|| file.unknown_chart(charts().map(|chart| chart.name).collect()))?;
     (chart.read)(file)
 }
 
 /// The desired state of a cluster chart with untyped values. `None` for an operation chart.
-pub fn cluster(file: &File) -> Option<Desired<Value>> {
+pub fn cluster(file: &DesiredFile) -> Option<Desired<Value>> {
     chart(file.chart()).filter(|chart| chart.is_cluster)?;
     Some(file.desired.clone())
 }
 
 /// Runs a task that a user has requested, such as a resend of dead letters.
-pub fn run_task(source: &Source, request: &str) -> Exit {
+pub fn run_task(source: &JobInput, request: &str) -> Exit {
     let run = || {
-        let file = File::read(&source.desired)?;
+        let file = DesiredFile::read(&source.desired)?;
         let family = FAMILIES
             .iter()
             .find(|family| family.charts.iter().any(|own| own.name == file.chart()));

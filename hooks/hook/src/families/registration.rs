@@ -18,18 +18,18 @@ use midships_operations_members::Request;
 use midships_operations_redis::readiness::RESTORE_READINESS;
 use serde_json::Value;
 
-use super::counts::Count;
-use super::leftovers::Leftovers;
-use crate::backup::subject::Subject;
-use crate::engine::adapter::{Adapter, Work};
-use crate::engine::execution::Execution;
+use super::counts::DataCount;
+use super::leftovers::RollbackLeftovers;
+use crate::backup::subject::BackupSubject;
+use crate::engine::adapter::{Adapter, PhaseOperations};
+use crate::engine::execution::PhaseExecution;
 use crate::engine::log_saver::LogSaver;
-use crate::engine::members::Servers;
+use crate::engine::members::MemberServers;
 use crate::engine::session::Session;
 use crate::engine::world::RealWorld;
-use crate::input::arguments::{Access, Phase, Source};
-use crate::input::certificates::Presented;
-use crate::input::desired::{self, File};
+use crate::input::arguments::{JobInput, Phase, SecretMounts};
+use crate::input::certificates::ServerCertificate;
+use crate::input::desired::{self, DesiredFile};
 use crate::input::late_secrets;
 use crate::input::secrets::SecretReference;
 use crate::kubernetes::connection::with_client;
@@ -44,14 +44,14 @@ pub struct Registration {
     /// Finds the user's credentials Secret in the values of a cluster chart.
     pub secret: fn(&Value) -> Option<SecretReference>,
     /// The family's own subcommands.
-    pub commands: Commands,
+    pub commands: FamilyCommands,
     /// Runs a task that `midships_actions::start_task` has requested, given its input as JSON.
     pub task: Option<TaskRunner>,
 }
 
-type TaskRunner = fn(&Source, &str) -> Result<(), Failure>;
+type TaskRunner = fn(&JobInput, &str) -> Result<(), Failure>;
 
-type Reader = fn(&File) -> Result<Box<dyn Release>, desired::Error>;
+type ReleaseReader = fn(&DesiredFile) -> Result<Box<dyn Release>, desired::Error>;
 
 /// A chart of a family.
 pub struct Chart {
@@ -60,7 +60,7 @@ pub struct Chart {
     /// Whether its releases have servers of their own.
     pub is_cluster: bool,
     /// Deserializes and validates the desired state.
-    pub read: Reader,
+    pub read: ReleaseReader,
     /// Returns the chart's default values.
     pub defaults: fn() -> Value,
     /// The fields that allow deleting data. A run limits them to what a Helm change has asked for.
@@ -119,7 +119,7 @@ impl DiscardField {
 
 impl Chart {
     /// A chart that installs servers.
-    pub const fn cluster<V: ChartValues>(read: Reader) -> Self {
+    pub const fn cluster<V: ChartValues>(read: ReleaseReader) -> Self {
         Self {
             name: V::CHART,
             is_cluster: true,
@@ -131,7 +131,7 @@ impl Chart {
     }
 
     /// A chart that runs one operation on other releases.
-    pub const fn operation<V: ChartValues>(read: Reader) -> Self {
+    pub const fn operation<V: ChartValues>(read: ReleaseReader) -> Self {
         Self {
             is_cluster: false,
             ..Self::cluster::<V>(read)
@@ -140,11 +140,11 @@ impl Chart {
 }
 
 /// How `run` or `plan` was invoked.
-pub struct Context<'a> {
+pub struct RunContext<'a> {
     /// The clock of this process.
     pub clock: Clock,
     /// The mounted credentials and certificates.
-    pub access: &'a Access,
+    pub access: &'a SecretMounts,
     /// The values that `desired.json` omits.
     pub manifest: &'a ManifestValues,
     /// `None` when `plan` previews both upgrade phases.
@@ -152,7 +152,7 @@ pub struct Context<'a> {
     /// False for `plan`.
     pub is_run: bool,
     /// Which operations run.
-    pub scope: Scope,
+    pub scope: OperationScope,
     /// Whether rolling restarts are left out, because a switchover could choose a pod whose PVC is being deleted.
     pub skips_restarts: bool,
     /// Whether a PVC is being deleted, in which case its server may be excluded from failovers on
@@ -166,7 +166,7 @@ pub struct Context<'a> {
 
 /// Which of a family's operations a run includes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Scope {
+pub enum OperationScope {
     /// The operations of the phase, or the repairs in a scheduled run.
     Usual,
     /// The rolling restart counts as a repair.
@@ -180,8 +180,8 @@ pub enum Scope {
     Refill,
 }
 
-impl Scope {
-    fn apply<S: Step>(self, mut work: Work<S>) -> Work<S> {
+impl OperationScope {
+    fn apply<S: Step>(self, mut work: PhaseOperations<S>) -> PhaseOperations<S> {
         match self {
             Self::Usual => {}
             Self::HealingRestarts => work.repairs.extend(
@@ -203,13 +203,13 @@ impl Scope {
     }
 }
 
-impl Context<'_> {
+impl RunContext<'_> {
     /// Connects to a release's journal and lease, for an adapter and the work of each phase.
     pub fn session<A, S>(
         &self,
         (namespace, full_name): (&str, &str),
         adapter: A,
-        work: impl Fn(Phase) -> Work<S> + 'static,
+        work: impl Fn(Phase) -> PhaseOperations<S> + 'static,
     ) -> Result<Box<dyn Session>, Failure>
     where
         S: Step,
@@ -248,7 +248,7 @@ pub trait Release {
     fn volume_for(&self, used: u64) -> (u64, &'static str);
 
     /// Names a Secret that the Job mounts and that does not exist.
-    fn missing_secret(&self, access: &Access) -> Option<String> {
+    fn missing_secret(&self, access: &SecretMounts) -> Option<String> {
         late_secrets::missing(access)
     }
 
@@ -258,17 +258,17 @@ pub trait Release {
     }
 
     /// Whether one of the user's Secrets is unusable, or differs from what the running servers accept.
-    fn rejects_secret(&self, _values: &Value, _access: &Access) -> bool {
+    fn rejects_secret(&self, _values: &Value, _access: &SecretMounts) -> bool {
         false
     }
 
     /// Restarts the servers that have not loaded a renewed certificate and cannot reload it.
-    fn load_certificate(&self, _access: &Access) -> Result<(), Failure> {
+    fn load_certificate(&self, _access: &SecretMounts) -> Result<(), Failure> {
         Ok(())
     }
 
     /// Checks the values against running servers. It runs in both phases, since the first can be skipped, but not on a schedule.
-    fn preflight(&self, _values: &Value, _access: &Access) -> Result<(), Failure> {
+    fn preflight(&self, _values: &Value, _access: &SecretMounts) -> Result<(), Failure> {
         Ok(())
     }
 
@@ -277,7 +277,7 @@ pub trait Release {
         &self,
         _changes: &[Change],
         _applied: Option<&ManifestValues>,
-        _access: &Access,
+        _access: &SecretMounts,
     ) -> Result<(), Failure> {
         Ok(())
     }
@@ -288,22 +288,22 @@ pub trait Release {
         &self,
         _changes: &[Change],
         _applied: &ManifestValues,
-        _access: &Access,
-    ) -> Result<Leftovers, Failure> {
-        Ok(Leftovers::default())
+        _access: &SecretMounts,
+    ) -> Result<RollbackLeftovers, Failure> {
+        Ok(RollbackLeftovers::default())
     }
 
     /// Checks that the servers could start with the TLS Secret that is mounted at `directory`.
     fn check_certificate(&self, directory: &Path) -> Result<(), Problem> {
-        Presented::read(directory).map(drop)
+        ServerCertificate::read(directory).map(drop)
     }
 
     /// Makes servers save unwritten data to disk: those of `pods` before a restart, or all before a
     /// stop.
-    fn save(&self, _access: &Access, _pods: Option<&[String]>) {}
+    fn save(&self, _access: &SecretMounts, _pods: Option<&[String]>) {}
 
     /// Returns why stopping a pod would lose data. Fails if the pod cannot be inspected.
-    fn stop_risk(&self, _access: &Access, pod: &Pod) -> Result<Option<StopRisk>, Failure> {
+    fn stop_risk(&self, _access: &SecretMounts, pod: &Pod) -> Result<Option<StopRisk>, Failure> {
         let namespace = pod.metadata.namespace.as_deref().unwrap_or_default();
         with_client(namespace, async |client| {
             let risk = deleted_files::stop_risk(client, pod).await;
@@ -312,7 +312,7 @@ pub trait Release {
     }
 
     /// Counts the data that must survive a stop, on the servers that respond.
-    fn counts(&self, access: &Access) -> Vec<Count>;
+    fn counts(&self, access: &SecretMounts) -> Vec<DataCount>;
 
     /// Whether any replica may become the master after a stop, so that the writes must be stopped first.
     fn has_elected_masters(&self) -> bool {
@@ -328,7 +328,7 @@ pub trait Release {
     /// has accepted the notice.
     fn report_blank_servers(
         &self,
-        _access: &Access,
+        _access: &SecretMounts,
         _blank: &[String],
         _running: &[String],
     ) -> bool {
@@ -336,7 +336,7 @@ pub trait Release {
     }
 
     /// Before a scale-in, compares the data of the servers that it removes with that of the remaining ones.
-    fn check_scale_in(&self, _access: &Access) -> Result<(), Failure> {
+    fn check_scale_in(&self, _access: &SecretMounts) -> Result<(), Failure> {
         Ok(())
     }
 
@@ -344,10 +344,10 @@ pub trait Release {
     /// differences that clients would see.
     fn align_replicas(
         &self,
-        _access: &Access,
+        _access: &SecretMounts,
         _request: &Request,
         _masters: &[String],
-        _execution: &Execution<'_>,
+        _execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
         Ok(())
     }
@@ -355,30 +355,30 @@ pub trait Release {
     /// Registers the servers with controllers that have lost their volumes.
     fn recover_controllers(
         &self,
-        _access: &Access,
+        _access: &SecretMounts,
         _accepts_loss: bool,
-        _execution: &Execution<'_>,
+        _execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
         Err(Failure::Usage("this release has no controllers".to_owned()))
     }
 
     /// Runs the family's checks before a first install, when no server exists yet.
-    fn check_new(&self, _access: &Access) -> Result<(), Problem> {
+    fn check_new(&self, _access: &SecretMounts) -> Result<(), Problem> {
         Ok(())
     }
 
     /// Returns the warnings to publish after a successful install, upgrade or rollback.
-    fn warnings(&self, _values: &Value, _access: &Access) -> Result<Vec<String>, Failure> {
+    fn warnings(&self, _values: &Value, _access: &SecretMounts) -> Result<Vec<String>, Failure> {
         Ok(Vec::new())
     }
 
     /// Removes the leftovers of disabled features, after the operations of a phase have succeeded.
-    fn clean_up(&self, _access: &Access, _phase: Phase) -> Result<(), Failure> {
+    fn clean_up(&self, _access: &SecretMounts, _phase: Phase) -> Result<(), Failure> {
         Ok(())
     }
 
     /// The servers as `backup create` and `backup restore` use them. Called outside any async runtime.
-    fn backup_subject(&self, _access: &Access) -> Result<Subject, Problem> {
+    fn backup_subject(&self, _access: &SecretMounts) -> Result<BackupSubject, Problem> {
         Err(Problem::new(
             "release",
             "this chart has no backups",
@@ -388,10 +388,14 @@ pub trait Release {
 
     /// Returns the access to the servers for switchover and rebuild, or for a stop if
     /// `is_stopping`.
-    fn members(&self, access: &Access, is_stopping: bool) -> Result<Rc<dyn Servers>, Failure>;
+    fn members(
+        &self,
+        access: &SecretMounts,
+        is_stopping: bool,
+    ) -> Result<Rc<dyn MemberServers>, Failure>;
 
     /// Reads the credentials and connects to Kubernetes.
-    fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure>;
+    fn connect(self: Box<Self>, context: &RunContext<'_>) -> Result<Box<dyn Session>, Failure>;
 }
 
 /// An enum whose variants are top-level subcommands of `midships-hook`.
@@ -401,7 +405,7 @@ pub trait FamilyCommand: Subcommand {
 }
 
 /// A [`FamilyCommand`] with its type erased.
-pub struct Commands {
+pub struct FamilyCommands {
     /// Adds the subcommands to the command line.
     pub add: fn(Command) -> Command,
     /// Whether a subcommand belongs to the family.
@@ -410,7 +414,7 @@ pub struct Commands {
     pub run: fn(&ArgMatches) -> Result<Exit, clap::Error>,
 }
 
-impl Commands {
+impl FamilyCommands {
     /// The subcommands of `C`.
     pub const fn of<C: FamilyCommand>() -> Self {
         Self {

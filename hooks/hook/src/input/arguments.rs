@@ -6,17 +6,17 @@ use clap::{Args, ValueEnum};
 
 /// The mounted input of a Job.
 #[derive(Args, Debug)]
-pub struct Source {
+pub struct JobInput {
     /// Path to desired.json, from the hook's ConfigMap
     #[arg(long, value_name = "FILE")]
     pub desired: PathBuf,
     #[command(flatten)]
-    pub access: Access,
+    pub access: SecretMounts,
 }
 
 /// How servers are asked.
 #[derive(Args, Clone, Debug)]
-pub struct Access {
+pub struct SecretMounts {
     /// Directory with credentials, laid out like a mounted Secret: accessKey and secretKey (RocketMQ) or password (Redis)
     #[arg(long, value_name = "DIRECTORY")]
     pub credentials: Option<PathBuf>,
@@ -27,7 +27,7 @@ pub struct Access {
 
 /// Selects a release.
 #[derive(Args, Clone, Debug)]
-pub struct Named {
+pub struct ReleaseArguments {
     /// Helm release name
     #[arg(value_name = "RELEASE")]
     pub release: String,
@@ -38,7 +38,7 @@ pub struct Named {
 
 /// What a user has asked the post-upgrade Job for, instead of reconciling.
 #[derive(Args, Debug)]
-pub struct Requested {
+pub struct RequestedAction {
     /// The action
     #[arg(long, value_enum, hide = true)]
     pub action: Option<Action>,
@@ -101,7 +101,7 @@ impl Phase {
 
 /// How an answer is printed.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub enum Output {
+pub enum OutputFormat {
     /// Human-readable tables
     Text,
     /// One JSON document
@@ -110,7 +110,7 @@ pub enum Output {
 
 /// Output format for a topology.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub enum Drawing {
+pub enum TopologyFormat {
     /// Human-readable tables
     Text,
     /// A JSON document

@@ -24,11 +24,11 @@ pub fn authorities(directory: &Path) -> Result<Authorities, Problem> {
 
 /// The certificate chain that the servers present, read from their mounted TLS Secret.
 #[derive(Debug)]
-pub struct Presented {
+pub struct ServerCertificate {
     chain: Vec<CertificateDer<'static>>,
 }
 
-impl Presented {
+impl ServerCertificate {
     /// Reads the certificate, and verifies that a CA in `ca.crt` has issued it.
     ///
     /// # Errors
@@ -231,7 +231,7 @@ pub mod tests {
             (vec![ServerAuth], false),
         ] {
             let secret = directory(&issue(&PKCS_ECDSA_P256_SHA256, usages));
-            assert!(Presented::read(secret.path()).is_ok());
+            assert!(ServerCertificate::read(secret.path()).is_ok());
             assert_eq!(check_client_usage(secret.path(), FIELD).is_ok(), is_usable);
         }
     }
@@ -250,7 +250,7 @@ pub mod tests {
                 (AUTHORITIES_KEY, authority.clone()),
                 (CERTIFICATE_KEY, certificate.to_owned()),
             ]);
-            let problem = Presented::read(secret.path()).unwrap_err();
+            let problem = ServerCertificate::read(secret.path()).unwrap_err();
             assert!(problem.remedy.contains(fix), "{fix}: {problem:?}");
         }
     }

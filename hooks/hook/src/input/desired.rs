@@ -128,7 +128,7 @@ impl From<Error> for Failure {
 
 /// A `desired.json` in a supported format, whose values are not validated yet.
 #[derive(Clone, Debug)]
-pub struct File {
+pub struct DesiredFile {
     path: String,
     /// The names and the values.
     pub desired: Desired<Value>,
@@ -140,7 +140,7 @@ pub struct File {
     pub rendering: Rendering,
 }
 
-impl File {
+impl DesiredFile {
     /// Whether the servers have a certificate, which their Jobs then mount.
     pub fn has_tls(&self) -> bool {
         text_at(self.values(), "/tls/secretName").is_some()
@@ -269,7 +269,7 @@ pub mod tests {
     use super::*;
 
     fn parse_rocketmq(path: &str, text: &[u8]) -> Result<rocketmq::Desired, Error> {
-        File::parse(path, &|key| {
+        DesiredFile::parse(path, &|key| {
             (key == DESIRED).then(|| String::from_utf8_lossy(text).into_owned())
         })?
         .typed()
@@ -336,7 +336,7 @@ pub mod tests {
 
     #[test]
     fn a_file_that_cannot_be_read_is_a_matter_of_the_command_line() {
-        let error = File::read(Path::new("/nonexistent/desired.json")).unwrap_err();
+        let error = DesiredFile::read(Path::new("/nonexistent/desired.json")).unwrap_err();
         assert!(error.problem().is_none());
         assert!(
             error
@@ -358,8 +358,8 @@ pub mod tests {
     }
 
     /// A document as the file of revision 3.
-    pub fn file(document: &Value) -> File {
-        File::parse("desired.json", &|key| match key {
+    pub fn file(document: &Value) -> DesiredFile {
+        DesiredFile::parse("desired.json", &|key| match key {
             DESIRED => Some(document.to_string()),
             "revision" => Some("3".to_owned()),
             _ => None,

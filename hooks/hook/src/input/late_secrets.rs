@@ -6,7 +6,7 @@ use std::time::Duration;
 use midships_engine::step::Problem;
 use midships_model::change::{Change, Effect};
 
-use super::arguments::Access;
+use super::arguments::SecretMounts;
 use crate::output::log;
 
 /// How long a controller may need to create a Secret, and the kubelet to mount it.
@@ -22,7 +22,7 @@ pub fn is_empty(mount: &Path) -> bool {
 }
 
 /// Names a Secret for access to the servers that does not exist.
-pub fn missing(access: &Access) -> Option<String> {
+pub fn missing(access: &SecretMounts) -> Option<String> {
     let mounts = [
         (&access.credentials, "the credentials Secret"),
         (&access.tls, "the Secret in tls.secretName"),

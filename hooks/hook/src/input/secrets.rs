@@ -13,7 +13,7 @@ const MAX_BYTES: usize = 512;
 
 /// A defect in the value of a Secret's key. The variants are ordered from least to most severe.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum Flaw {
+pub enum SecretDefect {
     /// Servers run, but reject clients that send the value unchanged.
     TrailingNewline,
     /// The Secret or the key does not exist.
@@ -22,7 +22,7 @@ pub enum Flaw {
     Unusable(&'static str),
 }
 
-impl Flaw {
+impl SecretDefect {
     fn of(bytes: &[u8]) -> Option<Self> {
         let Ok(text) = str::from_utf8(bytes) else {
             return Some(Self::Unusable("is not valid UTF-8"));
@@ -93,28 +93,30 @@ impl SecretReference {
     }
 
     /// The most severe flaw of the Secret mounted at `directory`. The message never quotes a value.
-    pub fn check(&self, directory: &Path) -> Option<(Flaw, Problem)> {
+    pub fn check(&self, directory: &Path) -> Option<(SecretDefect, Problem)> {
         let flaws = self.keys.iter().filter_map(|key| {
             let bytes = std::fs::read(directory.join(key.file)).ok();
-            let flaw = bytes.as_deref().map_or(Some(Flaw::Missing), Flaw::of)?;
+            let flaw = bytes
+                .as_deref()
+                .map_or(Some(SecretDefect::Missing), SecretDefect::of)?;
             let is_set = bytes.is_some_and(|bytes| !bytes.trim_ascii().is_empty());
-            (key.is_required || (is_set && flaw != Flaw::TrailingNewline))
+            (key.is_required || (is_set && flaw != SecretDefect::TrailingNewline))
                 .then_some((flaw, &key.name))
         });
         let (flaw, key) = flaws.rev().max_by_key(|(flaw, _)| *flaw)?;
         let name = &self.name;
         let (why, remedy) = match flaw {
-            Flaw::Missing => (
+            SecretDefect::Missing => (
                 format!("Secret {name} does not exist or has no key `{key}`"),
                 "create it in the release's namespace, or correct the name in the values",
             ),
-            Flaw::TrailingNewline => (
+            SecretDefect::TrailingNewline => (
                 format!(
                     "key `{key}` of Secret {name} ends with a newline, so servers reject clients that send the value as stored"
                 ),
                 "store the value without the newline: use `kubectl create secret generic --from-literal`, or `printf %s` instead of `echo`",
             ),
-            Flaw::Unusable(why) => (
+            SecretDefect::Unusable(why) => (
                 format!("key `{key}` of Secret {name} {why}"),
                 "store a single line of text, without a trailing newline",
             ),

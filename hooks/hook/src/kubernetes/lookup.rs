@@ -64,7 +64,7 @@ pub async fn of_release(client: &Client, release: &str) -> Result<Vec<String>, E
 /// Removes the names of manually started topic transfers from a list of clusters. Such a transfer
 /// has its own journal, and runs independently of Helm.
 #[must_use]
-pub fn without_asked_for(found: &[String]) -> Vec<String> {
+pub fn without_manual_transfers(found: &[String]) -> Vec<String> {
     let is_asked_for = |name: &String| {
         let cluster = name.strip_suffix(TRANSFER);
         cluster.is_some_and(|cluster| found.iter().any(|other| other == cluster))
@@ -108,13 +108,13 @@ pub fn unread(what: &str, fault: &StoreFault) -> String {
 
 /// Access to the API of one Kubernetes cluster, with the permissions of the user who runs the
 /// command.
-pub struct Person {
+pub struct UserApi {
     pub client: Client,
     /// The kubeconfig context, if the command queries several clusters.
     context: Option<String>,
 }
 
-impl Person {
+impl UserApi {
     /// Wraps the client of a command that uses only one cluster.
     pub fn of(client: Client) -> Self {
         Self {
@@ -138,7 +138,7 @@ impl Person {
     }
 }
 
-impl Api for Person {
+impl Api for UserApi {
     async fn ask<T: DeserializeOwned + Send>(
         &self,
         object: &str,
@@ -172,11 +172,11 @@ impl Api for Person {
 pub fn with_release(
     namespace: Option<&str>,
     release: &str,
-    run: impl AsyncFnOnce(&Person, &Place) -> Result<Exit, Refusal>,
+    run: impl AsyncFnOnce(&UserApi, &Place) -> Result<Exit, Refusal>,
 ) -> Exit {
     run_command(async {
         let (client, found) = find(namespace, release).await?;
-        let mut found = without_asked_for(&found);
+        let mut found = without_manual_transfers(&found);
         if found.len() > 1 {
             let names: Vec<_> = found
                 .iter()
@@ -196,7 +196,7 @@ pub fn with_release(
             namespace: client.namespace().to_owned(),
             full_name,
         };
-        Ok(run(&Person::of(client), &place)
+        Ok(run(&UserApi::of(client), &place)
             .await
             .map_err(|refusal| refusal.detail)?)
     })
@@ -219,7 +219,7 @@ pub fn with_family(
     chart: &str,
     namespace: Option<&str>,
     release: &str,
-    run: impl AsyncFnOnce(&Person, &Place, &Access) -> Result<Exit, Refusal>,
+    run: impl AsyncFnOnce(&UserApi, &Place, &Access) -> Result<Exit, Refusal>,
 ) -> Exit {
     with_release(namespace, release, async |person, place| {
         let (family, access) = families::access(person, place).await?;
@@ -248,8 +248,8 @@ mod tests {
                 .collect::<Vec<_>>()
         };
         let found = names(&["old-rocketmq", "old-rocketmq-transfer"]);
-        assert_eq!(without_asked_for(&found), ["old-rocketmq"]);
+        assert_eq!(without_manual_transfers(&found), ["old-rocketmq"]);
         let alone = names(&["my-transfer"]);
-        assert_eq!(without_asked_for(&alone), alone);
+        assert_eq!(without_manual_transfers(&alone), alone);
     }
 }

@@ -5,17 +5,17 @@ use midships_actions::write::Preview;
 use midships_client_kubernetes::{Place, Refusal};
 use serde_json::json;
 
-use crate::input::arguments::Output;
+use crate::input::arguments::OutputFormat;
 use crate::input::confirmation;
 use crate::kubernetes::job_log;
-use crate::kubernetes::lookup::Person;
+use crate::kubernetes::lookup::UserApi;
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::log;
 
 /// The flags of a write.
 #[derive(Args, Debug)]
-pub struct Approval {
+pub struct ApprovalFlags {
     /// Proceed without asking. Without a terminal, nothing is changed unless you pass this
     #[arg(long, short)]
     pub yes: bool,
@@ -25,7 +25,7 @@ pub struct Approval {
 }
 
 /// The result of an approved write.
-pub enum Effect {
+pub enum WriteResult {
     /// The write has finished, with this summary.
     Done(String),
     /// The Job with this name performs the write.
@@ -33,19 +33,19 @@ pub enum Effect {
 }
 
 /// A write to messages or clients that is previewed and needs approval.
-pub struct Write<'a> {
+pub struct ConfirmedWrite<'a> {
     /// The release that gets the Event. There is none for servers that are named by address.
-    pub release: Option<(&'a Person, &'a Place)>,
-    pub approval: &'a Approval,
-    pub output: Output,
+    pub release: Option<(&'a UserApi, &'a Place)>,
+    pub approval: &'a ApprovalFlags,
+    pub output: OutputFormat,
 }
 
-impl Write<'_> {
+impl ConfirmedWrite<'_> {
     /// Shows the preview, and awaits `perform` once it is approved. With JSON output, progress goes to standard error.
     pub async fn run(
         &self,
         preview: Result<Preview, Refusal>,
-        perform: impl Future<Output = Result<Effect, Refusal>>,
+        perform: impl Future<Output = Result<WriteResult, Refusal>>,
     ) -> Exit {
         self.steps(preview, Box::pin(perform)).await
     }
@@ -53,9 +53,9 @@ impl Write<'_> {
     async fn steps(
         &self,
         preview: Result<Preview, Refusal>,
-        perform: futures::future::LocalBoxFuture<'_, Result<Effect, Refusal>>,
+        perform: futures::future::LocalBoxFuture<'_, Result<WriteResult, Refusal>>,
     ) -> Exit {
-        let (mut job, is_text) = (None, self.output == Output::Text);
+        let (mut job, is_text) = (None, self.output == OutputFormat::Text);
         let show = if is_text { log::say } else { log::complain };
         let (status, message, exit) = match &preview {
             Err(refusal) => failure(refusal),
@@ -72,7 +72,7 @@ impl Write<'_> {
                     Some(declined) => declined,
                     None => match (perform.await, self.release) {
                         (Err(refusal), _) => failure(&refusal),
-                        (Ok(Effect::Job(name)), Some((person, _))) => {
+                        (Ok(WriteResult::Job(name)), Some((person, _))) => {
                             let exit = job_log::follow_to(&person.client, &name, show).await;
                             let exit = exit
                                 .unwrap_or_else(|failure| failure.conclude(Clock::start(), None));
@@ -83,7 +83,7 @@ impl Write<'_> {
                                 exit,
                             )
                         }
-                        (Ok(Effect::Done(result) | Effect::Job(result)), _) => {
+                        (Ok(WriteResult::Done(result) | WriteResult::Job(result)), _) => {
                             ("done", result, Exit::Done)
                         }
                     },

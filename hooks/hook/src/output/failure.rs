@@ -50,7 +50,7 @@ impl Failure {
         let Some(problem) = self.problem() else {
             return Err(self);
         };
-        log::note(&format!("WARNING: {}", log::told(problem)));
+        log::note(&format!("WARNING: {}", log::format_problem(problem)));
         Ok(())
     }
 

@@ -44,7 +44,7 @@ pub fn time(moment: Moment) -> String {
 }
 
 /// Formats a problem and its remedy on one line.
-pub fn told(problem: &Problem) -> String {
+pub fn format_problem(problem: &Problem) -> String {
     format!("{}: {}; {}", problem.object, problem.why, problem.remedy)
 }
 

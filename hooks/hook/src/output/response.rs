@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::exit::Exit;
 use super::log;
-use crate::input::arguments::Output;
+use crate::input::arguments::OutputFormat;
 
 /// Reports a command-line option whose files are invalid, and returns the exit code of a usage
 /// error.
@@ -16,10 +16,10 @@ pub fn unusable(option: &str, problem: &Problem) -> Exit {
 }
 
 /// Prints a response as text or JSON, and returns its exit code.
-pub fn print(told: &(impl Told + Serialize), output: Output) -> Exit {
+pub fn print(told: &(impl Told + Serialize), output: OutputFormat) -> Exit {
     match output {
-        Output::Text => log::say(told.text().trim_end()),
-        Output::Json => match serde_json::to_string_pretty(told) {
+        OutputFormat::Text => log::say(told.text().trim_end()),
+        OutputFormat::Json => match serde_json::to_string_pretty(told) {
             Ok(text) => log::say(&text),
             Err(error) => {
                 log::complain(&format!("cannot serialize the result as JSON: {error}"));
@@ -75,7 +75,7 @@ mod tests {
             object: "a:1".to_owned(),
             why: "did not answer".to_owned(),
         };
-        for output in [Output::Text, Output::Json] {
+        for output in [OutputFormat::Text, OutputFormat::Json] {
             let whole = Answer {
                 problems: Vec::new(),
             };

@@ -5,18 +5,18 @@ use midships_engine::report::Outcome;
 use super::job::Run;
 use super::runtime::JobRuntime;
 use super::stages;
-use crate::input::arguments::{Phase, Requested, Source};
-use crate::input::desired::File;
+use crate::input::arguments::{JobInput, Phase, RequestedAction};
+use crate::input::desired::DesiredFile;
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
 
 /// Runs one phase for a release.
-pub fn run(phase: Phase, source: &Source, requested: &Requested) -> Exit {
+pub fn run(phase: Phase, source: &JobInput, requested: &RequestedAction) -> Exit {
     let (clock, mut note, mut last_refusal) = (Clock::start(), None, None);
     let result = loop {
-        let file = match File::read(&source.desired) {
+        let file = match DesiredFile::read(&source.desired) {
             Ok(file) => file,
             Err(error) => break Err(error.into()),
         };

@@ -19,7 +19,7 @@ use crate::families::registration::DiscardField;
 /// The lease key with the state of the chart's data loss field: [`OFF`], [`USED`] or the hash of
 /// the values that turned it on.
 pub const MARK: &str = "consent";
-/// The lease key with the [`Scope`]. It is apart from [`MARK`], which older hooks compare as a whole.
+/// The lease key with the [`ConsentScope`]. It is apart from [`MARK`], which older hooks compare as a whole.
 const SCOPE: &str = "consentScope";
 /// How long a retry counts as the same change.
 const VALIDITY: Moment = 24 * 3_600_000;
@@ -35,7 +35,7 @@ pub fn fields(chart: &str) -> impl Iterator<Item = &'static DiscardField> {
 
 /// The event that started a run, as far as consent to data loss depends on it.
 #[derive(Clone, Copy, Debug)]
-pub enum Origin<'a> {
+pub enum RunOrigin<'a> {
     /// The pre-upgrade hook, with the currently applied values if they are known.
     Upgrade(Option<&'a Value>),
     /// The pre-rollback hook.
@@ -47,7 +47,7 @@ pub enum Origin<'a> {
 }
 
 /// The inputs of the consent decision other than the values.
-pub struct Circumstances<'a> {
+pub struct ConsentInputs<'a> {
     /// Reads a key of the lease.
     pub mark: &'a dyn Fn(&str) -> Option<String>,
     pub now: Moment,
@@ -57,7 +57,7 @@ pub struct Circumstances<'a> {
 
 /// The state of the release when the change recorded in [`MARK`] gave its consent.
 #[derive(Debug, Default, Deserialize, Serialize)]
-struct Scope {
+struct ConsentScope {
     given: Moment,
     down: BTreeSet<String>,
     /// The values of [`DiscardField::sizes`] that the servers may still have.
@@ -66,7 +66,7 @@ struct Scope {
 
 /// The data loss that the `discard…` fields allow in one run.
 #[derive(Debug, Default)]
-pub struct Consent {
+pub struct DataLossConsent {
     /// If the chart's field allows giving up data that no scale-in removes: the pods that were down when it was turned on.
     pub given_up: Option<BTreeSet<String>>,
     /// The JSON pointers of the fields that are on and allow nothing, each with the value that the operations get instead.
@@ -77,10 +77,15 @@ pub struct Consent {
     limited: Vec<(&'static DiscardField, Value)>,
 }
 
-impl Consent {
+impl DataLossConsent {
     /// Decides from the run's values and the lease.
-    pub fn of(chart: &str, values: &Value, origin: Origin<'_>, found: &Circumstances<'_>) -> Self {
-        let (mut consent, is_helm) = (Self::default(), !matches!(origin, Origin::Other));
+    pub fn of(
+        chart: &str,
+        values: &Value,
+        origin: RunOrigin<'_>,
+        found: &ConsentInputs<'_>,
+    ) -> Self {
+        let (mut consent, is_helm) = (Self::default(), !matches!(origin, RunOrigin::Other));
         for field in fields(chart) {
             if field.covers_loss && is_helm {
                 let (mark, scope) = next_mark(field, values, origin, found);
@@ -149,13 +154,13 @@ impl Consent {
 fn next_mark(
     field: &DiscardField,
     values: &Value,
-    origin: Origin<'_>,
-    found: &Circumstances<'_>,
-) -> (String, Scope) {
+    origin: RunOrigin<'_>,
+    found: &ConsentInputs<'_>,
+) -> (String, ConsentScope) {
     let sizes =
         |values: &Value| [0, 1].map(|index| values.pointer(field.sizes.get(index)?)?.as_u64());
     let (stored, change) = ((found.mark)(MARK), hash(&values.to_string()));
-    let previous: Option<Scope> =
+    let previous: Option<ConsentScope> =
         (found.mark)(SCOPE).and_then(|text| serde_json::from_str(&text).ok());
     let is_scale_in = |before: [Option<u64>; 2]| {
         sizes(values)
@@ -163,12 +168,12 @@ fn next_mark(
             .zip(before)
             .any(|(now, before)| *now < before)
     };
-    let mut scope = Scope {
+    let mut scope = ConsentScope {
         sizes: sizes(values),
-        ..Scope::default()
+        ..ConsentScope::default()
     };
     let is_asked = match origin {
-        Origin::Upgrade(Some(applied)) => {
+        RunOrigin::Upgrade(Some(applied)) => {
             // Keep the larger of the old and the new sizes, because this upgrade may never be
             // applied.
             scope.sizes =
@@ -184,10 +189,11 @@ fn next_mark(
         }
         _ => false,
     };
-    let is_retry = |it: &Scope| stored.as_ref() == Some(&change) && found.now < it.given + VALIDITY;
+    let is_retry =
+        |it: &ConsentScope| stored.as_ref() == Some(&change) && found.now < it.given + VALIDITY;
     match (origin, previous.filter(is_retry)) {
         _ if field.setting(values).is_none() => (OFF.to_owned(), scope),
-        (Origin::Upgrade(_) | Origin::Applied, Some(earlier)) => (change, earlier),
+        (RunOrigin::Upgrade(_) | RunOrigin::Applied, Some(earlier)) => (change, earlier),
         _ if is_asked => {
             (scope.given, scope.down) = (found.now, found.down.clone());
             (change, scope)
@@ -211,13 +217,13 @@ mod tests {
     }
 
     impl Release {
-        fn run(&mut self, chart: &str, values: &Value, origin: Origin<'_>) -> Consent {
-            let found = Circumstances {
+        fn run(&mut self, chart: &str, values: &Value, origin: RunOrigin<'_>) -> DataLossConsent {
+            let found = ConsentInputs {
                 mark: &|key| self.marks.get(key).cloned(),
                 now: self.now,
                 down: [self.down.to_owned()].into(),
             };
-            let consent = Consent::of(chart, values, origin, &found);
+            let consent = DataLossConsent::of(chart, values, origin, &found);
             self.marks.extend(consent.marks.clone());
             consent
         }
@@ -225,11 +231,11 @@ mod tests {
 
     /// Runs both Jobs of an upgrade, and returns whether each may give up data.
     fn upgrade(release: &mut Release, old: &Value, new: &Value, succeeds: bool) -> [bool; 2] {
-        [Origin::Upgrade(Some(old)), Origin::Applied].map(|origin| {
+        [RunOrigin::Upgrade(Some(old)), RunOrigin::Applied].map(|origin| {
             let consent = release.run("rocketmq", new, origin);
             let used = consent
                 .mark_after_use()
-                .filter(|_| succeeds && matches!(origin, Origin::Applied));
+                .filter(|_| succeeds && matches!(origin, RunOrigin::Applied));
             release
                 .marks
                 .extend(used.map(|mark| (MARK, mark.to_owned())));
@@ -282,7 +288,7 @@ mod tests {
         );
         assert!(
             Release::default()
-                .run("rocketmq", &new, Origin::Upgrade(Some(&old)))
+                .run("rocketmq", &new, RunOrigin::Upgrade(Some(&old)))
                 .withheld
                 .is_empty()
         );
@@ -305,7 +311,7 @@ mod tests {
         };
         upgrade(&mut release, &off, &on, false);
         (release.down, release.now) = ("second", VALIDITY - 1);
-        let retry = release.run("rocketmq", &on, Origin::Upgrade(Some(&on)));
+        let retry = release.run("rocketmq", &on, RunOrigin::Upgrade(Some(&on)));
         assert_eq!(retry.given_up, Some(["first".to_owned()].into()));
         release.now = VALIDITY;
         assert_eq!(upgrade(&mut release, &on, &on, false), [false; 2]);
@@ -315,8 +321,8 @@ mod tests {
     fn a_confirmation_text_applies_when_it_changes_and_never_to_an_action() {
         let [old, new] = ["a-1", "a-2"].map(|text| json!({"recovery": {"confirmation": text}}));
         let withheld = |origin| Release::default().run("rabbitmq", &new, origin).withheld;
-        assert!(withheld(Origin::Upgrade(Some(&old))).is_empty());
-        for origin in [Origin::Upgrade(Some(&new)), Origin::Other] {
+        assert!(withheld(RunOrigin::Upgrade(Some(&old))).is_empty());
+        for origin in [RunOrigin::Upgrade(Some(&new)), RunOrigin::Other] {
             assert_eq!(withheld(origin)["/recovery/confirmation"], "");
         }
     }
@@ -356,8 +362,8 @@ mod tests {
                 *values.pointer_mut(path).unwrap() = json!(true);
             }
             let mut release = Release::default();
-            release.run(chart, &values, Origin::Upgrade(Some(&json!({}))));
-            let withheld = release.run(chart, &values, Origin::Other).withheld;
+            release.run(chart, &values, RunOrigin::Upgrade(Some(&json!({}))));
+            let withheld = release.run(chart, &values, RunOrigin::Other).withheld;
             let withheld: Vec<_> = withheld.into_keys().collect();
             found.sort();
             assert_eq!(withheld, found, "{chart}");

@@ -19,13 +19,13 @@ use midships_operations_guards::{Guard, Scope, Snapshot};
 use midships_operations_members::{Group, MemberOperation, MemberStep};
 use serde_json::{Value, json};
 
-use crate::engine::execution::Execution;
-use crate::engine::members::{Members, Servers};
-use crate::engine::succession::Succession;
-use crate::engine::tenure::Hold;
+use crate::engine::execution::PhaseExecution;
+use crate::engine::members::{MemberAdapter, MemberServers};
+use crate::engine::succession::JobRank;
+use crate::engine::tenure::LeaseHold;
 use crate::families::registration::Release;
-use crate::input::arguments::{Phase, Requested};
-use crate::input::desired::File;
+use crate::input::arguments::{Phase, RequestedAction};
+use crate::input::desired::DesiredFile;
 use crate::output::failure::Failure;
 
 /// The Kubernetes API, in the namespace of one release and with the permissions of its Job.
@@ -102,14 +102,14 @@ pub fn replacing_owners(owners: &[OwnerReference]) -> Value {
     }
 }
 
-/// A slow query about a pod's data, whose result the [`Servers`] keep for later observations.
+/// A slow query about a pod's data, whose result the [`MemberServers`] keep for later observations.
 #[derive(Clone, Copy, Debug)]
-pub enum Examination<'a> {
-    /// Compares the logs in this pod's group with [`Servers::compare`].
+pub enum DataInspection<'a> {
+    /// Compares the logs in this pod's group with [`MemberServers::compare`].
     Log(&'a str),
-    /// Searches for data that only this pod has with [`Servers::inspect`].
+    /// Searches for data that only this pod has with [`MemberServers::inspect`].
     SoleData(&'a str),
-    /// Compares the state outside the log with [`Servers::compare_state`].
+    /// Compares the state outside the log with [`MemberServers::compare_state`].
     State { pod: &'a str, is_leaving: bool },
 }
 
@@ -148,17 +148,20 @@ pub trait Environment: Kubernetes {
 
     /// Waits for the lease if the run needs it, and returns this Job's rank among the release's
     /// Jobs.
-    fn take_turn(&self, phase: Phase, requested: &Requested)
-    -> Result<Option<Succession>, Failure>;
+    fn take_turn(
+        &self,
+        phase: Phase,
+        requested: &RequestedAction,
+    ) -> Result<Option<JobRank>, Failure>;
 
     /// Updates this Job's rank after more is known about the release.
-    fn set_succession(&self, succession: Option<Succession>);
+    fn set_succession(&self, succession: Option<JobRank>);
 
     /// Whether a Job that outranks this one is unfinished.
-    fn has_successor(&self, succession: &Succession) -> Result<bool, Error>;
+    fn has_successor(&self, succession: &JobRank) -> Result<bool, Error>;
 
     /// Whether the run holds the lease. `None` if the lease does not exist.
-    fn hold(&self) -> Option<Hold>;
+    fn hold(&self) -> Option<LeaseHold>;
 
     /// An extra key of the lease, unless it is empty.
     fn mark(&self, key: &str) -> Option<String>;
@@ -170,47 +173,52 @@ pub trait Environment: Kubernetes {
     fn leave_mark(&self, key: &str, value: &str);
 
     /// Validates the values, and returns the family's access to their servers.
-    fn release(&self, file: &File) -> Result<Box<dyn Release>, Failure>;
+    fn release(&self, file: &DesiredFile) -> Result<Box<dyn Release>, Failure>;
 
     /// Waits briefly until the network policies let this pod reach these addresses.
     fn await_network(&self, addresses: &[String]);
 
     /// Creates the execution settings for a phase, with all release-specific settings off.
-    fn execution(&self, phase: Phase) -> Execution<'_>;
+    fn execution(&self, phase: Phase) -> PhaseExecution<'_>;
 
     /// Runs a guard, with the journal and the lease that have the name prefix `store`.
     fn run_guard(
         &self,
         guard: &Guard<'_>,
         store: &str,
-        execution: &Execution<'_>,
+        execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure>;
 
     /// Runs a switchover, a rebuild or a write stop.
     fn run_members(
         &self,
-        members: Members,
+        members: MemberAdapter,
         operation: &MemberOperation,
-        execution: &Execution<'_>,
+        execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure>;
 
     /// Plans a switchover, a rebuild or a write stop, without taking the lease or changing
     /// anything.
     fn plan_members(
         &self,
-        members: Members,
+        members: MemberAdapter,
         operation: &MemberOperation,
     ) -> Result<Planning<MemberStep>, Failure>;
 
     /// The state of the groups with these names, as far as they respond.
-    fn observe_members(&self, members: Members, groups: &[String]) -> Result<Vec<Group>, Failure>;
+    fn observe_members(
+        &self,
+        members: MemberAdapter,
+        groups: &[String],
+    ) -> Result<Vec<Group>, Failure>;
 
     /// Performs the examinations, in order.
-    fn examine(&self, servers: &dyn Servers, all: &[Examination<'_>]) -> Result<(), Error>;
+    fn examine(&self, servers: &dyn MemberServers, all: &[DataInspection<'_>])
+    -> Result<(), Error>;
 
     /// Keeps an upgrade that turns on `restore` from locking out the clients of a running release.
-    fn keep_open(&self, file: &File) -> Result<(), Failure>;
+    fn keep_open(&self, file: &DesiredFile) -> Result<(), Failure>;
 
     /// Admits clients after an unfinished restore was turned off.
-    fn abandon_restore(&self, file: &File) -> Result<(), Failure>;
+    fn abandon_restore(&self, file: &DesiredFile) -> Result<(), Failure>;
 }

@@ -24,14 +24,14 @@ use midships_operations_guards::objects::Object;
 use midships_operations_guards::{Applied, Rollout, Snapshot, assume_relabeled, volumes};
 use serde_json::{Value, json};
 
-use super::consent::Origin;
+use super::consent::RunOrigin;
 use super::environment::Environment;
 use crate::engine::reporter::SYNC_ADVICE;
-use crate::engine::succession::{REPLACED_VALUES, Succession, Trigger};
+use crate::engine::succession::{JobRank, REPLACED_VALUES, Trigger};
 use crate::families;
 use crate::input::arguments::Phase;
-use crate::input::desired::File;
-use crate::input::secrets::Flaw;
+use crate::input::desired::DesiredFile;
+use crate::input::secrets::SecretDefect;
 use crate::output::failure::Failure;
 
 const POLL: Duration = Duration::from_millis(250);
@@ -46,7 +46,7 @@ pub struct Installation {
     /// The objects when the run started. Pods that need no restart count as up to date.
     pub live: Snapshot,
     /// This Job's rank among the Jobs that compete for the lease.
-    pub succession: Option<Succession>,
+    pub succession: Option<JobRank>,
     /// Whether the journal or the lease is missing before the apply.
     pub lacks_store: bool,
     /// Before the apply, the number of the revision whose manifests are in the cluster.
@@ -103,7 +103,7 @@ impl Installation {
         mut rollout: Rollout,
         revision: Option<u64>,
         phase: Phase,
-        mut succession: Option<Succession>,
+        mut succession: Option<JobRank>,
     ) -> Result<Self, Failure> {
         let (mut lacks_store, mut applied_revision, mut was_reconciled) = (false, None, false);
         if phase == Phase::Before {
@@ -118,7 +118,7 @@ impl Installation {
                 .and_then(|map| map.data)
                 .unwrap_or_default();
             let applied = rollout.applied.insert(Applied::default());
-            if let Ok(Some(file)) = File::applied("", &data) {
+            if let Ok(Some(file)) = DesiredFile::applied("", &data) {
                 was_reconciled = env.mark(RECONCILED) == Some(file.digest);
                 (applied.desired, applied.rendering, applied_revision) =
                     (Some(file.desired), file.rendering, file.revision);
@@ -178,7 +178,7 @@ impl Installation {
 
     /// Adjusts the desired state, so that the pre-upgrade operations do not mistake a new chart for new values, and do not see the
     /// claim templates that the guards replace.
-    pub fn hide_chart_update(&self, file: &mut File) {
+    pub fn hide_chart_update(&self, file: &mut DesiredFile) {
         if self.rollout.rendering.has_guards {
             file.desired
                 .templates
@@ -208,15 +208,15 @@ impl Installation {
     }
 
     /// Classifies this run for the decision about consent to data loss.
-    pub fn origin(&self) -> Origin<'_> {
+    pub fn origin(&self) -> RunOrigin<'_> {
         match &self.rollout.applied {
             _ if matches!(self.trigger(), Some(Trigger::Manual | Trigger::Schedule)) => {
-                Origin::Other
+                RunOrigin::Other
             }
-            None => Origin::Applied,
-            Some(_) if self.is_rollback() => Origin::Rollback,
+            None => RunOrigin::Applied,
+            Some(_) if self.is_rollback() => RunOrigin::Rollback,
             Some(applied) => {
-                Origin::Upgrade(applied.desired.as_ref().map(|desired| &desired.values))
+                RunOrigin::Upgrade(applied.desired.as_ref().map(|desired| &desired.values))
             }
         }
     }
@@ -326,8 +326,8 @@ impl Installation {
             self.rollout.applied.is_none() || self.is_rollback() || self.keeps_credentials();
         match flaw {
             // A parent chart may create the Secret in the same install.
-            Flaw::Missing if self.is_new() => Ok(None),
-            Flaw::TrailingNewline if was_in_use => Ok(Some(problem)),
+            SecretDefect::Missing if self.is_new() => Ok(None),
+            SecretDefect::TrailingNewline if was_in_use => Ok(Some(problem)),
             _ => Err(problem),
         }
     }
@@ -346,8 +346,8 @@ impl Installation {
     /// Whether the credentials Secret stays the same and, unless this is a rollback, no other field
     /// that names a Secret changes.
     pub fn keeps_secrets(&self) -> bool {
-        let names_secret = |it: &Change| {
-            format!("{} {}", it.path, it.new)
+        let names_secret = |change: &Change| {
+            format!("{} {}", change.path, change.new)
                 .to_lowercase()
                 .contains("secret")
         };

@@ -7,55 +7,58 @@ use midships_client_kubernetes::{Error, Reason, degradation};
 use midships_engine::report::Outcome;
 use midships_operations_guards::Rollout;
 
-use super::consent::{Circumstances, Consent};
+use super::consent::{ConsentInputs, DataLossConsent};
 use super::environment::Environment;
 use super::installation::Installation;
-use super::triggers::{Situation, State};
-use crate::engine::execution::Execution;
+use super::triggers::{ReleaseState, StageSelector};
+use crate::engine::execution::PhaseExecution;
 use crate::engine::succession::Trigger;
-use crate::engine::tenure::Hold;
+use crate::engine::tenure::LeaseHold;
 use crate::families;
 use crate::families::registration::Release;
-use crate::input::arguments::{Access, Phase, Requested};
-use crate::input::desired::File;
+use crate::input::arguments::{Phase, RequestedAction, SecretMounts};
+use crate::input::desired::DesiredFile;
 use crate::output::failure::Failure;
 
 /// One run of a hook Job, after it has waited for the lease and read its release.
 pub struct Run<'a, E> {
     pub env: &'a E,
     pub phase: Phase,
-    pub access: &'a Access,
-    pub requested: &'a Requested,
+    pub access: &'a SecretMounts,
+    pub requested: &'a RequestedAction,
     /// The values, in which the `discard…` fields that do not apply to this run are off.
-    pub file: File,
+    pub file: DesiredFile,
     pub release: Box<dyn Release>,
     /// Absent for a release without servers, whose stages do not use it.
     pub installation: Option<Installation>,
-    pub consent: Consent,
+    pub consent: DataLossConsent,
     /// The pods whose volumes this run has discarded and not refilled yet.
     pub rebuilt: RefCell<Vec<String>>,
 }
 
 /// The applied values, from the API server: the kubelet updates the mounted copy up to a minute late. Returns `None` where the Role of an
 /// older chart does not allow that.
-pub fn applied_file(env: &impl Environment, full_name: &str) -> Result<Option<File>, Failure> {
+pub fn applied_file(
+    env: &impl Environment,
+    full_name: &str,
+) -> Result<Option<DesiredFile>, Failure> {
     let name = format!("{full_name}-after");
     let map = match env.get::<ConfigMap>(&name) {
         Err(Error::Refused { code: 403, .. }) => None,
         read => read?,
     };
     let data = map.and_then(|map| map.data).unwrap_or_default();
-    Ok(File::applied(&name, &data)?)
+    Ok(DesiredFile::applied(&name, &data)?)
 }
 
 impl<'a, E: Environment> Run<'a, E> {
     /// Takes the lease, and then reads the release. The caller releases the lease, also after a failure.
     pub fn start(
         env: &'a E,
-        file: File,
+        file: DesiredFile,
         phase: Phase,
-        access: &'a Access,
-        requested: &'a Requested,
+        access: &'a SecretMounts,
+        requested: &'a RequestedAction,
     ) -> Result<Self, Failure> {
         let mut run = Self {
             env,
@@ -65,7 +68,7 @@ impl<'a, E: Environment> Run<'a, E> {
             release: env.release(&file)?,
             file,
             installation: None,
-            consent: Consent::default(),
+            consent: DataLossConsent::default(),
             rebuilt: RefCell::default(),
         };
         let Some(mut desired) = families::cluster(&run.file).filter(|_| phase != Phase::Delete)
@@ -84,13 +87,13 @@ impl<'a, E: Environment> Run<'a, E> {
         }
         let rollout = Rollout::new(desired, run.file.rendering.clone(), run.release.workloads());
         let installation = Installation::read(env, rollout, run.file.revision, phase, succession)?;
-        let found = Circumstances {
+        let found = ConsentInputs {
             mark: &|key| env.mark(key),
             now: env.now(),
             down: installation.pods_down(),
         };
         let desired = &installation.rollout.desired;
-        run.consent = Consent::of(
+        run.consent = DataLossConsent::of(
             &desired.chart,
             &desired.values,
             installation.origin(),
@@ -111,23 +114,23 @@ impl<'a, E: Environment> Run<'a, E> {
     }
 
     /// Collects the facts that select the stages of this run.
-    pub fn situation(&self) -> Situation {
+    pub fn situation(&self) -> StageSelector {
         let lacks_secret = || {
             self.file.rendering.creates_secrets
                 && self.release.needs_secrets()
                 && self.release.missing_secret(self.access).is_some()
         };
-        Situation {
+        StageSelector {
             phase: self.phase,
             trigger: self.installation.as_ref().and_then(Installation::trigger),
             action: self.requested.action,
             stops: self.file.rendering.is_stopped(),
             release: match &self.installation {
-                None => State::WithoutServers,
-                Some(installation) if installation.is_new() => State::New,
-                Some(installation) if installation.was_stopped() => State::Stopped,
-                Some(it) if lacks_secret() || self.awaits_secret(it) => State::WithoutSecret,
-                Some(_) => State::Running,
+                None => ReleaseState::WithoutServers,
+                Some(installation) if installation.is_new() => ReleaseState::New,
+                Some(installation) if installation.was_stopped() => ReleaseState::Stopped,
+                Some(it) if lacks_secret() || self.awaits_secret(it) => ReleaseState::WithoutSecret,
+                Some(_) => ReleaseState::Running,
             },
         }
     }
@@ -158,7 +161,7 @@ impl<'a, E: Environment> Run<'a, E> {
 
     /// Ends the run if it has lost the lease.
     pub fn require_lease(&self) -> Result<(), Failure> {
-        if self.env.hold() == Some(Hold::Ended) {
+        if self.env.hold() == Some(LeaseHold::Ended) {
             self.env.log(&Outcome::Superseded.to_string());
             return Err(Failure::Ended(Outcome::Superseded, Vec::new()));
         }
@@ -178,9 +181,9 @@ impl<'a, E: Environment> Run<'a, E> {
     }
 
     /// How this run's operations are supervised.
-    pub fn execution(&self) -> Execution<'_> {
+    pub fn execution(&self) -> PhaseExecution<'_> {
         let installation = self.installation.as_ref();
-        Execution {
+        PhaseExecution {
             cluster: installation.map(|it| it.rollout.desired.full_name.as_str()),
             succession: installation.and_then(|it| it.succession.as_ref()),
             is_scheduled: self.is_scheduled(),

@@ -7,7 +7,7 @@ use crate::input::arguments::{Action, Phase};
 
 /// How far a run has come when it writes the connection Secret.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum SecretState {
+pub enum ConnectionSecretPhase {
     /// Nothing has changed yet. Only checks that the name is free.
     Checking,
     /// The servers may not accept a new password yet. Creates a missing Secret, so that applications in the same release can start.
@@ -39,7 +39,7 @@ pub enum Stage {
     CheckZones,
     CleanUp,
     CompareCounts,
-    ConnectionSecret(SecretState),
+    ConnectionSecret(ConnectionSecretPhase),
     Discard,
     DiscardStranded,
     Done(&'static str),
@@ -85,12 +85,12 @@ const PRE_INSTALL: &[Stage] = &[
     OwnHookObjects,
     CheckRendering,
     CheckCredentials,
-    ConnectionSecret(SecretState::Checking),
+    ConnectionSecret(ConnectionSecretPhase::Checking),
     Preflight,
     CheckNew,
     CheckReplacements,
     Guards(Guard::Install),
-    ConnectionSecret(SecretState::Applied),
+    ConnectionSecret(ConnectionSecretPhase::Applied),
     Done("the hook has no objection to the install"),
 ];
 
@@ -100,7 +100,7 @@ const PRE_UPGRADE: &[Stage] = &[
     Guards(Guard::Protect),
     CheckRendering,
     CheckCredentials,
-    ConnectionSecret(SecretState::Checking),
+    ConnectionSecret(ConnectionSecretPhase::Checking),
     Preflight,
     CheckZones,
     CheckReplacements,
@@ -112,7 +112,7 @@ const PRE_UPGRADE: &[Stage] = &[
     Guards(Guard::Prepare),
     Reopen,
     Operate,
-    ConnectionSecret(SecretState::Pending),
+    ConnectionSecret(ConnectionSecretPhase::Pending),
     CleanUp,
     KeepOpen,
     Guards(Guard::Label),
@@ -140,7 +140,7 @@ const POST_UPGRADE: &[Stage] = &[
     CheckRendering,
     AwaitNewPods,
     CheckCredentials,
-    ConnectionSecret(SecretState::Pending),
+    ConnectionSecret(ConnectionSecretPhase::Pending),
     Preflight,
     CheckReplacements,
     Guards(Guard::Resize),
@@ -153,7 +153,7 @@ const POST_UPGRADE: &[Stage] = &[
     Guards(Guard::Label),
     ReplaceVolumes,
     CheckVolumes,
-    ConnectionSecret(SecretState::Applied),
+    ConnectionSecret(ConnectionSecretPhase::Applied),
     Warn,
     AdmitClients,
     Guards(Guard::Finish),
@@ -216,7 +216,7 @@ const SCHEDULE: &[Stage] = &[
     Guards(Guard::Label),
     RecordInSync,
     LoadCertificate,
-    ConnectionSecret(SecretState::Pending),
+    ConnectionSecret(ConnectionSecretPhase::Pending),
 ];
 
 /// The stages of the `switchover` command.
@@ -248,18 +248,18 @@ const OPERATION: &[Stage] = &[AwaitSecrets, Operate];
 
 /// The facts that select the stages of a run.
 #[derive(Clone, Copy, Debug)]
-pub struct Situation {
+pub struct StageSelector {
     pub phase: Phase,
     pub trigger: Option<Trigger>,
     pub action: Option<Action>,
-    pub release: State,
+    pub release: ReleaseState,
     /// Whether the run's values stop the release.
     pub stops: bool,
 }
 
 /// The state of the release when the run starts.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum State {
+pub enum ReleaseState {
     /// The release has no servers of its own, or is being deleted.
     WithoutServers,
     /// Nothing has been applied yet.
@@ -272,11 +272,11 @@ pub enum State {
     Running,
 }
 
-impl Situation {
+impl StageSelector {
     /// The stages, in order.
     pub fn stages(self) -> Vec<Stage> {
         let list = match (self.release, self.phase, self.action) {
-            (State::WithoutServers, ..) => OPERATION,
+            (ReleaseState::WithoutServers, ..) => OPERATION,
             // The release may have been stopped while the action waited for the lease.
             (_, Phase::After, Some(action)) if self.stops && action != Action::Reconcile => {
                 &[RefuseStopped]
@@ -290,10 +290,10 @@ impl Situation {
             (.., Some(Action::Restart)) => {
                 return [&[RequireNoPlan], POST_UPGRADE].concat();
             }
-            (State::New, ..) => PRE_INSTALL,
-            (State::Stopped, Phase::Before, _) => PRE_UPGRADE_STOPPED,
+            (ReleaseState::New, ..) => PRE_INSTALL,
+            (ReleaseState::Stopped, Phase::Before, _) => PRE_UPGRADE_STOPPED,
             (_, Phase::Before, _) if self.stops => PRE_STOP,
-            (State::WithoutSecret, Phase::Before, _) => PRE_UPGRADE_WITHOUT_SECRET,
+            (ReleaseState::WithoutSecret, Phase::Before, _) => PRE_UPGRADE_WITHOUT_SECRET,
             (_, Phase::Before, _) => PRE_UPGRADE,
             _ => POST_UPGRADE,
         };

@@ -19,10 +19,10 @@ use midships_client_rocketmq::ProductVersion;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::fill::{self, Fill, Target};
-use super::site::Plain;
+use super::fill::{self, GroupTarget, StoreWriter};
+use super::site::PlaintextBrokers;
 use crate::backup::storage;
-use crate::families::rocketmq::store::volume::{self, Place};
+use crate::families::rocketmq::store::volume::{self, StoreLocation};
 
 /// Starts the broker of the Job's image, with the chart's script.
 const START: &str = r#". /scripts/java.sh; become org.apache.rocketmq.broker.BrokerStartup "$@""#;
@@ -52,16 +52,16 @@ fn write(
     directory: &Path,
 ) -> Result<(String, Vec<Ledger>), Problem> {
     let runtime = fill::runtime()?;
-    let target = |number| Target {
+    let target = |number| GroupTarget {
         places: Vec::from_iter(
             groups
                 .contains(&number)
-                .then(|| Place::Directory(home(directory, number))),
+                .then(|| StoreLocation::Directory(home(directory, number))),
         ),
         tables: Tables::default(),
         retention: None,
     };
-    let fill = Fill {
+    let fill = StoreWriter {
         control,
         runtime: &runtime,
         plan,
@@ -72,7 +72,8 @@ fn write(
     for number in groups {
         let (home, size) = (home(directory, number), plan.groups[number].file_size);
         runtime.block_on(
-            Place::Directory(home.clone()).run(&["offer", &fill.stage(), &size.to_string()], &[]),
+            StoreLocation::Directory(home.clone())
+                .run(&["offer", &fill.stage(), &size.to_string()], &[]),
         )?;
         fs::rename(home.join("replacement"), home.join("store")).map_err(local(&home))?;
     }
@@ -159,10 +160,11 @@ pub fn run(
             "run the drill when `backup list` shows a window that includes messages; `doctor` shows whether the recorder is behind",
         ));
     }
-    let directory = Scratch(scratch.join(format!("midships-drill-{}", std::process::id())));
+    let directory =
+        ScratchDirectory(scratch.join(format!("midships-drill-{}", std::process::id())));
     // The kubelet evicts pods when the node's disk is 90% full, or when a pod exceeds its limit.
-    let disk =
-        fill::runtime()?.block_on(Place::Directory(directory.0.clone()).run(&["volume"], &[]))?;
+    let disk = fill::runtime()?
+        .block_on(StoreLocation::Directory(directory.0.clone()).run(&["volume"], &[]))?;
     let limit = storage::ephemeral_limit().map_or(u64::MAX, |bytes| bytes.saturating_sub(OVERHEAD));
     let sizes: Vec<_> = plan.groups.iter().map(fill::room_for).collect();
     let mut served = String::new();
@@ -173,8 +175,11 @@ pub fn run(
                 &format!("starting a broker on the store of group {number}"),
                 0,
             );
-            let (home, group) = (Scratch(home(&directory.0, number)), &plan.groups[number]);
-            let mut broker = Broker::start(&home.0, group, program).map_err(|error| {
+            let (home, group) = (
+                ScratchDirectory(home(&directory.0, number)),
+                &plan.groups[number],
+            );
+            let mut broker = TemporaryBroker::start(&home.0, group, program).map_err(|error| {
                 let name = program.unwrap_or(Path::new("sh")).display();
                 Problem::new(
                     name,
@@ -189,16 +194,16 @@ pub fn run(
     Ok(format!("drill passed: a broker serves {served}"))
 }
 
-struct Scratch(PathBuf);
+struct ScratchDirectory(PathBuf);
 
-impl Drop for Scratch {
+impl Drop for ScratchDirectory {
     fn drop(&mut self) {
         let _ = fs::remove_dir_all(&self.0);
     }
 }
 
 /// A temporary broker, which is killed when it is dropped.
-struct Broker {
+struct TemporaryBroker {
     process: Child,
     address: String,
     output: PathBuf,
@@ -215,7 +220,7 @@ fn free_port() -> std::io::Result<u16> {
         .ok_or_else(|| std::io::ErrorKind::AddrInUse.into())
 }
 
-impl Broker {
+impl TemporaryBroker {
     fn start(home: &Path, plan: &GroupPlan, program: Option<&Path>) -> std::io::Result<Self> {
         let port = free_port()?;
         let (store, size) = (home.join("store"), plan.file_size);
@@ -253,7 +258,7 @@ impl Broker {
     }
 }
 
-impl Drop for Broker {
+impl Drop for TemporaryBroker {
     fn drop(&mut self) {
         // A start script may run Java as its child.
         let _ = Command::new("sh")
@@ -267,7 +272,7 @@ impl Drop for Broker {
 /// Waits for a broker, and checks that it serves exactly the restored messages of every queue.
 fn compare(
     control: &Control,
-    broker: &mut Broker,
+    broker: &mut TemporaryBroker,
     plan: &GroupPlan,
     ledger: &Ledger,
 ) -> Result<(), Problem> {
@@ -280,7 +285,7 @@ fn compare(
     };
     let (runtime, brokers): (_, Brokers) = (
         fill::runtime()?,
-        Plain(vec![vec![broker.address.clone()]]).brokers()?,
+        PlaintextBrokers(vec![vec![broker.address.clone()]]).brokers()?,
     );
     let log = loop {
         if let Some(Ok(member)) = runtime.block_on(brokers.members(0)).pop() {

@@ -13,7 +13,7 @@ use midships_questions_releases::long_stop;
 use serde_json::Value;
 
 use crate::families::rocketmq::store::queues::end_arguments;
-use crate::families::rocketmq::store::volume::{self, Place};
+use crate::families::rocketmq::store::volume::{self, StoreLocation};
 use crate::kubernetes::connection::{self, Runtime};
 
 /// The block size in which the `write` command of `store.sh` takes file positions.
@@ -60,8 +60,8 @@ pub fn room_for(group: &GroupPlan) -> u64 {
 }
 
 /// The destinations of one group's store. A group without destinations is only verified.
-pub struct Target<'a> {
-    pub places: Vec<Place<'a>>,
+pub struct GroupTarget<'a> {
+    pub places: Vec<StoreLocation<'a>>,
     /// The metadata tables that the group has before the restore.
     pub tables: Tables,
     /// How long its brokers keep a commit log file, if that is known.
@@ -69,7 +69,7 @@ pub struct Target<'a> {
 }
 
 /// The part of a group's commit log that is not written yet.
-struct Pending {
+struct LogBuffer {
     position: u64,
     bytes: Vec<u8>,
     /// For each destination, the end of the commit log that an earlier attempt has staged.
@@ -77,15 +77,15 @@ struct Pending {
 }
 
 /// Writes the broker stores of a restore plan to the staging directories of their targets.
-pub struct Fill<'a> {
+pub struct StoreWriter<'a> {
     pub control: &'a Control,
     pub runtime: &'a Runtime,
     pub plan: &'a Plan<'a>,
-    pub targets: &'a [Target<'a>],
+    pub targets: &'a [GroupTarget<'a>],
     pub point: Point,
 }
 
-impl Fill<'_> {
+impl StoreWriter<'_> {
     /// The staging directory on each volume. Its name is a hash of its content, so a retry resumes
     /// in it.
     pub fn stage(&self) -> String {
@@ -188,7 +188,7 @@ impl Fill<'_> {
         )
     }
 
-    async fn open(&self, number: usize) -> Result<Pending, Problem> {
+    async fn open(&self, number: usize) -> Result<LogBuffer, Problem> {
         let (log, mut staged) = (&self.plan.groups[number].log, Vec::new());
         let digest = self.plan.groups[number].digest().to_string();
         for place in &self.targets[number].places {
@@ -202,7 +202,7 @@ impl Fill<'_> {
             let needed =
                 room_for(&self.plan.groups[number]).saturating_sub(end.saturating_sub(log.start));
             let room = volume::parse(&place.persist(&["volume"], &[]).await?).room;
-            if let Place::Pod(files) = place
+            if let StoreLocation::Pod(files) = place
                 && room < needed
             {
                 let why = format!(
@@ -224,7 +224,7 @@ impl Fill<'_> {
                 HumanBytes(done)
             ));
         }
-        Ok(Pending {
+        Ok(LogBuffer {
             position: log.start,
             bytes: Vec::new(),
             staged,
@@ -233,7 +233,7 @@ impl Fill<'_> {
 
     /// Writes the buffered whole blocks and file ends. If `is_last`, also writes the remaining
     /// bytes.
-    fn flush(&self, number: usize, pending: &mut Pending, is_last: bool) -> Result<(), Problem> {
+    fn flush(&self, number: usize, pending: &mut LogBuffer, is_last: bool) -> Result<(), Problem> {
         let GroupPlan { file_size, .. } = self.plan.groups[number];
         loop {
             let (within, available) = (pending.position % file_size, pending.bytes.len() as u64);
@@ -262,7 +262,7 @@ impl Fill<'_> {
 
     fn write<'p>(
         &self,
-        places: impl Iterator<Item = &'p Place<'p>>,
+        places: impl Iterator<Item = &'p StoreLocation<'p>>,
         path: &str,
         block: u64,
         bytes: &[u8],
@@ -278,7 +278,7 @@ impl Fill<'_> {
 
     fn run_on<'p>(
         &self,
-        places: impl Iterator<Item = &'p Place<'p>>,
+        places: impl Iterator<Item = &'p StoreLocation<'p>>,
         words: &[&str],
         input: &[u8],
     ) -> Result<(), Problem> {

@@ -19,14 +19,14 @@ use midships_engine::task::{Control, Task};
 use midships_operations_rocketmq::view::{OPEN, PERMISSION_SETTING, READ_ONLY};
 use serde::{Deserialize, Serialize};
 
-use super::fill::{self, Fill, Target};
-use crate::backup::arguments::{Overwrite, Restore};
-use crate::backup::job::{Release, Settings, mismatch, note};
+use super::fill::{self, GroupTarget, StoreWriter};
+use crate::backup::arguments::{Overwrite, RestoreArguments};
+use crate::backup::job::{ReleaseHandle, ReleaseSettings, mismatch, note};
 use crate::backup::{storage, times};
 use crate::families::rocketmq::backup;
-use crate::families::rocketmq::store::files::Files;
-use crate::families::rocketmq::store::volume::Place;
-use crate::families::rocketmq::wanted::Cluster;
+use crate::families::rocketmq::store::files::BrokerFiles;
+use crate::families::rocketmq::store::volume::StoreLocation;
+use crate::families::rocketmq::wanted::ClusterValues;
 use crate::input::arguments::job_name;
 use crate::kubernetes::admission;
 use crate::kubernetes::connection::Runtime;
@@ -51,7 +51,7 @@ struct Checkpoint {
     point: Option<Point>,
     /// The Job that has chosen `point`.
     resolved_by: Option<String>,
-    staged: Option<Staged>,
+    staged: Option<StagedStores>,
     /// The Job that has finished the restore.
     finished_by: Option<String>,
 }
@@ -68,24 +68,28 @@ impl Checkpoint {
 /// The stores that are completely staged on every volume.
 #[derive(Clone, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Staged {
+struct StagedStores {
     directory: String,
     /// The end and the file size of each group's commit log.
     logs: Vec<(u64, u64)>,
     summary: String,
 }
 
-struct Job<'a> {
+struct RestoreJob<'a> {
     control: &'a Control,
     runtime: Runtime,
-    release: &'a Release,
+    release: &'a ReleaseHandle,
     kubernetes: Client,
     brokers: Brokers,
     metadata: Rocketmq,
     recording: Recording,
 }
 
-pub fn run(arguments: &Restore, settings: &Settings, moment: &Moment) -> Result<(), Failure> {
+pub fn run(
+    arguments: &RestoreArguments,
+    settings: &ReleaseSettings,
+    moment: &Moment,
+) -> Result<(), Failure> {
     if !arguments.keys.is_empty() || !matches!(arguments.overwrite, Overwrite::Never) {
         return Err(Problem::new(
             "--keys, --overwrite",
@@ -104,11 +108,12 @@ pub fn run(arguments: &Restore, settings: &Settings, moment: &Moment) -> Result<
         .from
         .clone()
         .unwrap_or_else(|| release.directory());
-    let request = format!("--from={from} {}", times::spelled(moment));
+    let request = format!("--from={from} {}", times::as_flag(moment));
     release.run(&TASK, &|control| {
         // The release may have been upgraded while this Job waited for the lease.
         let applied = release.applied()?;
-        let file = Cluster::read(&applied.as_ref().unwrap_or(settings).file).map_err(mismatch)?;
+        let file =
+            ClusterValues::read(&applied.as_ref().unwrap_or(settings).file).map_err(mismatch)?;
         let (runtime, brokers) = (fill::runtime()?, backup::brokers(&file, access)?);
         admission::wait(&brokers.groups.concat());
         let kubernetes = runtime.block_on(Client::connect(Some(&release.namespace)));
@@ -120,7 +125,7 @@ pub fn run(arguments: &Restore, settings: &Settings, moment: &Moment) -> Result<
         let mut recording =
             Recording::read(control, store.child(&from), identities, time, &target)?;
         runtime.block_on(recording.omit_tests_of(&brokers));
-        let job = Job {
+        let job = RestoreJob {
             control,
             runtime,
             release,
@@ -197,7 +202,7 @@ fn require_fit(plan: &[GroupPlan], groups: &[Vec<Member>]) -> Result<(), Problem
     Ok(())
 }
 
-impl Job<'_> {
+impl RestoreJob<'_> {
     fn run(&self, request: &str, moment: &Moment) -> Result<String, Problem> {
         let (saved, earlier) = match self.control.checkpoint::<Checkpoint>() {
             Some(it) if it.finished_by.is_some() && it.finished_by != job_name() => {
@@ -339,27 +344,32 @@ impl Job<'_> {
             .fold(Ok(()), Result::and)
     }
 
-    fn places(&self) -> impl Iterator<Item = Vec<Place<'_>>> {
+    fn places(&self) -> impl Iterator<Item = Vec<StoreLocation<'_>>> {
         backup::groups(&self.metadata.desired).map(|group| {
             group
                 .iter()
-                .map(|broker| Place::Pod(Files(&self.kubernetes, broker)))
+                .map(|broker| StoreLocation::Pod(BrokerFiles(&self.kubernetes, broker)))
                 .collect()
         })
     }
 
-    fn stage(&self, plan: &Plan<'_>, point: Point, state: &Checkpoint) -> Result<Staged, Problem> {
+    fn stage(
+        &self,
+        plan: &Plan<'_>,
+        point: Point,
+        state: &Checkpoint,
+    ) -> Result<StagedStores, Problem> {
         let mut targets = Vec::new();
         for ((number, members), places) in self.members().iter().enumerate().zip(self.places()) {
             let master = Member::master(members, number)?;
-            targets.push(Target {
+            targets.push(GroupTarget {
                 places,
                 tables: self.runtime.block_on(self.brokers.tables(master))?,
                 retention: master.retention(),
             });
         }
         self.control.save(state)?;
-        let fill = Fill {
+        let fill = StoreWriter {
             control: self.control,
             runtime: &self.runtime,
             plan,
@@ -372,7 +382,7 @@ impl Job<'_> {
                 fill.allow_replacing(number, end)?;
             }
         }
-        Ok(Staged {
+        Ok(StagedStores {
             directory: fill.stage(),
             logs: plan
                 .groups
@@ -384,7 +394,7 @@ impl Job<'_> {
     }
 
     /// Restarts the brokers on their staged stores, and waits until they serve. Returns a problem if that can no longer happen.
-    fn load(&self, staged: &Staged) -> Result<Option<Problem>, Problem> {
+    fn load(&self, staged: &StagedStores) -> Result<Option<Problem>, Problem> {
         let places: Vec<_> = self
             .places()
             .zip(&staged.logs)

@@ -9,34 +9,36 @@ use midships_backup_brokers::messages::{Brokers, Site};
 use midships_client_rocketmq::{Client, Timeouts};
 use midships_engine::step::Problem;
 
-use crate::backup::job::{Settings, mismatch};
+use crate::backup::job::{ReleaseSettings, mismatch};
 use crate::families::rocketmq::backup;
-use crate::families::rocketmq::wanted::Cluster;
-use crate::input::arguments::Access;
+use crate::families::rocketmq::wanted::ClusterValues;
+use crate::input::arguments::SecretMounts;
 use crate::output::log;
 
 const REFRESH: Duration = Duration::from_secs(3);
 
 /// The brokers of a release.
-pub struct OfRelease<'a> {
-    file: Arc<Mutex<Cluster>>,
+pub struct ReleaseBrokers<'a> {
+    file: Arc<Mutex<ClusterValues>>,
     /// Why the last read of the applied values has failed, if it has.
     failure: Arc<Mutex<Option<Problem>>>,
-    access: &'a Access,
+    access: &'a SecretMounts,
 }
 
-impl<'a> OfRelease<'a> {
+impl<'a> ReleaseBrokers<'a> {
     /// Polls the applied values through the Kubernetes API. The kubelet might update the mounted
     /// copy only after a new broker group has accepted messages.
-    pub fn follow(settings: &Settings, access: &'a Access) -> Result<Self, Problem> {
-        let file = Arc::new(Mutex::new(Cluster::read(&settings.file).map_err(mismatch)?));
+    pub fn follow(settings: &ReleaseSettings, access: &'a SecretMounts) -> Result<Self, Problem> {
+        let file = Arc::new(Mutex::new(
+            ClusterValues::read(&settings.file).map_err(mismatch)?,
+        ));
         let (shared, release) = (file.clone(), settings.release.clone());
         let failure = Arc::new(Mutex::new(None));
         let outcome = failure.clone();
         let update = move || -> Result<(), Problem> {
             // Without that ConfigMap, no revision has been applied that could add a group.
             if let Some(applied) = release.applied()? {
-                *locked(&shared) = Cluster::read(&applied.file).map_err(mismatch)?;
+                *locked(&shared) = ClusterValues::read(&applied.file).map_err(mismatch)?;
             }
             Ok(())
         };
@@ -45,7 +47,7 @@ impl<'a> OfRelease<'a> {
                 match update() {
                     Ok(()) => *locked(&outcome) = None,
                     Err(problem) => {
-                        let said = log::told(&problem);
+                        let said = log::format_problem(&problem);
                         if locked(&outcome).replace(problem).is_none() {
                             log::note(&format!("WARNING: cannot read the applied values: {said}"));
                         }
@@ -73,7 +75,7 @@ impl<'a> OfRelease<'a> {
     }
 }
 
-impl Site for OfRelease<'_> {
+impl Site for ReleaseBrokers<'_> {
     fn brokers(&self) -> Result<Brokers, Problem> {
         let brokers = backup::brokers(&locked(&self.file), self.access)?;
         let problem = locked(&self.failure).clone();
@@ -90,9 +92,9 @@ impl Site for OfRelease<'_> {
 }
 
 /// The addresses of each group of brokers that have neither ACLs nor TLS.
-pub struct Plain(pub Vec<Vec<String>>);
+pub struct PlaintextBrokers(pub Vec<Vec<String>>);
 
-impl Site for Plain {
+impl Site for PlaintextBrokers {
     fn brokers(&self) -> Result<Brokers, Problem> {
         Ok(Brokers::new(
             Client::reusing_connections(Timeouts::default()),

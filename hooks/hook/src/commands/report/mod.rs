@@ -15,24 +15,24 @@ use midships_questions_releases::{Api, Place, Refusal};
 use serde_json::json;
 
 use self::archive::Archive;
-use crate::input::arguments::Named;
-use crate::kubernetes::lookup::{Person, with_release};
+use crate::input::arguments::ReleaseArguments;
+use crate::kubernetes::lookup::{UserApi, with_release};
 use crate::output::exit::Exit;
 use crate::output::log;
 
 /// Which release is reported, and where to.
 #[derive(Args, Debug)]
-pub struct Report {
+pub struct ReportArguments {
     #[command(flatten)]
-    named: Named,
+    named: ReleaseArguments,
     /// The .tar.gz file to create [default: FULLNAME-report-TIME.tar.gz]
     #[arg(long, visible_alias = "out", value_name = "FILE")]
     to: Option<PathBuf>,
 }
 
 /// Writes the archive. Parts that cannot be read are listed in it, and do not change the exit code.
-pub fn report(arguments: &Report) -> Exit {
-    let Named { release, namespace } = &arguments.named;
+pub fn report(arguments: &ReportArguments) -> Exit {
+    let ReleaseArguments { release, namespace } = &arguments.named;
     with_release(namespace.as_deref(), release, async |api, place| {
         let time = Timestamp::now().strftime("%Y%m%dT%H%M%SZ");
         let name = format!("{}-report-{time}", place.full_name);
@@ -66,7 +66,7 @@ pub fn report(arguments: &Report) -> Exit {
 }
 
 /// Writes all parts to the archive, and returns the number of missing ones.
-async fn write(file: File, name: String, api: &Person, place: &Place) -> io::Result<usize> {
+async fn write(file: File, name: String, api: &UserApi, place: &Place) -> io::Result<usize> {
     let (redactor, unknown) = secrets::redactor(api, place).await;
     let mut archive = Archive::new(file, name, redactor);
     for unknown in unknown {

@@ -21,7 +21,7 @@ use serde_json::Value;
 
 use super::archive::Archive;
 use crate::commands::logs::{CONCURRENCY, MAX_BYTES, TIMEOUT};
-use crate::kubernetes::lookup::{COPIES_JOURNAL, GUARD_JOURNAL, Person, RESTORE_JOURNAL, unread};
+use crate::kubernetes::lookup::{COPIES_JOURNAL, GUARD_JOURNAL, RESTORE_JOURNAL, UserApi, unread};
 
 const LOG_LINES: u32 = 5_000;
 
@@ -42,7 +42,7 @@ const KINDS: [(&str, &str); 11] = [
 ];
 
 /// Adds every part. Only a failure to write the archive is an error.
-pub(super) async fn add_all(archive: &mut Archive, api: &Person, place: &Place) -> io::Result<()> {
+pub(super) async fn add_all(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
     findings(archive, api, place).await?;
     objects(archive, api, place).await?;
     events(archive, api, place).await?;
@@ -51,7 +51,7 @@ pub(super) async fn add_all(archive: &mut Archive, api: &Person, place: &Place) 
     saved_logs(archive, api, place).await
 }
 
-async fn findings(archive: &mut Archive, api: &Person, place: &Place) -> io::Result<()> {
+async fn findings(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
     let Some(diagnosis) = archive.known("findings", Box::pin(examine(api, place)).await) else {
         return Ok(());
     };
@@ -60,7 +60,7 @@ async fn findings(archive: &mut Archive, api: &Person, place: &Place) -> io::Res
 }
 
 async fn items(
-    api: &Person,
+    api: &UserApi,
     place: &Place,
     (group, kind): (&str, &str),
     labels: &str,
@@ -71,7 +71,7 @@ async fn items(
         .await
 }
 
-async fn objects(archive: &mut Archive, api: &Person, place: &Place) -> io::Result<()> {
+async fn objects(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
     let labels = format!("{CLUSTER}={}", place.full_name);
     let lists = join_all(KINDS.map(|kind| items(api, place, kind, &labels))).await;
     for ((_, kind), list) in KINDS.into_iter().zip(lists) {
@@ -109,7 +109,7 @@ fn configuration(archive: &mut Archive, map: &Value) -> io::Result<()> {
     Ok(())
 }
 
-async fn events(archive: &mut Archive, api: &Person, place: &Place) -> io::Result<()> {
+async fn events(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
     let (events, releases) = futures::join!(
         items(api, place, ("/api/v1", "events"), ""),
         full_names(api, &place.namespace)
@@ -144,7 +144,7 @@ fn belongs(object: &str, full_name: &str, releases: &BTreeSet<String>) -> bool {
             .any(|other| other.len() > full_name.len() && is_named_after(other))
 }
 
-async fn journals(archive: &mut Archive, api: &Person, place: &Place) -> io::Result<()> {
+async fn journals(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
     for section in ["", GUARD_JOURNAL, RESTORE_JOURNAL, COPIES_JOURNAL] {
         let name = format!("journal.{section}txt");
         let mut store = Store::new(api.client.clone(), &place.full_name).section(section);
@@ -160,7 +160,7 @@ async fn journals(archive: &mut Archive, api: &Person, place: &Place) -> io::Res
     Ok(())
 }
 
-async fn container_logs(archive: &mut Archive, api: &Person, place: &Place) -> io::Result<()> {
+async fn container_logs(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
     let pods = archive.known("logs", pods_of(api, place).await);
     let logs = pods.iter().flatten().flat_map(ContainerLog::of);
     let mut texts = stream::iter(logs)
@@ -179,7 +179,7 @@ async fn container_logs(archive: &mut Archive, api: &Person, place: &Place) -> i
     Ok(())
 }
 
-async fn saved_logs(archive: &mut Archive, api: &Person, place: &Place) -> io::Result<()> {
+async fn saved_logs(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
     let Some(saved) = archive.known("saved-logs", SavedLogs::read(api, place).await) else {
         return Ok(());
     };

@@ -14,37 +14,37 @@ use midships_engine::world::CommandFault;
 use midships_operations_rabbitmq::cli::Cli;
 use midships_operations_rabbitmq::{Activity, Answer, Command, Inspection, Query, Read, Write};
 
-use super::nodes::Nodes;
-use crate::engine::adapter::{self, Adapter, Removal};
-use crate::engine::background::Background;
+use super::nodes::NodeClient;
+use crate::engine::adapter::{self, Adapter, PodRemoval};
+use crate::engine::background::BackgroundRequest;
 use crate::engine::log_saver::pods_removed_by;
 
 /// How long the result of a slow read is reused, so that one observation can combine several of them.
 const SLOW_READ_LIFETIME: Duration = Duration::from_secs(15);
 
-type Request<T> = Background<Result<T, Unanswered>>;
+type SlowRequest<T> = BackgroundRequest<Result<T, Unanswered>>;
 
 /// The engine adapter for a RabbitMQ release.
 #[derive(Debug)]
-pub struct Rabbitmq {
-    nodes: Arc<Nodes>,
-    slow_reads: RefCell<BTreeMap<(u32, Read), Request<Answer>>>,
-    slow_write: RefCell<Option<Request<()>>>,
+pub struct RabbitmqAdapter {
+    nodes: Arc<NodeClient>,
+    slow_reads: RefCell<BTreeMap<(u32, Read), SlowRequest<Answer>>>,
+    slow_write: RefCell<Option<SlowRequest<()>>>,
     /// The failure of a slow write, which is reported in place of the next attempt.
     late_failure: RefCell<Option<Unanswered>>,
     rebalances: Cell<u32>,
     access_attempts: RefCell<Vec<String>>,
 }
 
-fn about(nodes: &Nodes, ordinal: u32, why: String) -> Unanswered {
+fn about(nodes: &NodeClient, ordinal: u32, why: String) -> Unanswered {
     Unanswered {
         object: format!("pod {}", nodes.names.pod(ordinal)),
         why,
     }
 }
 
-impl Rabbitmq {
-    pub fn new(nodes: Nodes) -> Self {
+impl RabbitmqAdapter {
+    pub fn new(nodes: NodeClient) -> Self {
         Self {
             nodes: Arc::new(nodes),
             slow_reads: RefCell::default(),
@@ -82,7 +82,7 @@ impl Rabbitmq {
         let mut request = known.unwrap_or_else(|| {
             let (nodes, kubernetes, read) =
                 (Arc::clone(&self.nodes), kubernetes.clone(), read.clone());
-            Background::spawn(async move {
+            BackgroundRequest::spawn(async move {
                 let result = Box::pin(nodes.read(&kubernetes, ordinal, &read)).await;
                 result.map_err(|error| about(&nodes, ordinal, error.to_string()))
             })
@@ -115,7 +115,7 @@ impl Rabbitmq {
                 .push(self.nodes.names.pod(ordinal));
         }
         let (nodes, kubernetes) = (Arc::clone(&self.nodes), kubernetes.clone());
-        let mut request: Request<()> = Background::spawn(async move {
+        let mut request: SlowRequest<()> = BackgroundRequest::spawn(async move {
             for write in &writes {
                 let result = Box::pin(nodes.write(&kubernetes, ordinal, write)).await;
                 result.map_err(|error| about(&nodes, ordinal, error.to_string()))?;
@@ -128,7 +128,7 @@ impl Rabbitmq {
     }
 }
 
-impl Adapter for Rabbitmq {
+impl Adapter for RabbitmqAdapter {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
@@ -158,15 +158,15 @@ impl Adapter for Rabbitmq {
 
     async fn stop_refusal(&self, client: &Client, command: &Command) -> Option<Problem> {
         match Self::removed_pods(command) {
-            Removal::Evicted(pod) => adapter::deleted_files_refusal(client, &pod).await,
-            Removal::Deleted(_) => None,
+            PodRemoval::Evicted(pod) => adapter::deleted_files_refusal(client, &pod).await,
+            PodRemoval::Deleted(_) => None,
         }
     }
 
-    fn removed_pods(command: &Command) -> Removal {
+    fn removed_pods(command: &Command) -> PodRemoval {
         match command {
             Command::Change(change) => pods_removed_by(change),
-            _ => Removal::NONE,
+            _ => PodRemoval::NONE,
         }
     }
 

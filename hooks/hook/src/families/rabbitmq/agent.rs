@@ -45,7 +45,7 @@ const SERVER_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long a member with data waits for its peers before it starts anyway.
 const MEMBER_TIMEOUT: Duration = Duration::from_secs(4);
 
-type Rejection = (StatusCode, String);
+type ErrorResponse = (StatusCode, String);
 
 /// Runs until the pod terminates.
 pub fn run() -> Exit {
@@ -56,7 +56,10 @@ pub fn run() -> Exit {
     };
     let rendered = names.domain.split('.').nth(1).unwrap_or_default();
     if let Err(problem) = namespace::check(rendered, namespace::own().as_deref()) {
-        log::complain(&format!("refusing to start: {}", log::told(&problem)));
+        log::complain(&format!(
+            "refusing to start: {}",
+            log::format_problem(&problem)
+        ));
         return Exit::Failed;
     }
     match runtime()
@@ -79,9 +82,9 @@ async fn serve(names: Names, ordinal: u32) -> io::Result<()> {
     let record = volume
         .load()
         .map_err(|error| io::Error::other(format!("cannot use the data volume: {error}")))?;
-    let state = Mutex::new(Progress {
+    let state = Mutex::new(AgentState {
         record,
-        ..Progress::default()
+        ..AgentState::default()
     });
     let agent = Arc::new(Agent {
         names,
@@ -119,7 +122,7 @@ async fn ready(State(agent): State<Arc<Agent>>) -> (StatusCode, String) {
 async fn report(
     State(agent): State<Arc<Agent>>,
     headers: HeaderMap,
-) -> Result<Json<Report>, Rejection> {
+) -> Result<Json<Report>, ErrorResponse> {
     authenticate(&headers)?;
     agent
         .report()
@@ -132,18 +135,18 @@ async fn order(
     State(agent): State<Arc<Agent>>,
     headers: HeaderMap,
     Json(order): Json<Order>,
-) -> Result<(), Rejection> {
+) -> Result<(), ErrorResponse> {
     authenticate(&headers)?;
     agent
         .update(|record| record.obey(&order, &agent.cookie()))
         .map_err(|error| internal(&error))
 }
 
-fn internal(error: &io::Error) -> Rejection {
+fn internal(error: &io::Error) -> ErrorResponse {
     (StatusCode::INTERNAL_SERVER_ERROR, error.to_string())
 }
 
-fn authenticate(headers: &HeaderMap) -> Result<(), Rejection> {
+fn authenticate(headers: &HeaderMap) -> Result<(), ErrorResponse> {
     let password = secret(HOOK_PASSWORD).map_err(|error| internal(&error))?;
     let expected = STANDARD.encode(format!("{INTERNAL_USER}:{}", password.expose_secret()));
     let given = headers
@@ -173,7 +176,7 @@ fn client(timeout: Duration) -> io::Result<Client> {
 }
 
 #[derive(Default)]
-struct Progress {
+struct AgentState {
     record: Record,
     status: String,
     is_ready: bool,
@@ -186,11 +189,11 @@ struct Agent {
     names: Names,
     ordinal: u32,
     volume: Volume,
-    state: Mutex<Progress>,
+    state: Mutex<AgentState>,
 }
 
 impl Agent {
-    fn state(&self) -> MutexGuard<'_, Progress> {
+    fn state(&self) -> MutexGuard<'_, AgentState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -9,23 +9,26 @@ use midships_model::rabbitmq::{self, MANAGEMENT_PORT};
 use midships_operations_rabbitmq::Desired;
 
 use super::credentials::{self, HOOK_PASSWORD};
-use crate::backup::subject::Subject;
-use crate::input::arguments::Access;
+use crate::backup::subject::BackupSubject;
+use crate::input::arguments::SecretMounts;
 
 /// The request timeout. It is long because one request imports many definitions, and each quorum
 /// queue among them holds an election.
 pub(super) const TIMEOUT: Duration = Duration::from_mins(5);
 
-pub(super) fn subject(file: &rabbitmq::Desired, access: &Access) -> Result<Subject, Problem> {
+pub(super) fn subject(
+    file: &rabbitmq::Desired,
+    access: &SecretMounts,
+) -> Result<BackupSubject, Problem> {
     let administrator = file.values.authentication.username.clone();
-    Ok(Subject::Metadata(Box::new(
+    Ok(BackupSubject::Metadata(Box::new(
         release(file, access, TIMEOUT)?.with_administrator(administrator),
     )))
 }
 
 pub(super) fn release(
     file: &rabbitmq::Desired,
-    access: &Access,
+    access: &SecretMounts,
     timeout: Duration,
 ) -> Result<Rabbitmq, Problem> {
     let password =

@@ -8,33 +8,36 @@ use serde_json::json;
 
 use super::credentials::{self, HOOK_PASSWORD};
 use super::nodes::{self, READ_TIMEOUT};
-use crate::input::arguments::Source;
-use crate::input::desired::File;
+use crate::input::arguments::JobInput;
+use crate::input::desired::DesiredFile;
 use crate::input::expiry;
 use crate::kubernetes::connection::runtime;
 use crate::output::exit::Exit;
 use crate::output::log;
 
 /// Runs the check.
-pub fn run(arguments: &Source) -> Exit {
+pub fn run(arguments: &JobInput) -> Exit {
     let failure = check(arguments).err().map(|error| error.to_string());
     let expiry = expiry::problem(arguments.access.tls.as_deref(), jiff::Timestamp::now());
     let mut exit = Exit::Done;
-    for problem in failure.into_iter().chain(expiry.as_ref().map(log::told)) {
+    for problem in failure
+        .into_iter()
+        .chain(expiry.as_ref().map(log::format_problem))
+    {
         log::complain(&problem);
         exit = Exit::Failed;
     }
     exit
 }
 
-fn check(arguments: &Source) -> Result<(), Box<dyn std::error::Error>> {
+fn check(arguments: &JobInput) -> Result<(), Box<dyn std::error::Error>> {
     let Desired { names, values, .. } = Desired::new(
-        &File::read(&arguments.desired)?.typed()?,
+        &DesiredFile::read(&arguments.desired)?.typed()?,
         None,
         String::new(),
     );
     let password = credentials::read(credentials::directory(&arguments.access), HOOK_PASSWORD)?;
-    let check = Check {
+    let check = HealthCheck {
         client: Client::new(INTERNAL_USER, password, READ_TIMEOUT)?,
         names,
         replicas: values.replicas,
@@ -62,13 +65,13 @@ fn check(arguments: &Source) -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
-struct Check {
+struct HealthCheck {
     client: Client,
     names: Names,
     replicas: u32,
 }
 
-impl Check {
+impl HealthCheck {
     fn address(&self, ordinal: u32) -> String {
         self.names.address(ordinal % self.replicas, MANAGEMENT_PORT)
     }

@@ -3,8 +3,8 @@
 use midships_model::rabbitmq::MANAGEMENT_PORT;
 use serde_json::Value;
 
-use super::nodes::Nodes;
-use crate::families::counts::Count;
+use super::nodes::NodeClient;
+use crate::families::counts::DataCount;
 
 /// Whether a queue disappears only when it is explicitly deleted. If any policy sets `expires`,
 /// every queue with a policy is assumed to expire.
@@ -17,7 +17,7 @@ fn is_lasting(queue: &Value, has_expiry_policy: bool) -> bool {
             && (queue["policy"].is_string() || queue["operator_policy"].is_string()))
 }
 
-async fn count_at(nodes: &Nodes, ordinal: u32) -> Option<Count> {
+async fn count_at(nodes: &NodeClient, ordinal: u32) -> Option<DataCount> {
     let (client, address) = (&nodes.reader, nodes.names.address(ordinal, MANAGEMENT_PORT));
     let list = async |path, columns| {
         let query = [("columns", columns)];
@@ -31,7 +31,7 @@ async fn count_at(nodes: &Nodes, ordinal: u32) -> Option<Count> {
         list("operator-policies", "definition").await?,
     ];
     let expires = (policies.iter().flatten()).any(|it| !it["definition"]["expires"].is_null());
-    let mut count = Count::exact("durable queues".to_owned(), 0);
+    let mut count = DataCount::exact("durable queues".to_owned(), 0);
     let columns = "durable,exclusive,auto_delete,arguments,policy,operator_policy";
     let query = [("columns", columns), ("disable_stats", "true")];
     let add = |queue| count.value += u64::from(is_lasting(&queue, expires));
@@ -47,7 +47,7 @@ async fn count_at(nodes: &Nodes, ordinal: u32) -> Option<Count> {
 }
 
 /// Counts the durable queues on the first node that responds.
-pub async fn counts(nodes: &Nodes, replicas: u32) -> Vec<Count> {
+pub async fn counts(nodes: &NodeClient, replicas: u32) -> Vec<DataCount> {
     for ordinal in 0..replicas {
         if let Some(count) = count_at(nodes, ordinal).await {
             return vec![count];

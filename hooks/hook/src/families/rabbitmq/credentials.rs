@@ -13,7 +13,7 @@ use midships_model::rabbitmq::security::SecretSource;
 use midships_operations_rabbitmq::topology::IMPORTED;
 use secrecy::{ExposeSecret, SecretString};
 
-use crate::input::arguments::Access;
+use crate::input::arguments::SecretMounts;
 
 /// Where the chart mounts one file per credential.
 pub const DIRECTORY: &str = "/etc/midships-credentials";
@@ -30,7 +30,7 @@ pub const URI: &str = "uri";
 pub const SOURCE_URI: &str = "src-uri";
 pub const DESTINATION_URI: &str = "dest-uri";
 
-pub fn directory(access: &Access) -> &Path {
+pub fn directory(access: &SecretMounts) -> &Path {
     access
         .credentials
         .as_deref()
@@ -50,7 +50,7 @@ pub fn cookie_digest(cookie: &SecretString) -> String {
 }
 
 /// One key of a Secret or ConfigMap.
-struct Source {
+struct MountedKey {
     field: String,
     /// The kind and name of the object.
     object: String,
@@ -60,7 +60,7 @@ struct Source {
     owner: Option<(Id, &'static str)>,
 }
 
-impl Source {
+impl MountedKey {
     fn all(
         Desired {
             values, full_name, ..
@@ -216,12 +216,12 @@ impl Source {
 
 /// Validates the Secrets that exist before a first install. A parent chart may still create the others.
 pub fn check_new(file: &Desired, directory: &Path) -> Result<(), Problem> {
-    let exists = |source: &Source| {
+    let exists = |source: &MountedKey| {
         let whole = Path::new(WHOLE_SECRETS).join(&source.file);
         source.is_mounted(directory)
             || (whole.exists() && !crate::input::late_secrets::is_empty(&whole))
     };
-    Source::all(file)
+    MountedKey::all(file)
         .into_iter()
         .filter(exists)
         .try_for_each(|source| source.load(directory).map(drop))
@@ -229,7 +229,7 @@ pub fn check_new(file: &Desired, directory: &Path) -> Result<(), Problem> {
 
 /// The first object that the kubelet has not mounted.
 pub fn unmounted(file: &Desired, directory: &Path) -> Option<String> {
-    let source = Source::all(file)
+    let source = MountedKey::all(file)
         .into_iter()
         .find(|source| !source.is_mounted(directory))?;
     Some(format!(
@@ -261,7 +261,7 @@ impl Credentials {
                 .collect(),
             ..Self::default()
         };
-        for source in Source::all(file) {
+        for source in MountedKey::all(file) {
             let value = source.load(directory);
             match source.file.as_str() {
                 HOOK_PASSWORD => credentials.hook_password = value?,

@@ -3,10 +3,10 @@
 use midships_client_rabbitmq::portability::default_queue_type;
 use midships_model::change::Change;
 
-use crate::families::leftovers::{Leftovers, entries, name};
+use crate::families::leftovers::{RollbackLeftovers, entries, name};
 
-pub fn of(changes: &[Change]) -> Leftovers {
-    let mut found = Leftovers::default();
+pub fn of(changes: &[Change]) -> RollbackLeftovers {
+    let mut found = RollbackLeftovers::default();
     for (path, kind) in [
         (
             "topology.vhosts",

@@ -13,17 +13,17 @@ use midships_operations_members::{Group, Kind, Order};
 use midships_operations_rabbitmq::Names;
 use midships_operations_rabbitmq::redundancy::is_unplaced;
 
-use super::nodes::Nodes;
-use super::sole_data::{SoleData, describe};
-use crate::engine::members::{Servers, declined};
+use super::nodes::NodeClient;
+use super::sole_data::{SingleCopyData, describe};
+use crate::engine::members::{MemberServers, declined};
 
 /// The nodes of a RabbitMQ release.
 pub struct RabbitmqMembers {
-    nodes: Nodes,
+    nodes: NodeClient,
     replicas: u32,
     plugins: Vec<String>,
     /// The last inspection of each pod, unless it has failed.
-    inspected: RefCell<BTreeMap<String, SoleData>>,
+    inspected: RefCell<BTreeMap<String, SingleCopyData>>,
 }
 
 /// Whether a queue would lose its only copy or its quorum with a node's volume.
@@ -80,7 +80,7 @@ async fn read(
 }
 
 impl RabbitmqMembers {
-    pub fn new(nodes: Nodes, values: &Values) -> Self {
+    pub fn new(nodes: NodeClient, values: &Values) -> Self {
         Self {
             nodes,
             replicas: values.replicas,
@@ -90,7 +90,7 @@ impl RabbitmqMembers {
     }
 }
 
-impl Servers for RabbitmqMembers {
+impl MemberServers for RabbitmqMembers {
     fn groups(&self) -> Vec<Group> {
         vec![Group::new(
             "the nodes",
@@ -101,7 +101,7 @@ impl Servers for RabbitmqMembers {
 
     fn observe<'a>(&'a self, group: &'a mut Group) -> LocalBoxFuture<'a, Result<(), Unanswered>> {
         Box::pin(async move {
-            let Nodes { reader, names, .. } = &self.nodes;
+            let NodeClient { reader, names, .. } = &self.nodes;
             read(reader, names, group, |ordinal| {
                 names.address(ordinal, MANAGEMENT_PORT)
             })
@@ -139,7 +139,7 @@ impl Servers for RabbitmqMembers {
             self.inspected.borrow_mut().remove(pod);
             let read =
                 async |ordinal, read| Box::pin(self.nodes.read(client, ordinal, &read)).await;
-            let found = SoleData::of(
+            let found = SingleCopyData::of(
                 &read,
                 (ordinal, &names.node(ordinal)),
                 self.replicas,

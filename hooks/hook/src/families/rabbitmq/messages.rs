@@ -17,13 +17,13 @@ use serde_json::json;
 
 use super::backup;
 use super::migration::CLEANUP_TIMEOUT;
-use crate::backup::job::{Settings, mismatch};
-use crate::input::arguments::{Access, Output, Phase, Source};
-use crate::kubernetes::write::{Approval, Effect, Write};
+use crate::backup::job::{ReleaseSettings, mismatch};
+use crate::input::arguments::{JobInput, OutputFormat, Phase, SecretMounts};
+use crate::kubernetes::write::{ApprovalFlags, ConfirmedWrite, WriteResult};
 use crate::kubernetes::{admission, lookup};
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
-use crate::output::log::{note, told};
+use crate::output::log::{format_problem, note};
 
 /// The redrive yields the lease to an upgrade, because it may be waiting for that upgrade.
 const TASK: Task = Task {
@@ -35,11 +35,11 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A write to the messages or clients of a release.
 #[derive(Debug, Subcommand)]
-pub enum Change {
+pub enum WriteCommand {
     /// Close a client connection. Its unacknowledged messages are requeued.
     CloseConnection {
         #[command(flatten)]
-        options: Options,
+        options: WriteOptions,
         /// The connection's name, as `rabbitmq connections` shows it
         #[arg(long, value_name = "NAME")]
         name: String,
@@ -47,16 +47,16 @@ pub enum Change {
     /// Delete the ready messages of a queue.
     Purge {
         #[command(flatten)]
-        options: Options,
+        options: WriteOptions,
         #[command(flatten)]
-        queue: Queue,
+        queue: QueueArguments,
     },
     /// Move the messages that a dead-letter queue holds now to another queue, in a Job.
     Redrive {
         #[command(flatten)]
-        options: Options,
+        options: WriteOptions,
         #[command(flatten)]
-        queue: Queue,
+        queue: QueueArguments,
         /// The queue that gets the messages, in the same virtual host
         #[arg(long, value_name = "QUEUE")]
         to: String,
@@ -65,7 +65,7 @@ pub enum Change {
 
 /// The options of every write.
 #[derive(Args, Debug)]
-pub struct Options {
+pub struct WriteOptions {
     /// Helm release name
     #[arg(value_name = "RELEASE")]
     release: String,
@@ -73,15 +73,15 @@ pub struct Options {
     #[arg(long, short, value_name = "NAMESPACE")]
     namespace: Option<String>,
     /// Output format
-    #[arg(long, short, value_enum, default_value_t = Output::Text)]
-    output: Output,
+    #[arg(long, short, value_enum, default_value_t = OutputFormat::Text)]
+    output: OutputFormat,
     #[command(flatten)]
-    approval: Approval,
+    approval: ApprovalFlags,
 }
 
 /// The queue that has the messages.
 #[derive(Args, Debug)]
-pub struct Queue {
+pub struct QueueArguments {
     /// The virtual host
     #[arg(long, value_name = "NAME", default_value = "/")]
     vhost: String,
@@ -90,7 +90,7 @@ pub struct Queue {
     name: String,
 }
 
-impl Change {
+impl WriteCommand {
     /// Previews the change, and applies it once it is approved.
     pub fn run(&self) -> Exit {
         let (Self::CloseConnection { options, .. }
@@ -102,7 +102,7 @@ impl Change {
             &options.release,
             async |person, place, access| {
                 let (client, scope) = connect(access)?;
-                let write = Write {
+                let write = ConfirmedWrite {
                     release: Some((person, place)),
                     approval: &options.approval,
                     output: options.output,
@@ -122,7 +122,7 @@ impl Change {
                             .await
                             .map_err(|problem| refusal(&problem));
                         let start = async {
-                            Ok(Effect::Job(
+                            Ok(WriteResult::Job(
                                 midships_actions::start_task(person, place, &json!(plan.clone()?))
                                     .await?,
                             ))
@@ -132,7 +132,12 @@ impl Change {
                             .await);
                     }
                 };
-                let apply = async { intervention.apply(&client, &scope).await.map(Effect::Done) };
+                let apply = async {
+                    intervention
+                        .apply(&client, &scope)
+                        .await
+                        .map(WriteResult::Done)
+                };
                 Ok(write
                     .run(intervention.preview(&client, &scope).await, apply)
                     .await)
@@ -173,9 +178,9 @@ fn preview(plan: &Redrive) -> Preview {
 }
 
 /// Runs a move under the release's lease.
-pub fn redrive_in_job(source: &Source, request: &str) -> Result<(), Failure> {
+pub fn redrive_in_job(source: &JobInput, request: &str) -> Result<(), Failure> {
     let plan: Redrive = serde_json::from_str(request).map_err(mismatch)?;
-    let settings = Settings::read(&source.desired)?;
+    let settings = ReleaseSettings::read(&source.desired)?;
     let file = settings.file.typed::<Values>()?;
     let release = backup::release(&file, &source.access, TIMEOUT)?;
     admission::wait(&release.addresses);
@@ -185,7 +190,7 @@ pub fn redrive_in_job(source: &Source, request: &str) -> Result<(), Failure> {
 }
 
 /// Removes what an abandoned move left. Before an upgrade, the cluster may be down, so a failure there is not reported.
-pub fn clean_up(file: &Desired, access: &Access, phase: Phase) {
+pub fn clean_up(file: &Desired, access: &SecretMounts, phase: Phase) {
     match backup::release(file, access, CLEANUP_TIMEOUT)
         .and_then(|release| redrive::clean_up(&release))
     {
@@ -194,7 +199,7 @@ pub fn clean_up(file: &Desired, access: &Access, phase: Phase) {
         }
         Err(problem) if phase == Phase::After => note(&format!(
             "WARNING: cannot check for redrive shovels: {}",
-            told(&problem)
+            format_problem(&problem)
         )),
         _ => {}
     }

@@ -8,13 +8,13 @@ use midships_model::rabbitmq::migration::Migration;
 use midships_model::rabbitmq::{Desired, Values};
 
 use super::backup::{self, TIMEOUT};
-use crate::backup::job::Settings;
-use crate::input::arguments::{Access, Phase, Source};
+use crate::backup::job::ReleaseSettings;
+use crate::input::arguments::{JobInput, Phase, SecretMounts};
 use crate::kubernetes::admission;
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
-use crate::output::log::{note, told};
+use crate::output::log::{format_problem, note};
 
 /// The name suffix of the Job and of its report.
 const SUFFIX: &str = "migrate";
@@ -27,15 +27,15 @@ const TASK: Task = Task {
     log: note,
 };
 
-pub fn run(arguments: &Source) -> Exit {
+pub fn run(arguments: &JobInput) -> Exit {
     migrate(arguments).map_or_else(
         |failure| failure.conclude(Clock::start(), None),
         |()| Exit::Done,
     )
 }
 
-fn migrate(arguments: &Source) -> Result<(), Failure> {
-    let settings = Settings::read(&arguments.desired)?;
+fn migrate(arguments: &JobInput) -> Result<(), Failure> {
+    let settings = ReleaseSettings::read(&arguments.desired)?;
     let (release, file) = (&settings.release, settings.file.typed::<Values>()?);
     let wanted = &file.values.migration;
     let deadline = Instant::now() + Duration::from_mins(wanted.timeout_minutes.into());
@@ -66,7 +66,7 @@ fn migrate(arguments: &Source) -> Result<(), Failure> {
 }
 
 /// Removes what a disabled migration left. It also runs before the upgrade, which may remove the shovel plugin.
-pub fn clean_up(file: &Desired, access: &Access, phase: Phase) -> Result<(), Failure> {
+pub fn clean_up(file: &Desired, access: &SecretMounts, phase: Phase) -> Result<(), Failure> {
     if file.values.migration.enabled {
         return Ok(());
     }
@@ -77,7 +77,7 @@ pub fn clean_up(file: &Desired, access: &Access, phase: Phase) -> Result<(), Fai
         )),
         Err(problem) if is_after => note(&format!(
             "WARNING: cannot check for migration shovels: {}",
-            told(&problem)
+            format_problem(&problem)
         )),
         // Before the upgrade, the cluster may be down.
         _ => {}

@@ -24,8 +24,8 @@ use clap::Subcommand;
 use midships_model::rabbitmq;
 
 use self::release::RabbitmqRelease;
-use super::registration::{Chart, Commands, DiscardField, FamilyCommand, Registration};
-use crate::input::arguments::Source;
+use super::registration::{Chart, DiscardField, FamilyCommand, FamilyCommands, Registration};
+use crate::input::arguments::JobInput;
 use crate::output::exit::Exit;
 
 /// The registry entry.
@@ -51,7 +51,7 @@ pub const FAMILY: Registration = Registration {
     }],
     // A release has many Secrets, which `credentials` checks.
     secret: |_| None,
-    commands: Commands::of::<RabbitmqCommand>(),
+    commands: FamilyCommands::of::<RabbitmqCommand>(),
     task: Some(messages::redrive_in_job),
 };
 
@@ -60,32 +60,32 @@ pub const FAMILY: Registration = Registration {
 pub enum RabbitmqCommand {
     /// Query any RabbitMQ cluster, or close a connection, purge a queue or move dead letters in a release.
     #[command(subcommand)]
-    Rabbitmq(Request),
+    Rabbitmq(RabbitmqSubcommand),
     /// Run the sidecar that decides when a RabbitMQ node may start and receive clients.
     #[command(name = "rabbitmq-agent", hide = true)]
     Agent,
     /// Check that all RabbitMQ nodes form one healthy cluster and deliver a message (`helm test`).
     #[command(name = "rabbitmq-check", hide = true)]
-    Check(Source),
+    Check(JobInput),
     /// Copy definitions and move messages from another RabbitMQ cluster (the Job of `migration.enabled`).
     #[command(name = "rabbitmq-migrate", hide = true)]
-    Migrate(Source),
+    Migrate(JobInput),
 }
 
 /// The subcommands of `rabbitmq`.
 #[derive(Debug, Subcommand)]
-pub enum Request {
+pub enum RabbitmqSubcommand {
     #[command(flatten)]
     Query(queries::Query),
     #[command(flatten)]
-    Change(messages::Change),
+    Change(messages::WriteCommand),
 }
 
 impl FamilyCommand for RabbitmqCommand {
     fn run(self) -> Exit {
         match self {
-            Self::Rabbitmq(Request::Query(query)) => query.run(),
-            Self::Rabbitmq(Request::Change(change)) => change.run(),
+            Self::Rabbitmq(RabbitmqSubcommand::Query(query)) => query.run(),
+            Self::Rabbitmq(RabbitmqSubcommand::Change(change)) => change.run(),
             Self::Agent => agent::run(),
             Self::Check(arguments) => check::run(&arguments),
             Self::Migrate(arguments) => migration::run(&arguments),

@@ -24,7 +24,7 @@ const CONTAINER: &str = "rabbitmq";
 
 /// Parses the output of an Erlang expression that returns a count. A count of 0 gives an empty
 /// list.
-fn counted(output: &str) -> Result<Answer, Error> {
+fn parse_count(output: &str) -> Result<Answer, Error> {
     if output.trim() == "unknown" {
         return Ok(Answer::Names(vec![UNKNOWN_COUNT.to_owned()]));
     }
@@ -65,7 +65,7 @@ pub async fn report(client: &Client, names: &Names, ordinal: u32) -> Result<Repo
 
 /// Reads from and writes to the RabbitMQ nodes of one release.
 #[derive(Debug)]
-pub struct Nodes {
+pub struct NodeClient {
     pub full_name: String,
     pub names: Names,
     pub reader: Client,
@@ -79,7 +79,7 @@ fn unsupported() -> Error {
     }
 }
 
-impl Nodes {
+impl NodeClient {
     pub fn new(full_name: String, names: Names, credentials: Credentials) -> Result<Self, Error> {
         let client =
             |timeout| Client::new(INTERNAL_USER, credentials.hook_password.clone(), timeout);
@@ -220,7 +220,7 @@ impl Nodes {
         let (client, address) = (&self.reader, &self.names.address(ordinal, MANAGEMENT_PORT));
         let count = |expression: &'static str| async move {
             let arguments = ["rabbitmqctl", "eval", expression].map(str::to_owned);
-            counted(&self.run(kubernetes, ordinal, arguments.into()).await?)
+            parse_count(&self.run(kubernetes, ordinal, arguments.into()).await?)
         };
         Ok(match inspection {
             Inspection::Bookkeeping => Answer::Definitions(client.bookkeeping(address).await?),
@@ -298,8 +298,8 @@ mod tests {
             ("7\n", &["7"]),
             ("unknown\n", &[UNKNOWN_COUNT]),
         ] {
-            assert!(matches!(counted(output), Ok(Answer::Names(names)) if names == expected));
+            assert!(matches!(parse_count(output), Ok(Answer::Names(names)) if names == expected));
         }
-        assert!(counted("").is_err());
+        assert!(parse_count("").is_err());
     }
 }

@@ -9,7 +9,7 @@ use midships_questions_rabbitmq::queues::Filter;
 use midships_questions_rabbitmq::{Queues, Scope, Status};
 use midships_questions_releases::families::rabbitmq::{TIMEOUT, connect};
 
-use crate::input::arguments::Output;
+use crate::input::arguments::OutputFormat;
 use crate::kubernetes::connection::run_command;
 use crate::kubernetes::lookup;
 use crate::output::exit::Exit;
@@ -20,12 +20,12 @@ use crate::output::response::print;
 #[derive(Debug, Subcommand)]
 pub enum Query {
     /// Query every node, and report stopped nodes, differing member lists, partitions and alarms.
-    Status(Target),
+    Status(ClusterArguments),
     /// List queues and streams with type, depth, consumers, replicas and leader.
     Queues {
         /// The cluster to query
         #[command(flatten)]
-        target: Target,
+        target: ClusterArguments,
         /// Show only this virtual host
         #[arg(long, value_name = "NAME")]
         vhost: Option<String>,
@@ -34,21 +34,21 @@ pub enum Query {
         queue: Option<String>,
     },
     /// List client connections with their user, state and number of channels.
-    Connections(Listing),
+    Connections(ListArguments),
     /// List consumers with their queue, connection and prefetch count.
-    Consumers(Listing),
+    Consumers(ListArguments),
     /// List bindings, except those of the default exchange.
-    Bindings(Listing),
+    Bindings(ListArguments),
     /// List shovels with their source, destination and state.
-    Shovels(Listing),
+    Shovels(ListArguments),
 }
 
 /// The options of a list.
 #[derive(Args, Debug)]
-pub struct Listing {
+pub struct ListArguments {
     /// The cluster to query
     #[command(flatten)]
-    target: Target,
+    target: ClusterArguments,
     /// Show only this virtual host
     #[arg(long, value_name = "NAME")]
     vhost: Option<String>,
@@ -56,7 +56,7 @@ pub struct Listing {
 
 /// The cluster to query, and the output format.
 #[derive(Args, Debug)]
-pub struct Target {
+pub struct ClusterArguments {
     /// Helm release name. Pod IPs and credentials are read from Kubernetes
     #[arg(value_name = "RELEASE", required_unless_present_any = ["nodes", "release"], conflicts_with_all = ["nodes", "credentials"])]
     name: Option<String>,
@@ -73,8 +73,8 @@ pub struct Target {
     #[arg(long, value_name = "DIRECTORY")]
     credentials: Option<PathBuf>,
     /// Output format
-    #[arg(long, short, value_enum, default_value_t = Output::Text)]
-    output: Output,
+    #[arg(long, short, value_enum, default_value_t = OutputFormat::Text)]
+    output: OutputFormat,
 }
 
 impl Query {
@@ -82,10 +82,10 @@ impl Query {
     pub fn run(&self) -> Exit {
         let (Self::Status(target)
         | Self::Queues { target, .. }
-        | Self::Connections(Listing { target, .. })
-        | Self::Consumers(Listing { target, .. })
-        | Self::Bindings(Listing { target, .. })
-        | Self::Shovels(Listing { target, .. })) = self;
+        | Self::Connections(ListArguments { target, .. })
+        | Self::Consumers(ListArguments { target, .. })
+        | Self::Bindings(ListArguments { target, .. })
+        | Self::Shovels(ListArguments { target, .. })) = self;
         if let Some(release) = target.name.as_ref().or(target.release.as_ref()) {
             return lookup::query_family(
                 midships_model::rabbitmq::CHART,

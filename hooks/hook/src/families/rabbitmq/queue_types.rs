@@ -14,7 +14,7 @@ use midships_model::rabbitmq::topology::DEFAULT_VHOST;
 use midships_model::rabbitmq::{MANAGEMENT_PORT, Values};
 use serde_json::{Value, json};
 
-use super::nodes::Nodes;
+use super::nodes::NodeClient;
 use crate::families::leftovers::{entries, name};
 
 const SETTING: &str = "tuning.configuration.default_queue_type";
@@ -38,7 +38,7 @@ fn lasting<'a>(queues: &'a [Queue], vhost: &str, kind: &str) -> Vec<&'a String> 
 /// Reads the virtual hosts that `matters` selects from the first node that responds. If there are
 /// any, it also reads all queues.
 async fn survey(
-    nodes: &Nodes,
+    nodes: &NodeClient,
     replicas: u32,
     matters: impl Fn(&str, &Value) -> bool,
 ) -> Option<(Vec<(String, Value)>, Vec<Queue>)> {
@@ -63,7 +63,7 @@ async fn survey(
 }
 
 /// The default queue types that the values specify.
-pub struct Wanted {
+pub struct DesiredQueueTypes {
     /// The default queue type of each declared virtual host.
     declared: BTreeMap<String, &'static str>,
     /// The old and the new default of the other virtual hosts, if the upgrade changes it.
@@ -72,12 +72,12 @@ pub struct Wanted {
     pub is_changed: bool,
 }
 
-impl Wanted {
+impl DesiredQueueTypes {
     /// Collects the default queue types from the values and from this upgrade's `changes`.
     pub fn of(values: &Values, changes: &[Change]) -> Self {
         let change_of = |path| changes.iter().find(|it| it.path == path);
-        let types = |it: &Change| {
-            [&it.old, &it.new].map(|settings| default_queue_type(settings).to_owned())
+        let types = |change: &Change| {
+            [&change.old, &change.new].map(|settings| default_queue_type(settings).to_owned())
         };
         let setting = change_of("tuning.configuration")
             .map(types)
@@ -131,7 +131,7 @@ impl Wanted {
 
     /// Refuses a new default type that would reject clients. If no node responds, an upgrade that
     /// changes no default passes, because it may be the repair.
-    pub async fn check(&self, nodes: &Nodes, replicas: u32) -> Result<(), Problem> {
+    pub async fn check(&self, nodes: &NodeClient, replicas: u32) -> Result<(), Problem> {
         let matters = |name: &str, vhost: &Value| self.change(name, vhost).is_some();
         if let Some((vhosts, queues)) = survey(nodes, replicas, matters).await {
             let refusal = vhosts
@@ -151,13 +151,13 @@ impl Wanted {
 }
 
 /// The virtual hosts whose entries a rollback removes, although they existed before. They keep their default type.
-pub struct Removed {
+pub struct RemovedVhosts {
     names: Vec<String>,
     /// The default of a virtual host without an entry.
     inherited: String,
 }
 
-impl Removed {
+impl RemovedVhosts {
     /// Finds the removed entries of virtual hosts that may have had queues before: the default one,
     /// or any if the applied revision allowed a type change.
     pub fn of(values: &Values, changes: &[Change], applied: &ManifestValues) -> Self {
@@ -193,7 +193,7 @@ impl Removed {
 
     /// Returns a problem if a kept default type would reject clients. If no node responds, the
     /// rollback passes, because it may be the repair.
-    pub async fn obstacle(&self, nodes: &Nodes, replicas: u32) -> Option<Problem> {
+    pub async fn obstacle(&self, nodes: &NodeClient, replicas: u32) -> Option<Problem> {
         self.names.first()?;
         let matters = |name: &str, _: &Value| self.names.iter().any(|it| it == name);
         let (vhosts, queues) = survey(nodes, replicas, matters).await?;
@@ -216,11 +216,11 @@ mod tests {
             json!([]),
         )];
         let mut applied = ManifestValues::default();
-        let removed = Removed::of(&Values::default(), &changes, &applied);
+        let removed = RemovedVhosts::of(&Values::default(), &changes, &applied);
         assert_eq!(removed.names, ["/"]);
         applied.topology.allow_default_queue_type_change = true;
         assert_eq!(
-            Removed::of(&Values::default(), &changes, &applied).names,
+            RemovedVhosts::of(&Values::default(), &changes, &applied).names,
             ["/", "new"]
         );
         for (default, kind, is_refused) in [
@@ -265,7 +265,7 @@ mod tests {
                 Some("topology.vhosts"),
             ),
         ] {
-            let wanted = Wanted {
+            let wanted = DesiredQueueTypes {
                 declared: declared
                     .map(|kind| (name.to_owned(), kind))
                     .into_iter()

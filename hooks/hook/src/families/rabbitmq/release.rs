@@ -14,19 +14,19 @@ use midships_operations_rabbitmq::Desired;
 use midships_operations_rabbitmq::release::{self, RabbitmqOperation};
 use midships_operations_rabbitmq::steps::RabbitmqStep;
 
-use super::adapter::Rabbitmq;
+use super::adapter::RabbitmqAdapter;
 use super::credentials::{self, Credentials};
 use super::members::RabbitmqMembers;
-use super::nodes::Nodes;
+use super::nodes::NodeClient;
 use super::{backup, counts, leftovers, messages, migration, queue_types, tls};
-use crate::backup::subject::Subject;
-use crate::engine::adapter::Work;
-use crate::engine::members::Servers;
+use crate::backup::subject::BackupSubject;
+use crate::engine::adapter::PhaseOperations;
+use crate::engine::members::MemberServers;
 use crate::engine::session::Session;
-use crate::families::counts::Count;
-use crate::families::leftovers::Leftovers;
-use crate::families::registration::{Context, Release, Scope};
-use crate::input::arguments::{Access, Phase};
+use crate::families::counts::DataCount;
+use crate::families::leftovers::RollbackLeftovers;
+use crate::families::registration::{OperationScope, Release, RunContext};
+use crate::input::arguments::{Phase, SecretMounts};
 use crate::input::late_secrets;
 use crate::kubernetes::connection::block_on;
 use crate::output::failure::Failure;
@@ -41,13 +41,13 @@ pub struct RabbitmqRelease {
 }
 
 impl RabbitmqRelease {
-    fn nodes(&self, credentials: Credentials) -> Result<Nodes, Failure> {
+    fn nodes(&self, credentials: Credentials) -> Result<NodeClient, Failure> {
         let names = Desired::new(&self.file, None, String::new()).names;
-        Nodes::new(self.file.full_name.clone(), names, credentials)
+        NodeClient::new(self.file.full_name.clone(), names, credentials)
             .map_err(|error| Failure::Crash(error.to_string()))
     }
 
-    fn check_tls(&self, access: &Access, may_be_missing: bool) -> Result<(), Problem> {
+    fn check_tls(&self, access: &SecretMounts, may_be_missing: bool) -> Result<(), Problem> {
         let directory = access
             .tls
             .as_deref()
@@ -83,7 +83,7 @@ impl Release for RabbitmqRelease {
         )]
     }
 
-    fn missing_secret(&self, access: &Access) -> Option<String> {
+    fn missing_secret(&self, access: &SecretMounts) -> Option<String> {
         credentials::unmounted(&self.file, credentials::directory(access))
             .or_else(|| late_secrets::missing(access))
     }
@@ -93,7 +93,7 @@ impl Release for RabbitmqRelease {
         false
     }
 
-    fn rejects_secret(&self, _: &serde_json::Value, access: &Access) -> bool {
+    fn rejects_secret(&self, _: &serde_json::Value, access: &SecretMounts) -> bool {
         let Ok(credentials) = Credentials::read(&self.file, credentials::directory(access), true)
         else {
             return true;
@@ -111,10 +111,10 @@ impl Release for RabbitmqRelease {
         &self,
         changes: &[Change],
         applied: &ManifestValues,
-        access: &Access,
-    ) -> Result<Leftovers, Failure> {
+        access: &SecretMounts,
+    ) -> Result<RollbackLeftovers, Failure> {
         let (values, mut found) = (&self.file.values, leftovers::of(changes));
-        let removed = queue_types::Removed::of(values, changes, applied);
+        let removed = queue_types::RemovedVhosts::of(values, changes, applied);
         if let Ok(credentials) = Credentials::read(&self.file, credentials::directory(access), true)
         {
             found.obstacle =
@@ -123,7 +123,7 @@ impl Release for RabbitmqRelease {
         Ok(found)
     }
 
-    fn check_new(&self, access: &Access) -> Result<(), Problem> {
+    fn check_new(&self, access: &SecretMounts) -> Result<(), Problem> {
         credentials::check_new(&self.file, credentials::directory(access))?;
         self.check_tls(access, true)
     }
@@ -132,9 +132,9 @@ impl Release for RabbitmqRelease {
         &self,
         changes: &[Change],
         applied: Option<&ManifestValues>,
-        access: &Access,
+        access: &SecretMounts,
     ) -> Result<(), Failure> {
-        let wanted = queue_types::Wanted::of(&self.file.values, changes);
+        let wanted = queue_types::DesiredQueueTypes::of(&self.file.values, changes);
         // Reused values must not consent to a later change.
         let is_stale = wanted.is_changed
             && applied.is_some_and(|it| it.topology.allow_default_queue_type_change);
@@ -149,7 +149,7 @@ impl Release for RabbitmqRelease {
         Ok(block_on(wanted.check(&nodes, self.file.values.replicas))??)
     }
 
-    fn counts(&self, access: &Access) -> Vec<Count> {
+    fn counts(&self, access: &SecretMounts) -> Vec<DataCount> {
         let count = || {
             let credentials = Credentials::read(&self.file, credentials::directory(access), true)?;
             let nodes = self.nodes(credentials)?;
@@ -162,7 +162,11 @@ impl Release for RabbitmqRelease {
         tls::check(directory, &self.file.values.tls)
     }
 
-    fn warnings(&self, _: &serde_json::Value, access: &Access) -> Result<Vec<String>, Failure> {
+    fn warnings(
+        &self,
+        _: &serde_json::Value,
+        access: &SecretMounts,
+    ) -> Result<Vec<String>, Failure> {
         let nodes = self.nodes(Credentials::read(
             &self.file,
             credentials::directory(access),
@@ -171,16 +175,16 @@ impl Release for RabbitmqRelease {
         block_on(nodes.warnings())
     }
 
-    fn clean_up(&self, access: &Access, phase: Phase) -> Result<(), Failure> {
+    fn clean_up(&self, access: &SecretMounts, phase: Phase) -> Result<(), Failure> {
         messages::clean_up(&self.file, access, phase);
         migration::clean_up(&self.file, access, phase)
     }
 
-    fn backup_subject(&self, access: &Access) -> Result<Subject, Problem> {
+    fn backup_subject(&self, access: &SecretMounts) -> Result<BackupSubject, Problem> {
         backup::subject(&self.file, access)
     }
 
-    fn members(&self, access: &Access, _: bool) -> Result<Rc<dyn Servers>, Failure> {
+    fn members(&self, access: &SecretMounts, _: bool) -> Result<Rc<dyn MemberServers>, Failure> {
         let nodes = self.nodes(Credentials::read(
             &self.file,
             credentials::directory(access),
@@ -189,8 +193,8 @@ impl Release for RabbitmqRelease {
         Ok(Rc::new(RabbitmqMembers::new(nodes, &self.file.values)))
     }
 
-    fn connect(mut self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
-        self.file.values.queues.rebalance |= context.scope == Scope::Rebalance;
+    fn connect(mut self: Box<Self>, context: &RunContext<'_>) -> Result<Box<dyn Session>, Failure> {
+        self.file.values.queues.rebalance |= context.scope == OperationScope::Rebalance;
         let file = &self.file;
         let is_before = context.phase == Some(Phase::Before);
         if self.creates_secrets
@@ -212,10 +216,10 @@ impl Release for RabbitmqRelease {
             self.check_tls(context.access, is_early)?;
         }
         let desired = Desired::new(file, self.revision, credentials.cookie_digest.clone());
-        let adapter = Rabbitmq::new(self.nodes(credentials)?);
+        let adapter = RabbitmqAdapter::new(self.nodes(credentials)?);
         context.session((&file.namespace, &file.full_name), adapter, move |phase| {
             let phase = phase.around_an_upgrade();
-            Work {
+            PhaseOperations {
                 operations: phase
                     .into_iter()
                     .flat_map(|phase| release::operations(&desired, phase))

@@ -17,7 +17,7 @@ const VALIDITY: Duration = Duration::from_mins(2);
 
 /// The result of one node's inspection.
 #[derive(Clone, Debug)]
-pub struct SoleData {
+pub struct SingleCopyData {
     /// The queues and streams that need the node.
     pub queues: Vec<String>,
     /// A description of the unreplicated data that the node's plugins store.
@@ -31,11 +31,11 @@ pub fn describe(queue: &Queue) -> String {
 }
 
 /// Reads from the node with an ordinal.
-pub trait Reader: AsyncFn(u32, Read) -> Result<Answer, Error> {}
+pub trait NodeReader: AsyncFn(u32, Read) -> Result<Answer, Error> {}
 
-impl<F: AsyncFn(u32, Read) -> Result<Answer, Error>> Reader for F {}
+impl<F: AsyncFn(u32, Read) -> Result<Answer, Error>> NodeReader for F {}
 
-async fn has_caught_up(read: &impl Reader, peer: u32, stream: &Queue, node: &str) -> bool {
+async fn has_caught_up(read: &impl NodeReader, peer: u32, stream: &Queue, node: &str) -> bool {
     let mut offset = None;
     for _ in 0..STREAM_READS {
         let status = Read::StreamReplicas(stream.vhost.clone(), stream.name.clone());
@@ -51,7 +51,7 @@ async fn has_caught_up(read: &impl Reader, peer: u32, stream: &Queue, node: &str
 
 /// Lists the queues and streams that depend on `node`. Returns `None` if `peer` does not list the
 /// queues.
-async fn dependent_queues(read: &impl Reader, peer: u32, node: &String) -> Option<Vec<String>> {
+async fn dependent_queues(read: &impl NodeReader, peer: u32, node: &String) -> Option<Vec<String>> {
     let Answer::Queues(placed) = read(peer, Read::Queues).await.ok()? else {
         return None;
     };
@@ -86,10 +86,10 @@ async fn dependent_queues(read: &impl Reader, peer: u32, node: &String) -> Optio
     Some(found)
 }
 
-impl SoleData {
+impl SingleCopyData {
     /// Inspects a node, given by its ordinal and name, through the first of the other `replicas` that responds.
     pub async fn of(
-        read: &impl Reader,
+        read: &impl NodeReader,
         (ordinal, node): (u32, &String),
         replicas: u32,
         plugins: &[String],
@@ -135,7 +135,7 @@ mod tests {
         retained: Option<&[&str]>,
         offset: i64,
         classic: &str,
-    ) -> SoleData {
+    ) -> SingleCopyData {
         let read = async |_, read| {
             Ok(match read {
                 Read::Queues => Answer::Queues(from_value(
@@ -152,7 +152,7 @@ mod tests {
                 _ => Answer::Names(from_value(json!(retained))?),
             })
         };
-        SoleData::of(&read, (0, &"a".to_owned()), 3, &[plugin.to_owned()])
+        SingleCopyData::of(&read, (0, &"a".to_owned()), 3, &[plugin.to_owned()])
             .await
             .unwrap()
     }

@@ -9,7 +9,7 @@ use rustls::crypto::ring::default_provider;
 use rustls::sign::CertifiedKey;
 
 use crate::input::certificates::{
-    Presented, certificates, check_client_usage, private_key, unusable,
+    ServerCertificate, certificates, check_client_usage, private_key, unusable,
 };
 
 /// Checks the certificate and its private key, and the CA if there is one or the settings need one.
@@ -20,7 +20,7 @@ pub fn check(directory: &Path, tls: &Tls) -> Result<(), Problem> {
         .metadata()
         .is_ok_and(|file| file.len() > 0);
     if has_ca || tls.verify_clients || tls.inter_node {
-        Presented::read(directory)?;
+        ServerCertificate::read(directory)?;
     }
     if tls.inter_node {
         check_client_usage(directory, "tls.interNode")?;

@@ -16,7 +16,7 @@ use midships_operations_redis::cluster_standby::SiteCommand;
 use midships_operations_redis::{Answer, Command, Desired, Query, Server};
 
 use super::{site_state, source, stopping};
-use crate::engine::adapter::{self, Adapter, CallFault as _, Removal};
+use crate::engine::adapter::{self, Adapter, CallFault as _, PodRemoval};
 use crate::engine::log_saver::pods_removed_by;
 use crate::output::log;
 
@@ -31,7 +31,7 @@ const TOLD_EVERY: Duration = Duration::from_secs(10);
 
 /// The totals of the slot migration since this process began it, for the log.
 #[derive(Debug)]
-struct Progress {
+struct SlotMigrationProgress {
     begun: Instant,
     told: Instant,
     slots: u64,
@@ -39,7 +39,7 @@ struct Progress {
     bytes: u64,
 }
 
-impl Progress {
+impl SlotMigrationProgress {
     /// Adds the result of one migration command. Returns a progress line if one is due.
     fn add(&mut self, tasks: &[Task], moved: &Moved) -> Option<String> {
         self.slots += u64::from(moved.slots.len());
@@ -64,25 +64,25 @@ impl Progress {
 
 /// The engine adapter for a Redis release.
 #[derive(Debug)]
-pub struct Redis {
+pub struct RedisAdapter {
     client: client::Client,
-    source: Option<Source>,
+    source: Option<TakeoverConnection>,
     /// The servers that must have their data on disk before they stop.
     persistent: Vec<Server>,
     has_only_snapshots: bool,
-    progress: Mutex<Option<Progress>>,
+    progress: Mutex<Option<SlotMigrationProgress>>,
 }
 
 /// The connection settings for the external Redis that a takeover replicates from.
 #[derive(Debug)]
-struct Source {
+struct TakeoverConnection {
     /// An error counts only when the source is queried, because its Secret may be deleted after the cutover.
     client: Result<client::Client, Problem>,
     /// The address suffixes, after the pod name, of the release's own servers and Sentinels.
     own_suffixes: Vec<String>,
 }
 
-impl Redis {
+impl RedisAdapter {
     /// Creates an adapter whose calls end within the timeout of a command.
     pub fn new(
         credentials: Option<client::Credentials>,
@@ -117,7 +117,7 @@ impl Redis {
             .flat_map(|watch| &watch.sentinels);
         let own = desired.servers().chain(sentinels);
         let timeouts = self.client.timeouts;
-        self.source = source::of_takeover(desired).map(|client| Source {
+        self.source = source::of_takeover(desired).map(|client| TakeoverConnection {
             client: client.map(|client| client::Client { timeouts, ..client }),
             own_suffixes: own
                 .map(|server| server.address.replacen(&server.pod, "", 1))
@@ -128,7 +128,7 @@ impl Redis {
 
     fn client_for(&self, address: &str) -> Result<&client::Client, Unanswered> {
         match &self.source {
-            Some(Source {
+            Some(TakeoverConnection {
                 client,
                 own_suffixes,
             }) if !own_suffixes.iter().any(|own| address.ends_with(own)) => {
@@ -142,9 +142,9 @@ impl Redis {
     }
 
     /// Records the progress of a slot migration, and logs it periodically.
-    fn tell(&self, begun: Instant, tasks: &[Task], moved: &Moved) {
+    fn log_progress(&self, begun: Instant, tasks: &[Task], moved: &Moved) {
         let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
-        let progress = progress.get_or_insert(Progress {
+        let progress = progress.get_or_insert(SlotMigrationProgress {
             begun,
             told: begun,
             slots: 0,
@@ -171,7 +171,7 @@ impl Redis {
     }
 
     /// Migrates slots key by key, for the duration of one command.
-    async fn carry(&self, tasks: &[Task]) -> Result<(), CommandFault> {
+    async fn migrate_slots(&self, tasks: &[Task]) -> Result<(), CommandFault> {
         let (tally, begun) = (Tally::default(), Instant::now());
         let carried = carry(&self.client, tasks, GO, &tally);
         // The outcome is unknown, because some slots may have been migrated before the error.
@@ -193,7 +193,7 @@ impl Redis {
         }
         match carried {
             Ok(Ok(moved)) => {
-                self.tell(begun, tasks, &moved);
+                self.log_progress(begun, tasks, &moved);
                 Ok(())
             }
             Ok(Err(error)) => Err(fault(error.to_string())),
@@ -207,7 +207,7 @@ impl Redis {
     }
 }
 
-impl Adapter for Redis {
+impl Adapter for RedisAdapter {
     type Query = Query;
     type Answer = Answer;
     type Command = SiteCommand;
@@ -243,7 +243,7 @@ impl Adapter for Redis {
     }
 
     async fn stop_refusal(&self, _: &kubernetes::Client, command: &SiteCommand) -> Option<Problem> {
-        let Removal::Evicted(pod) = Self::removed_pods(command) else {
+        let PodRemoval::Evicted(pod) = Self::removed_pods(command) else {
             return None;
         };
         let server = self.persistent.iter().find(|server| server.pod == pod)?;
@@ -251,13 +251,13 @@ impl Adapter for Redis {
         Some(risk.refusal_of_restart(&pod))
     }
 
-    fn removed_pods(command: &SiteCommand) -> Removal {
+    fn removed_pods(command: &SiteCommand) -> PodRemoval {
         match command {
             SiteCommand::Usual(Command::Restart(clearance)) => {
-                Removal::Evicted(clearance.pod().to_owned())
+                PodRemoval::Evicted(clearance.pod().to_owned())
             }
             SiteCommand::Usual(Command::Change(change)) => pods_removed_by(change),
-            _ => Removal::NONE,
+            _ => PodRemoval::NONE,
         }
     }
 
@@ -291,7 +291,7 @@ impl Adapter for Redis {
     }
 }
 
-impl Redis {
+impl RedisAdapter {
     async fn perform_usual(
         &self,
         kubernetes: &kubernetes::Client,
@@ -304,7 +304,7 @@ impl Redis {
             Command::GrowClaim(claim) => kubernetes.perform(&claim.command()).await,
             Command::MakeRoom(room) => kubernetes.perform(&room.command()).await,
             Command::Change(change) => kubernetes.change(change).await,
-            Command::Move(tasks) => self.carry(tasks).await,
+            Command::Move(tasks) => self.migrate_slots(tasks).await,
             Command::Import(tasks) => self.import(tasks).await,
             Command::Redis { address, request } => match self
                 .client_for(address)
@@ -315,7 +315,7 @@ impl Redis {
                 Ok(_) => Ok(()),
                 Err(error) => Err(match request {
                     client::Request::Configure { name, .. } => {
-                        about(&field(name), error.of_command(address))
+                        with_field(&field(name), error.of_command(address))
                     }
                     _ => error.of_command(address),
                 }),
@@ -325,7 +325,7 @@ impl Redis {
 }
 
 /// Prefixes the message of a fault with the values field that caused it.
-fn about(field: &str, fault: CommandFault) -> CommandFault {
+fn with_field(field: &str, fault: CommandFault) -> CommandFault {
     let tell = |Unanswered { object, why }| Unanswered {
         object,
         why: format!("{field}: {why}"),

@@ -12,7 +12,7 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::credentials::client;
 use super::source;
-use crate::input::arguments::Access;
+use crate::input::arguments::SecretMounts;
 use crate::kubernetes::connection::{block_on, identity};
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
@@ -26,7 +26,7 @@ const TICK: Duration = Duration::from_millis(500);
 const GRACE: Duration = Duration::from_secs(5);
 
 /// Runs until the pod terminates.
-pub fn run(desired: &Desired, access: &Access) -> Result<Exit, Failure> {
+pub fn run(desired: &Desired, access: &SecretMounts) -> Result<Exit, Failure> {
     let addresses: Vec<_> = desired
         .servers()
         .map(|server| server.address.clone())

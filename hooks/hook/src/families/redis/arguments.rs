@@ -5,25 +5,25 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use midships_questions_redis::Bytes;
 
-use crate::input::arguments::{Drawing, Output, address};
+use crate::input::arguments::{OutputFormat, TopologyFormat, address};
 
 /// Redis and Valkey queries and single-key changes.
 #[derive(Debug, Subcommand)]
-pub enum Question {
+pub enum QueryCommand {
     /// Show servers with their roles, slots, replication lag, memory, key counts and problems.
     Topology {
         /// Connection options
         #[command(flatten)]
-        asked: Asked,
+        asked: ConnectionOptions,
         /// Output format
-        #[arg(long, short, value_enum, default_value_t = Drawing::Text)]
-        output: Drawing,
+        #[arg(long, short, value_enum, default_value_t = TopologyFormat::Text)]
+        output: TopologyFormat,
     },
     /// Show the slot and key distribution across the shards of a cluster.
     Slots {
         /// Connection and output options
         #[command(flatten)]
-        common: Common,
+        common: CommonOptions,
         /// Count the keys in every slot and show the fullest slots
         #[arg(long)]
         keys: bool,
@@ -35,7 +35,7 @@ pub enum Question {
     Keys {
         /// Connection and output options
         #[command(flatten)]
-        common: Common,
+        common: CommonOptions,
         /// Glob pattern: `*` matches any characters, `?` one character, `[ab]` a or b
         #[arg(long, value_name = "PATTERN", value_parser = bytes)]
         pattern: Option<Bytes>,
@@ -47,7 +47,7 @@ pub enum Question {
         limit: usize,
         /// Scan rate
         #[command(flatten)]
-        pace: Pace,
+        pace: ScanRate,
     },
     /// Show a key's type, TTL, encoding, memory usage and a preview of its value.
     Value {
@@ -56,7 +56,7 @@ pub enum Question {
         key: Option<String>,
         /// Connection and output options
         #[command(flatten)]
-        common: Common,
+        common: CommonOptions,
         /// Maximum number of elements to show for a hash, list, set, sorted set or stream
         #[arg(long, value_name = "NUMBER", default_value_t = 100)]
         limit: u64,
@@ -68,7 +68,7 @@ pub enum Question {
     BigKeys {
         /// Connection and output options
         #[command(flatten)]
-        common: Common,
+        common: CommonOptions,
         /// Separator that ends the prefix used to group keys
         #[arg(long, value_name = "TEXT", default_value = ":", value_parser = bytes)]
         prefix_separator: Bytes,
@@ -83,13 +83,13 @@ pub enum Question {
         limit: usize,
         /// Scan rate
         #[command(flatten)]
-        pace: Pace,
+        pace: ScanRate,
     },
     /// Show the latest SLOWLOG entries of all servers.
     SlowLog {
         /// Connection and output options
         #[command(flatten)]
-        common: Common,
+        common: CommonOptions,
         /// Maximum number of entries to show
         #[arg(long, value_name = "NUMBER", default_value_t = 20)]
         limit: usize,
@@ -98,7 +98,7 @@ pub enum Question {
     Clients {
         /// Connection and output options
         #[command(flatten)]
-        common: Common,
+        common: CommonOptions,
         /// Maximum number of connections to list; totals include all connections
         #[arg(long, value_name = "NUMBER", default_value_t = 50)]
         limit: usize,
@@ -110,7 +110,7 @@ pub enum Question {
         key: Option<String>,
         /// Connection and output options
         #[command(flatten)]
-        common: Common,
+        common: CommonOptions,
         /// Confirm the change
         #[arg(long, short = 'y', visible_alias = "yes")]
         write: bool,
@@ -125,14 +125,14 @@ pub enum Question {
         seconds: u64,
         /// Connection and output options
         #[command(flatten)]
-        common: Common,
+        common: CommonOptions,
         /// Confirm the change
         #[arg(long, short = 'y', visible_alias = "yes")]
         write: bool,
     },
 }
 
-impl Question {
+impl QueryCommand {
     /// The release, unless addresses are given, and the key, which is empty for a query without one. With `--servers`, the first
     /// positional argument is the key.
     pub fn subject(&self) -> Result<(Option<&str>, Bytes), String> {
@@ -154,7 +154,7 @@ impl Question {
     }
 
     /// The connection options of this query.
-    pub fn asked(&self) -> &Asked {
+    pub fn asked(&self) -> &ConnectionOptions {
         match self {
             Self::Topology { asked, .. } => asked,
             Self::Slots { common, .. }
@@ -171,18 +171,18 @@ impl Question {
 
 /// Options shared by all queries except `topology`.
 #[derive(Args, Debug)]
-pub struct Common {
+pub struct CommonOptions {
     /// Connection options
     #[command(flatten)]
-    pub asked: Asked,
+    pub asked: ConnectionOptions,
     /// Output format
-    #[arg(long, short, value_enum, default_value_t = Output::Text)]
-    pub output: Output,
+    #[arg(long, short, value_enum, default_value_t = OutputFormat::Text)]
+    pub output: OutputFormat,
 }
 
 /// Connection and authentication options.
 #[derive(Args, Debug)]
-pub struct Asked {
+pub struct ConnectionOptions {
     /// Helm release name. Pods and credentials are read from Kubernetes
     #[arg(value_name = "RELEASE", index = 1, required_unless_present = "servers")]
     pub release: Option<String>,
@@ -211,7 +211,7 @@ pub struct Asked {
     pub tls: Option<PathBuf>,
 }
 
-impl Asked {
+impl ConnectionOptions {
     /// Refuses the options that do not apply to a release.
     pub fn require_no_addresses(&self) -> Result<(), String> {
         if !self.servers.is_empty()
@@ -227,7 +227,7 @@ impl Asked {
 
 /// Rate limit for key scans.
 #[derive(Args, Debug)]
-pub struct Pace {
+pub struct ScanRate {
     /// Keys to scan per second across all masters
     #[arg(long, value_name = "NUMBER", default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..))]
     pub rate: u32,
@@ -258,10 +258,10 @@ mod tests {
     #[derive(Parser)]
     struct Line {
         #[command(subcommand)]
-        question: Question,
+        question: QueryCommand,
     }
 
-    fn question(words: &[&str]) -> Result<Question, clap::Error> {
+    fn question(words: &[&str]) -> Result<QueryCommand, clap::Error> {
         Ok(Line::try_parse_from(["redis"].iter().chain(words))?.question)
     }
 

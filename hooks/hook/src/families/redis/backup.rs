@@ -9,23 +9,23 @@ use midships_model::redis::authentication::PASSWORD_KEY;
 use midships_operations_redis::Desired;
 
 use super::credentials;
-use crate::backup::subject::Subject;
-use crate::input::arguments::Access;
+use crate::backup::subject::BackupSubject;
+use crate::input::arguments::SecretMounts;
 
 /// The servers at these addresses.
 pub fn servers(
     addresses: Vec<String>,
-    access: &Access,
+    access: &SecretMounts,
     patience: Duration,
-) -> Result<Subject, Problem> {
-    Ok(Subject::Redis(Servers {
+) -> Result<BackupSubject, Problem> {
+    Ok(BackupSubject::Redis(Servers {
         client: credentials::client(access)?,
         addresses,
         patience,
     }))
 }
 
-pub(super) fn subject(desired: &Desired, access: &Access) -> Result<Subject, Problem> {
+pub(super) fn subject(desired: &Desired, access: &SecretMounts) -> Result<BackupSubject, Problem> {
     // The Job's mounts come from the values of an upgrade or of redis-restore, which may differ
     // from those of the running servers.
     let uses_tls = desired.port == redis::TLS_PORT;
@@ -36,7 +36,7 @@ pub(super) fn subject(desired: &Desired, access: &Access) -> Result<Subject, Pro
             "set it to their TLS Secret",
         ));
     }
-    let access = Access {
+    let access = SecretMounts {
         credentials: access
             .credentials
             .clone()

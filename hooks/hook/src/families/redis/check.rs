@@ -9,7 +9,7 @@ use midships_operations_redis::Desired;
 use midships_operations_redis::desired::{Server, Shard};
 
 use super::credentials;
-use crate::input::arguments::Access;
+use crate::input::arguments::SecretMounts;
 use crate::input::expiry;
 use crate::kubernetes::connection::{identity, runtime};
 use crate::output::clock::Clock;
@@ -21,11 +21,11 @@ use crate::output::log;
 /// Sentinels that are still discovering each other.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-type Checked<T> = Result<T, Box<dyn std::error::Error>>;
+type CheckResult<T> = Result<T, Box<dyn std::error::Error>>;
 
 /// Prints one line for each shard and Sentinel, and for a certificate that is about to expire.
-pub fn run(desired: &Desired, access: &Access) -> Result<Exit, Failure> {
-    let check = Check {
+pub fn run(desired: &Desired, access: &SecretMounts) -> Result<Exit, Failure> {
+    let check = HealthCheck {
         client: credentials::client(access)?,
         desired,
     };
@@ -36,7 +36,7 @@ pub fn run(desired: &Desired, access: &Access) -> Result<Exit, Failure> {
         results = runtime.block_on(check.all());
     }
     let expiry = expiry::problem(access.tls.as_deref(), jiff::Timestamp::now());
-    results.extend(expiry.map(|problem| Err(log::told(&problem).into())));
+    results.extend(expiry.map(|problem| Err(log::format_problem(&problem).into())));
     let mut exit = Exit::Done;
     for result in results {
         match result {
@@ -50,17 +50,17 @@ pub fn run(desired: &Desired, access: &Access) -> Result<Exit, Failure> {
     Ok(exit)
 }
 
-struct Check<'a> {
+struct HealthCheck<'a> {
     client: Client,
     desired: &'a Desired,
 }
 
-impl Check<'_> {
+impl HealthCheck<'_> {
     fn is_standby(&self) -> bool {
         self.desired.requirements.replication.role == Role::Standby
     }
 
-    async fn all(&self) -> Vec<Checked<String>> {
+    async fn all(&self) -> Vec<CheckResult<String>> {
         let mut results = join_all(self.desired.shards.iter().map(|shard| self.shard(shard))).await;
         if let Some(watch) = self.desired.watch() {
             results.extend(
@@ -76,7 +76,7 @@ impl Check<'_> {
         results
     }
 
-    async fn shard(&self, shard: &Shard) -> Checked<String> {
+    async fn shard(&self, shard: &Shard) -> CheckResult<String> {
         let mut masters = Vec::new();
         for Server { pod, address } in &shard.servers {
             let mut server = self.client.connect(address).await?;
@@ -113,7 +113,11 @@ impl Check<'_> {
         }
     }
 
-    async fn sentinel(&self, Server { pod, address }: &Server, master: &str) -> Checked<String> {
+    async fn sentinel(
+        &self,
+        Server { pod, address }: &Server,
+        master: &str,
+    ) -> CheckResult<String> {
         // The Sentinels of a standby monitor nothing.
         let command: &[&str] = if self.is_standby() {
             &["PING"]
@@ -140,7 +144,7 @@ fn problem(state: &Information) -> Option<String> {
 }
 
 /// Writes, reads and deletes a test key. It tries key names until one is in a slot of this master.
-async fn round_trip(master: &mut Connection) -> Checked<()> {
+async fn round_trip(master: &mut Connection) -> CheckResult<()> {
     let token = identity(Clock::start());
     for number in 0..SLOTS {
         let key = format!("midships:test:{token}:{number}");

@@ -7,7 +7,7 @@ use midships_engine::step::Problem;
 use midships_model::redis::authentication::PREVIOUS_PASSWORD_KEY;
 
 use super::tls;
-use crate::input::arguments::Access;
+use crate::input::arguments::SecretMounts;
 
 /// The name of the mounted file with the password.
 const PASSWORD: &str = "password";
@@ -48,7 +48,7 @@ pub fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
 }
 
 /// A client with the mounted password and CA.
-pub fn client(access: &Access) -> Result<Client, Problem> {
+pub fn client(access: &SecretMounts) -> Result<Client, Problem> {
     Ok(Client {
         credentials: read(access.credentials.as_deref())?,
         encryption: tls::encryption(access.tls.as_deref())?,

@@ -10,11 +10,11 @@ use midships_client_redis::{Client, Timeouts};
 use midships_model::redis::CHART;
 use midships_questions_releases::families::redis::connect_with;
 
-use super::arguments::Common;
+use super::arguments::CommonOptions;
 use super::queries::network;
 use crate::kubernetes::connection::run_command;
-use crate::kubernetes::lookup::{self, Person};
-use crate::kubernetes::write::{Approval, Effect, Write};
+use crate::kubernetes::lookup::{self, UserApi};
+use crate::kubernetes::write::{ApprovalFlags, ConfirmedWrite, WriteResult};
 use crate::output::exit::Exit;
 use crate::output::log;
 
@@ -62,9 +62,9 @@ pub enum Command {
 #[command(mut_arg("servers", |servers| servers.help("Server addresses (repeatable). Only these servers are contacted")))]
 pub struct Options {
     #[command(flatten)]
-    common: Common,
+    common: CommonOptions,
     #[command(flatten)]
-    approval: Approval,
+    approval: ApprovalFlags,
 }
 
 impl Command {
@@ -151,17 +151,17 @@ impl Options {
         servers: &'a [String],
         connect: Connect<'a>,
         protection: &'a Protection,
-        release: Option<(&Person, &Place)>,
+        release: Option<(&UserApi, &Place)>,
     ) -> Exit {
         let plan = intervention.plan(servers, connect, protection).await;
-        let write = Write {
+        let write = ConfirmedWrite {
             release,
             approval: &self.approval,
             output: self.common.output,
         };
         write
             .run(plan.preview(), async {
-                plan.apply().await.map(Effect::Done)
+                plan.apply().await.map(WriteResult::Done)
             })
             .await
     }

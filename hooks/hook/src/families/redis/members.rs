@@ -14,7 +14,7 @@ use midships_model::redis::cluster_standby::Stream;
 use midships_operations_members::{Group, Kind, Lineage, Member, Order, Role};
 use midships_operations_redis::{Desired, Server, standby};
 
-use crate::engine::members::{Servers, declined};
+use crate::engine::members::{MemberServers, declined};
 
 const PRIORITY: &str = "replica-priority";
 /// Sentinels promote the replica with the lowest priority above 0.
@@ -30,7 +30,7 @@ const FEEDER_BURST: u64 = 16 << 20;
 const DISCOVERY: Duration = Duration::from_secs(15);
 const DISCOVERY_POLL: Duration = Duration::from_millis(250);
 
-type Fields = BTreeMap<String, String>;
+type ReplyFields = BTreeMap<String, String>;
 
 /// The servers of a Redis release.
 pub struct RedisMembers {
@@ -57,7 +57,7 @@ impl RedisMembers {
 
     async fn setting(&self, server: &Server, name: &str) -> Result<String, String> {
         Ok(self
-            .ask::<Fields>(server, &["CONFIG", "GET", name])
+            .ask::<ReplyFields>(server, &["CONFIG", "GET", name])
             .await?
             .remove(name)
             .unwrap_or_default())
@@ -181,7 +181,7 @@ impl RedisMembers {
     }
 
     /// Returns each responding Sentinel with its view of the master and of the replicas.
-    async fn views(&self) -> Vec<(&Server, Fields, Vec<Fields>)> {
+    async fn views(&self) -> Vec<(&Server, ReplyFields, Vec<ReplyFields>)> {
         let Some(watch) = self.desired.watch() else {
             return Vec::new();
         };
@@ -277,7 +277,7 @@ impl RedisMembers {
     }
 }
 
-impl Servers for RedisMembers {
+impl MemberServers for RedisMembers {
     fn groups(&self) -> Vec<Group> {
         let desired = &self.desired;
         let kind = match desired.watch() {
@@ -324,8 +324,8 @@ impl Servers for RedisMembers {
                 .zip(&ids)
                 .filter(|(_, id)| id.is_some() && !views.is_empty())
             {
-                let is_it = |fields: &Fields| fields.get("runid") == id.as_ref();
-                let is_eligible = |fields: &Fields| {
+                let is_it = |fields: &ReplyFields| fields.get("runid") == id.as_ref();
+                let is_eligible = |fields: &ReplyFields| {
                     fields
                         .get("slave-priority")
                         .is_some_and(|it| it == PREFERRED)

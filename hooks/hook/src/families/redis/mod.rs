@@ -21,9 +21,9 @@ use clap::Subcommand;
 use midships_model::{redis, redis_cluster, redis_sentinel};
 use midships_operations_redis::Desired;
 
-use super::registration::{Chart, Commands, DiscardField, FamilyCommand, Registration};
-use crate::input::arguments::{Access, Source};
-use crate::input::desired::{Error, File};
+use super::registration::{Chart, DiscardField, FamilyCommand, FamilyCommands, Registration};
+use crate::input::arguments::{JobInput, SecretMounts};
+use crate::input::desired::{DesiredFile, Error};
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
@@ -47,7 +47,7 @@ pub const FAMILY: Registration = Registration {
         },
     ],
     secret: release::secret,
-    commands: Commands::of::<RedisCommand>(),
+    commands: FamilyCommands::of::<RedisCommand>(),
     task: None,
 };
 
@@ -56,43 +56,44 @@ pub const FAMILY: Registration = Registration {
 pub enum RedisCommand {
     /// Query the topology, keys and clients of any Redis or Valkey server, or stop a client, a script or a pause.
     #[command(subcommand)]
-    Redis(Request),
+    Redis(RedisSubcommand),
     /// Run the agent that keeps a Redis standby from syncing with a primary that has lost its data.
     #[command(name = "redis-agent", hide = true)]
-    Agent(Source),
+    Agent(JobInput),
     /// Check every server of a Redis release, then write and read a key on each master (`helm test`).
     #[command(name = "redis-check", hide = true)]
-    Check(Source),
+    Check(JobInput),
 }
 
 /// The subcommands of `redis`.
 #[derive(Debug, Subcommand)]
-pub enum Request {
+pub enum RedisSubcommand {
     #[command(flatten)]
-    Question(arguments::Question),
+    Question(arguments::QueryCommand),
     #[command(flatten)]
     Intervention(interventions::Command),
 }
 
 impl FamilyCommand for RedisCommand {
     fn run(self) -> Exit {
-        let in_job = |source: Source, run: fn(&Desired, &Access) -> Result<Exit, Failure>| {
-            let read = File::read(&source.desired)
-                .and_then(|file| desired(&file))
-                .map_err(Failure::from);
-            read.and_then(|desired| run(&desired, &source.access))
-                .unwrap_or_else(|failure| failure.conclude(Clock::start(), None))
-        };
+        let in_job =
+            |source: JobInput, run: fn(&Desired, &SecretMounts) -> Result<Exit, Failure>| {
+                let read = DesiredFile::read(&source.desired)
+                    .and_then(|file| desired(&file))
+                    .map_err(Failure::from);
+                read.and_then(|desired| run(&desired, &source.access))
+                    .unwrap_or_else(|failure| failure.conclude(Clock::start(), None))
+            };
         match self {
-            Self::Redis(Request::Question(question)) => queries::ask(&question),
-            Self::Redis(Request::Intervention(command)) => command.run(),
+            Self::Redis(RedisSubcommand::Question(question)) => queries::ask(&question),
+            Self::Redis(RedisSubcommand::Intervention(command)) => command.run(),
             Self::Check(source) => in_job(source, check::run),
             Self::Agent(source) => in_job(source, agent::run),
         }
     }
 }
 
-pub fn desired(file: &File) -> Result<Desired, Error> {
+pub fn desired(file: &DesiredFile) -> Result<Desired, Error> {
     Ok(match file.chart() {
         redis::CHART => Desired::of_single(&file.typed()?, file.revision),
         redis_cluster::CHART => {

@@ -16,10 +16,10 @@ use midships_questions_redis::{
 };
 use midships_questions_releases::families::redis::connect_with;
 
-use super::arguments::{Asked, Question};
+use super::arguments::{ConnectionOptions, QueryCommand};
 use super::credentials;
 use super::tls;
-use crate::input::arguments::{Drawing, Output};
+use crate::input::arguments::{OutputFormat, TopologyFormat};
 use crate::kubernetes::connection::run_command;
 use crate::kubernetes::lookup;
 use crate::output::exit::Exit;
@@ -35,7 +35,7 @@ const TIMEOUTS: Timeouts = Timeouts {
 const PROGRESS_EVERY: Duration = Duration::from_millis(500);
 
 /// Runs a query and prints the response.
-pub fn ask(question: &Question) -> Exit {
+pub fn ask(question: &QueryCommand) -> Exit {
     let asked = question.asked();
     let (release, key) = match question.subject() {
         Ok(subject) => subject,
@@ -54,7 +54,7 @@ pub fn ask(question: &Question) -> Exit {
                     ..Client::default()
                 },
             )?;
-            Ok(answered(&pods, &scope, question, key).await)
+            Ok(run_query(&pods, &scope, question, key).await)
         });
     }
     let network = match network(asked, TIMEOUTS, asked.database) {
@@ -65,11 +65,15 @@ pub fn ask(question: &Question) -> Exit {
         servers: asked.servers.clone(),
         set: asked.set.clone(),
     };
-    run_command(async { Ok(answered(&network, &scope, question, key).await) })
+    run_command(async { Ok(run_query(&network, &scope, question, key).await) })
 }
 
 /// Builds the connection settings for servers that are given by address.
-pub(super) fn network(asked: &Asked, timeouts: Timeouts, database: u16) -> Result<Network, Exit> {
+pub(super) fn network(
+    asked: &ConnectionOptions,
+    timeouts: Timeouts,
+    database: u16,
+) -> Result<Network, Exit> {
     let credentials = |option: &str, directory: Option<&Path>| {
         credentials::read(directory).map_err(|problem| unusable(option, &problem))
     };
@@ -87,17 +91,22 @@ pub(super) fn network(asked: &Asked, timeouts: Timeouts, database: u16) -> Resul
     Ok(Network::new(client, of_sentinels))
 }
 
-async fn answered(network: &impl Changing, scope: &Scope, question: &Question, key: Bytes) -> Exit {
+async fn run_query(
+    network: &impl Changing,
+    scope: &Scope,
+    question: &QueryCommand,
+    key: Bytes,
+) -> Exit {
     match question {
-        Question::Topology { output, .. } => {
+        QueryCommand::Topology { output, .. } => {
             let topology = Topology::ask(network, scope).await;
             match output {
-                Drawing::Text => print(&topology, Output::Text),
-                Drawing::Json => print(&topology, Output::Json),
-                Drawing::Graphviz => draw(&topology.graph(), &topology),
+                TopologyFormat::Text => print(&topology, OutputFormat::Text),
+                TopologyFormat::Json => print(&topology, OutputFormat::Json),
+                TopologyFormat::Graphviz => draw(&topology.graph(), &topology),
             }
         }
-        Question::Slots {
+        QueryCommand::Slots {
             common,
             keys,
             limit,
@@ -108,7 +117,7 @@ async fn answered(network: &impl Changing, scope: &Scope, question: &Question, k
                 common.output,
             )
         }
-        Question::Keys {
+        QueryCommand::Keys {
             common,
             pattern,
             kind,
@@ -122,12 +131,12 @@ async fn answered(network: &impl Changing, scope: &Scope, question: &Question, k
                 rate: Rate::of(pace.rate),
                 time: Duration::MAX,
             };
-            let progress = Progress::new();
-            let keys = Keys::ask(network, scope, &wanted, &|looked| progress.tell(looked)).await;
+            let progress = ScanProgress::new();
+            let keys = Keys::ask(network, scope, &wanted, &|looked| progress.update(looked)).await;
             progress.end();
             print(&keys, common.output)
         }
-        Question::Value {
+        QueryCommand::Value {
             common,
             limit,
             bytes,
@@ -142,7 +151,7 @@ async fn answered(network: &impl Changing, scope: &Scope, question: &Question, k
                 common.output,
             )
         }
-        Question::BigKeys {
+        QueryCommand::BigKeys {
             common,
             prefix_separator,
             separators,
@@ -156,40 +165,40 @@ async fn answered(network: &impl Changing, scope: &Scope, question: &Question, k
                 separator: separators.as_ref().unwrap_or(prefix_separator).clone(),
                 limit: *limit,
             };
-            let progress = Progress::new();
-            let told = |looked| progress.tell(looked);
+            let progress = ScanProgress::new();
+            let told = |looked| progress.update(looked);
             let big = BigKeys::ask(network, scope, &sample, &told).await;
             progress.end();
             print(&big, common.output)
         }
-        Question::SlowLog { common, limit } => {
+        QueryCommand::SlowLog { common, limit } => {
             print(&SlowLog::ask(network, scope, *limit).await, common.output)
         }
-        Question::Clients { common, limit } => {
+        QueryCommand::Clients { common, limit } => {
             print(&Clients::ask(network, scope, *limit).await, common.output)
         }
-        Question::Delete { common, write, .. } => {
+        QueryCommand::Delete { common, write, .. } => {
             let change = Change::Delete(key);
-            changed(network, scope, &change, *write, common.output).await
+            apply_change(network, scope, &change, *write, common.output).await
         }
-        Question::Expire {
+        QueryCommand::Expire {
             seconds,
             common,
             write,
             ..
         } => {
             let change = Change::Expire(key, *seconds);
-            changed(network, scope, &change, *write, common.output).await
+            apply_change(network, scope, &change, *write, common.output).await
         }
     }
 }
 
-async fn changed(
+async fn apply_change(
     network: &impl Changing,
     scope: &Scope,
     change: &Change,
     is_wanted: bool,
-    output: Output,
+    output: OutputFormat,
 ) -> Exit {
     if !is_wanted {
         log::complain(
@@ -201,12 +210,12 @@ async fn changed(
 }
 
 /// Shows the progress of a key scan on a terminal.
-struct Progress {
+struct ScanProgress {
     is_shown: bool,
     told: Cell<Option<Instant>>,
 }
 
-impl Progress {
+impl ScanProgress {
     fn new() -> Self {
         Self {
             is_shown: std::io::stderr().is_terminal(),
@@ -214,7 +223,7 @@ impl Progress {
         }
     }
 
-    fn tell(&self, looked: Looked) {
+    fn update(&self, looked: Looked) {
         let is_due = |told: Instant| told.elapsed() >= PROGRESS_EVERY;
         if self.is_shown && self.told.get().is_none_or(is_due) {
             self.told.set(Some(Instant::now()));

@@ -16,17 +16,17 @@ use midships_operations_guards::Workload;
 use midships_operations_redis::{Desired, Server, Shown, cluster_standby, release};
 use serde_json::Value;
 
-use super::adapter::Redis;
+use super::adapter::RedisAdapter;
 use super::members::RedisMembers;
 use super::{backup, credentials, preflight, source, stopping, takeover, tls};
-use crate::backup::subject::Subject;
-use crate::engine::adapter::Work;
-use crate::engine::members::Servers;
+use crate::backup::subject::BackupSubject;
+use crate::engine::adapter::PhaseOperations;
+use crate::engine::members::MemberServers;
 use crate::engine::session::Session;
-use crate::families::counts::Count;
-use crate::families::registration::{Context, Release};
-use crate::input::arguments::Access;
-use crate::input::certificates::{FIELD, Presented, check_client_usage};
+use crate::families::counts::DataCount;
+use crate::families::registration::{Release, RunContext};
+use crate::input::arguments::SecretMounts;
+use crate::input::certificates::{FIELD, ServerCertificate, check_client_usage};
 use crate::input::late_secrets;
 use crate::input::secrets::{SecretReference, text_at};
 use crate::kubernetes::connection::block_on;
@@ -91,12 +91,12 @@ impl Release for Desired {
             .collect()
     }
 
-    fn missing_secret(&self, access: &Access) -> Option<String> {
+    fn missing_secret(&self, access: &SecretMounts) -> Option<String> {
         let is_standby = self.requirements.replication.role == Role::Standby;
         late_secrets::missing(access).or_else(|| source::missing_secret().filter(|_| is_standby))
     }
 
-    fn rejects_secret(&self, values: &Value, access: &Access) -> bool {
+    fn rejects_secret(&self, values: &Value, access: &SecretMounts) -> bool {
         let (Some(_), Ok(client)) = (secret(values), credentials::client(access)) else {
             return false;
         };
@@ -105,15 +105,15 @@ impl Release for Desired {
         block_on(async { join_all(logins).await.iter().any(is_rejected) }).unwrap_or(false)
     }
 
-    fn preflight(&self, values: &Value, access: &Access) -> Result<(), Failure> {
-        if let Some(source) = takeover::Source::of(values)
+    fn preflight(&self, values: &Value, access: &SecretMounts) -> Result<(), Failure> {
+        if let Some(source) = takeover::TakeoverSource::of(values)
             && let Some(problem) = block_on(source.replaced_by(self, access).refusal())?
         {
             return Err(problem.into());
         }
         // The check of the credentials reports a certificate that is missing or untrusted.
         if let Some(directory) = &access.tls
-            && Presented::read(directory).is_ok()
+            && ServerCertificate::read(directory).is_ok()
         {
             check_bus_usage(self, directory)?;
         }
@@ -130,11 +130,11 @@ impl Release for Desired {
     }
 
     fn check_certificate(&self, directory: &Path) -> Result<(), Problem> {
-        Presented::read(directory)?;
+        ServerCertificate::read(directory)?;
         check_bus_usage(self, directory)
     }
 
-    fn save(&self, access: &Access, pods: Option<&[String]>) {
+    fn save(&self, access: &SecretMounts, pods: Option<&[String]>) {
         // A standby needs no save, because its primary has the data.
         let is_meant =
             |it: &&Server| !self.is_standby() && pods.is_none_or(|pods| pods.contains(&it.pod));
@@ -145,7 +145,7 @@ impl Release for Desired {
         }
     }
 
-    fn stop_risk(&self, access: &Access, pod: &Pod) -> Result<Option<StopRisk>, Failure> {
+    fn stop_risk(&self, access: &SecretMounts, pod: &Pod) -> Result<Option<StopRisk>, Failure> {
         let is_it = |server: &&Server| pod.metadata.name.as_ref() == Some(&server.pod);
         let Some(server) = stopping::persistent(self).find(is_it) else {
             return Ok(None);
@@ -159,7 +159,7 @@ impl Release for Desired {
         .map_err(|error| Failure::Crash(error.to_string()))
     }
 
-    fn counts(&self, access: &Access) -> Vec<Count> {
+    fn counts(&self, access: &SecretMounts) -> Vec<DataCount> {
         let count = || block_on(stopping::counts(&credentials::client(access)?, self));
         count().unwrap_or_default()
     }
@@ -168,7 +168,12 @@ impl Release for Desired {
         self.watch().is_some() && !self.is_standby()
     }
 
-    fn report_blank_servers(&self, access: &Access, blank: &[String], running: &[String]) -> bool {
+    fn report_blank_servers(
+        &self,
+        access: &SecretMounts,
+        blank: &[String],
+        running: &[String],
+    ) -> bool {
         let servers = (0..).zip(self.servers());
         let bits: u32 = servers
             .filter(|(_, server)| blank.contains(&server.pod))
@@ -189,10 +194,11 @@ impl Release for Desired {
         })
     }
 
-    fn warnings(&self, values: &Value, access: &Access) -> Result<Vec<String>, Failure> {
-        let mut warnings = takeover::Source::of(values).map_or(Ok(Vec::new()), |source| {
-            block_on(source.replaced_by(self, access).warnings(values))
-        })?;
+    fn warnings(&self, values: &Value, access: &SecretMounts) -> Result<Vec<String>, Failure> {
+        let mut warnings = takeover::TakeoverSource::of(values)
+            .map_or(Ok(Vec::new()), |source| {
+                block_on(source.replaced_by(self, access).warnings(values))
+            })?;
         if let Ok(client) = credentials::client(access) {
             let desired = self.clone();
             warnings.extend(block_on(
@@ -202,32 +208,32 @@ impl Release for Desired {
         Ok(warnings)
     }
 
-    fn backup_subject(&self, access: &Access) -> Result<Subject, Problem> {
+    fn backup_subject(&self, access: &SecretMounts) -> Result<BackupSubject, Problem> {
         backup::subject(self, access)
     }
 
-    fn members(&self, access: &Access, _: bool) -> Result<Rc<dyn Servers>, Failure> {
+    fn members(&self, access: &SecretMounts, _: bool) -> Result<Rc<dyn MemberServers>, Failure> {
         Ok(Rc::new(RedisMembers {
             desired: self.clone(),
             client: credentials::client(access)?,
         }))
     }
 
-    fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
+    fn connect(self: Box<Self>, context: &RunContext<'_>) -> Result<Box<dyn Session>, Failure> {
         let credentials = credentials::read(context.access.credentials.as_deref())?;
         let encryption = tls::encryption(context.access.tls.as_deref())?;
-        let mut desired = self.showing(shown(credentials.as_ref()));
+        let mut desired = self.showing(available_passwords(credentials.as_ref()));
         if let Some(limit) = context.memory_limit {
             desired.reduce_memory(limit.real, limit.declared);
         }
         let (adapter, place) = (
-            Redis::new(credentials, encryption).of_release(&desired),
+            RedisAdapter::new(credentials, encryption).of_release(&desired),
             (desired.namespace.clone(), desired.full_name.clone()),
         );
         let replication = context.manifest.replication.clone();
         context.session((&place.0, &place.1), adapter, move |phase| {
             let phase = phase.around_an_upgrade();
-            Work {
+            PhaseOperations {
                 operations: phase.map_or_else(Vec::new, |phase| {
                     cluster_standby::operations(&desired, &replication, phase)
                 }),
@@ -239,7 +245,7 @@ impl Release for Desired {
 }
 
 /// Which passwords the Job can authenticate with: none, the current one, or also the previous one.
-fn shown(credentials: Option<&midships_client_redis::Credentials>) -> Shown {
+fn available_passwords(credentials: Option<&midships_client_redis::Credentials>) -> Shown {
     match credentials.map(|credentials| &credentials.previous) {
         None => Shown::Nothing,
         Some(None) => Shown::Alone,

@@ -7,7 +7,7 @@ use midships_actions::stop_risk::StopRisk;
 use midships_client_redis::{CallError, Client, Information};
 use midships_operations_redis::{Desired, Server};
 
-use crate::families::counts::Count;
+use crate::families::counts::DataCount;
 use crate::output::log;
 
 const POLL: Duration = Duration::from_millis(250);
@@ -112,8 +112,8 @@ pub fn successful_calls(line: &str) -> u64 {
 }
 
 /// Counts the keys without a TTL in a server's `INFO all`. Loading the data does not change its command statistics.
-fn count(name: String, info: &Information) -> Count {
-    let (mut count, mut with_ttl, mut writes) = (Count::exact(name, 0), 0, 0);
+fn count(name: String, info: &Information) -> DataCount {
+    let (mut count, mut with_ttl, mut writes) = (DataCount::exact(name, 0), 0, 0);
     count.uptime_seconds = info.value("uptime_in_seconds").unwrap_or(0);
     count.removals = info.value("evicted_keys").unwrap_or(0);
     count.most_removed = count.removals;
@@ -147,14 +147,17 @@ fn count(name: String, info: &Information) -> Count {
 }
 
 /// One count for each shard whose master responds. A standby follows its primary, so it has none.
-pub async fn counts(client: &Client, desired: &Desired) -> Vec<Count> {
+pub async fn counts(client: &Client, desired: &Desired) -> Vec<DataCount> {
     let is_kept = !desired.requirements.is_ephemeral && !desired.is_standby();
     let shards = desired.shards.iter().filter(|_| is_kept);
     let counts = shards.map(async |shard| {
         let queries = (shard.servers.iter()).map(|server| information(client, server, "all"));
-        let masters =
-            join_all(queries).await.into_iter().flatten().filter(|it| {
-                it.text("role") == Some("master") && it.truth("loading") != Some(true)
+        let masters = join_all(queries)
+            .await
+            .into_iter()
+            .flatten()
+            .filter(|info| {
+                info.text("role") == Some("master") && info.truth("loading") != Some(true)
             });
         let set = desired.stateful_set(shard.number);
         masters

@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::stopping::successful_calls;
 use super::{credentials, source};
-use crate::input::arguments::Access;
+use crate::input::arguments::SecretMounts;
 
 /// A `min-replicas-to-write` of at least this value shows that a cutover has stopped a server's
 /// writes.
@@ -23,7 +23,7 @@ const CONFIGURATION: &str = "/run/redis/redis.conf";
 const RESTORE_USER: &str = "midships-restore";
 
 /// The external Redis that a takeover replicates from, as the values describe it.
-pub struct Source {
+pub struct TakeoverSource {
     settings: Takeover,
     address: String,
     is_standby: bool,
@@ -34,7 +34,7 @@ pub struct Source {
 
 /// The client activity on a takeover's source after the cutover.
 #[derive(Debug, Default, PartialEq)]
-struct Activity {
+struct SourceActivity {
     /// The servers that accept writes again.
     open: Vec<String>,
     /// The write commands that they have run since they restarted.
@@ -42,7 +42,7 @@ struct Activity {
     subscribers: usize,
 }
 
-impl Source {
+impl TakeoverSource {
     pub fn of(values: &Value) -> Option<Self> {
         // Read the raw values, because the effective settings of a primary have no host.
         let replication: Replication =
@@ -63,7 +63,7 @@ impl Source {
 
     /// Records the servers of the release that takes over, because the source's address may resolve
     /// to them later.
-    pub(crate) fn replaced_by(mut self, release: &Desired, access: &Access) -> Self {
+    pub(crate) fn replaced_by(mut self, release: &Desired, access: &SecretMounts) -> Self {
         let addresses = release.servers().map(|server| server.address.clone());
         self.own = (addresses.collect(), credentials::client(access).ok());
         self
@@ -187,8 +187,8 @@ impl Source {
         false
     }
 
-    async fn activity(&self) -> Activity {
-        let mut activity = Activity::default();
+    async fn activity(&self) -> SourceActivity {
+        let mut activity = SourceActivity::default();
         for (address, mut server, info) in self.servers().await {
             let clients = server
                 .text(&["CLIENT", "LIST", "TYPE", "pubsub"])
@@ -210,7 +210,7 @@ impl Source {
     }
 }
 
-fn reopened(activity: &Activity) -> String {
+fn reopened(activity: &SourceActivity) -> String {
     format!(
         "the source at {} accepts writes again, probably after a restart, and has received {} that this release lacks",
         activity.open.join(", "),
@@ -310,12 +310,12 @@ mod tests {
     }
 
     /// The source of a release whose server has the run ID `new`.
-    fn source_with(run_id: &'static str, is_enabled: bool) -> Source {
+    fn source_with(run_id: &'static str, is_enabled: bool) -> TakeoverSource {
         let values = json!({
             "replication": {"role": "Primary", "primaryHost": "127.0.0.1", "primaryPort": server(run_id)},
             "takeover": {"enabled": is_enabled, "sourceWrites": "Stop"},
         });
-        let mut source = Source::of(&values).unwrap();
+        let mut source = TakeoverSource::of(&values).unwrap();
         source.own.0 = vec![format!("127.0.0.1:{}", server("new"))];
         source
     }
@@ -337,8 +337,10 @@ mod tests {
     fn the_source_is_still_checked_after_the_cutover() {
         let address = |writes: &str| {
             let replication = json!({"role": "Primary", "primaryHost": "old"});
-            Source::of(&json!({"replication": replication, "takeover": {"sourceWrites": writes}}))
-                .map(|source| source.address)
+            TakeoverSource::of(
+                &json!({"replication": replication, "takeover": {"sourceWrites": writes}}),
+            )
+            .map(|source| source.address)
         };
         assert_eq!(address("Stop").as_deref(), Some("old:6379"));
         assert_eq!(address("AlreadyStopped"), None);

@@ -15,7 +15,7 @@ use midships_questions_releases::commit_log::CommitLog;
 use midships_questions_releases::replicas::{self, Peer};
 use tokio::sync::Mutex;
 
-use crate::engine::adapter::{self, Adapter, CallFault as _, Removal};
+use crate::engine::adapter::{self, Adapter, CallFault as _, PodRemoval};
 use crate::engine::log_saver::pods_removed_by;
 
 /// The addresses of a release's brokers and name servers.
@@ -26,7 +26,7 @@ pub fn addresses(desired: &Desired) -> Vec<String> {
 
 /// The engine adapter for RocketMQ brokers and name servers.
 #[derive(Clone, Debug)]
-pub struct Rocketmq {
+pub struct RocketmqAdapter {
     client: Arc<client::Client>,
     credentials: Option<client::Credentials>,
     encryption: Option<client::Encryption>,
@@ -35,7 +35,7 @@ pub struct Rocketmq {
     boots: Arc<Mutex<BTreeMap<(String, u64), u64>>>,
 }
 
-impl Rocketmq {
+impl RocketmqAdapter {
     /// Creates an adapter whose calls end within the timeout of a command.
     pub fn new(
         credentials: Option<client::Credentials>,
@@ -244,7 +244,7 @@ impl Rocketmq {
     }
 }
 
-impl Adapter for Rocketmq {
+impl Adapter for RocketmqAdapter {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
@@ -288,16 +288,16 @@ impl Adapter for Rocketmq {
         command: &Command,
     ) -> Option<Problem> {
         match Self::removed_pods(command) {
-            Removal::Evicted(pod) => adapter::deleted_files_refusal(client, &pod).await,
-            Removal::Deleted(_) => None,
+            PodRemoval::Evicted(pod) => adapter::deleted_files_refusal(client, &pod).await,
+            PodRemoval::Deleted(_) => None,
         }
     }
 
-    fn removed_pods(command: &Command) -> Removal {
+    fn removed_pods(command: &Command) -> PodRemoval {
         match command {
-            Command::Restart(clearance) => Removal::Evicted(clearance.pod().to_owned()),
+            Command::Restart(clearance) => PodRemoval::Evicted(clearance.pod().to_owned()),
             Command::Change(change) => pods_removed_by(change),
-            _ => Removal::NONE,
+            _ => PodRemoval::NONE,
         }
     }
 

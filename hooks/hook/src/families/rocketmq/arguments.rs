@@ -6,31 +6,31 @@ use midships_actions::rocketmq::destination::ConsumerType;
 use midships_actions::rocketmq::reset::{Position, Target};
 
 use crate::backup::times;
-use crate::input::arguments::{Access, Output, address};
-use crate::kubernetes::write::Approval;
+use crate::input::arguments::{OutputFormat, SecretMounts, address};
+use crate::kubernetes::write::ApprovalFlags;
 
 /// What is asked about clusters of `RocketMQ`.
 #[derive(Args, Debug)]
-pub struct Rocketmq {
+pub struct RocketmqArguments {
     /// The question.
     #[command(subcommand)]
-    pub question: Question,
+    pub question: QueryCommand,
 }
 
 /// A question about clusters of `RocketMQ`.
 #[derive(Debug, Subcommand)]
-pub enum Question {
+pub enum QueryCommand {
     /// List brokers with role, version, permission, throughput, disk usage and replication lag.
     Cluster {
         /// Whom is asked, and how the answer is printed
         #[command(flatten)]
-        common: Common,
+        common: CommonOptions,
     },
     /// List topics with queues, permission, ordering, attributes and message counts per broker.
     Topics {
         /// Whom is asked, and how the answer is printed
         #[command(flatten)]
-        common: Common,
+        common: CommonOptions,
         /// Show only this topic, with per-queue details
         #[arg(long, value_name = "NAME")]
         topic: Option<String>,
@@ -42,7 +42,7 @@ pub enum Question {
     Groups {
         /// Whom is asked, and how the answer is printed
         #[command(flatten)]
-        common: Common,
+        common: CommonOptions,
         /// Show only this consumer group
         #[arg(long, value_name = "NAME")]
         group: Option<String>,
@@ -54,7 +54,7 @@ pub enum Question {
     Progress {
         /// Whom is asked, and how the answer is printed
         #[command(flatten)]
-        common: Common,
+        common: CommonOptions,
         /// Show only this consumer group, with per-queue details
         #[arg(long, value_name = "NAME")]
         group: Option<String>,
@@ -69,7 +69,7 @@ pub enum Question {
     Offsets {
         /// Whom is asked, and how the answer is printed
         #[command(flatten)]
-        common: Common,
+        common: CommonOptions,
         /// Consumer group name
         #[arg(long, value_name = "NAME")]
         group: String,
@@ -78,7 +78,7 @@ pub enum Question {
         topic: Option<String>,
     },
     /// Find messages by ID, key or time, and show which groups have consumed them.
-    Message(Find),
+    Message(FindArguments),
     /// List a consumer group's dead letters.
     DeadLetters(DeadLetters),
     /// Resend a consumer group's dead letters to that group only, in a Job.
@@ -89,7 +89,7 @@ pub enum Question {
 
 /// How messages are listed.
 #[derive(Args, Debug)]
-pub struct Listing {
+pub struct ListOptions {
     /// The most messages to list
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u64).range(1..=10_000))]
     pub limit: u64,
@@ -100,9 +100,9 @@ pub struct Listing {
 
 #[derive(Args, Debug)]
 #[command(group(ArgGroup::new("wanted").required(true).multiple(true).args(["id", "key", "since"])))]
-pub struct Find {
+pub struct FindArguments {
     #[command(flatten)]
-    pub common: Common,
+    pub common: CommonOptions,
     /// Topic to search [default with --id or --key: all application topics]
     #[arg(long, value_name = "NAME", required_unless_present_any = ["id", "key"])]
     pub topic: Option<String>,
@@ -119,24 +119,24 @@ pub struct Find {
     #[arg(long, value_name = "TIME", value_parser = times::parse)]
     pub until: Option<Timestamp>,
     #[command(flatten)]
-    pub listing: Listing,
+    pub listing: ListOptions,
 }
 
 #[derive(Args, Debug)]
 pub struct DeadLetters {
     #[command(flatten)]
-    pub common: Common,
+    pub common: CommonOptions,
     /// Consumer group name
     #[arg(long, value_name = "NAME")]
     pub group: String,
     #[command(flatten)]
-    pub listing: Listing,
+    pub listing: ListOptions,
 }
 
 #[derive(Args, Debug)]
 pub struct Resend {
     #[command(flatten)]
-    pub common: Common,
+    pub common: CommonOptions,
     /// Consumer group name
     #[arg(long, value_name = "NAME", conflicts_with = "name_servers")]
     pub group: String,
@@ -147,13 +147,13 @@ pub struct Resend {
     #[arg(long, value_name = "TYPE")]
     pub consumer_type: Option<ConsumerType>,
     #[command(flatten)]
-    pub approval: Approval,
+    pub approval: ApprovalFlags,
 }
 
 #[derive(Args, Debug)]
 pub struct ResetOffset {
     #[command(flatten)]
-    pub common: Common,
+    pub common: CommonOptions,
     /// Consumer group name
     #[arg(long, value_name = "NAME")]
     pub group: String,
@@ -167,7 +167,7 @@ pub struct ResetOffset {
     #[arg(long, value_name = "TOPIC/BROKER/QUEUE=OFFSET", value_delimiter = ',')]
     pub offsets: Vec<Position>,
     #[command(flatten)]
-    pub approval: Approval,
+    pub approval: ApprovalFlags,
 }
 
 fn target(text: &str) -> Result<Target, String> {
@@ -183,16 +183,16 @@ fn target(text: &str) -> Result<Target, String> {
     })
 }
 
-impl Question {
+impl QueryCommand {
     /// The options that all RocketMQ queries share.
-    pub fn common(&self) -> &Common {
+    pub fn common(&self) -> &CommonOptions {
         match self {
             Self::Cluster { common }
             | Self::Topics { common, .. }
             | Self::Groups { common, .. }
             | Self::Progress { common, .. }
             | Self::Offsets { common, .. }
-            | Self::Message(Find { common, .. })
+            | Self::Message(FindArguments { common, .. })
             | Self::DeadLetters(DeadLetters { common, .. })
             | Self::Resend(Resend { common, .. })
             | Self::ResetOffset(ResetOffset { common, .. }) => common,
@@ -202,7 +202,7 @@ impl Question {
 
 /// What all questions about clusters of `RocketMQ` have in common.
 #[derive(Args, Debug)]
-pub struct Common {
+pub struct CommonOptions {
     /// Helm release name. Pods and credentials are read from Kubernetes
     #[arg(value_name = "RELEASE", required_unless_present = "name_servers", conflicts_with_all = ["name_servers", "credentials", "tls"])]
     pub release: Option<String>,
@@ -222,10 +222,10 @@ pub struct Common {
     pub cluster: Option<String>,
     /// How servers are asked
     #[command(flatten)]
-    pub access: Access,
+    pub access: SecretMounts,
     /// Output format
-    #[arg(long, short, value_enum, default_value_t = Output::Text)]
-    pub output: Output,
+    #[arg(long, short, value_enum, default_value_t = OutputFormat::Text)]
+    pub output: OutputFormat,
 }
 
 #[cfg(test)]
@@ -237,7 +237,7 @@ mod tests {
     #[derive(Parser)]
     struct Line {
         #[command(flatten)]
-        asked: Rocketmq,
+        asked: RocketmqArguments,
     }
 
     #[test]
@@ -246,11 +246,11 @@ mod tests {
             let words = ["rocketmq", "progress", "--group", "billing"];
             let words = words.iter().chain(servers);
             let Line { asked } = Line::try_parse_from(words)?;
-            let Question::Progress { common, group, .. } = asked.question else {
+            let QueryCommand::Progress { common, group, .. } = asked.question else {
                 panic!("not progress");
             };
             assert_eq!(group.as_deref(), Some("billing"));
-            assert_eq!(common.output, Output::Text);
+            assert_eq!(common.output, OutputFormat::Text);
             Ok::<_, clap::Error>(common.name_servers)
         };
         let expected = ["a:1", "b:2"];

@@ -9,10 +9,10 @@ use midships_engine::step::Problem;
 use midships_model::rocketmq;
 use midships_operations_rocketmq::{Broker, Desired};
 
-use super::wanted::Cluster;
+use super::wanted::ClusterValues;
 use super::{credentials, tls};
-use crate::backup::subject::Subject;
-use crate::input::arguments::Access;
+use crate::backup::subject::BackupSubject;
+use crate::input::arguments::SecretMounts;
 
 /// The timeouts are longer than in a step, because these calls are not retried.
 const TIMEOUTS: Timeouts = Timeouts {
@@ -20,12 +20,15 @@ const TIMEOUTS: Timeouts = Timeouts {
     call: Duration::from_mins(1),
 };
 
-pub(super) fn subject(file: &Cluster, access: &Access) -> Result<Subject, Problem> {
-    Ok(Subject::Metadata(Box::new(metadata(file, access)?)))
+pub(super) fn subject(
+    file: &ClusterValues,
+    access: &SecretMounts,
+) -> Result<BackupSubject, Problem> {
+    Ok(BackupSubject::Metadata(Box::new(metadata(file, access)?)))
 }
 
 /// Creates the client that exports and imports a release's metadata.
-pub fn metadata(file: &Cluster, access: &Access) -> Result<Rocketmq, Problem> {
+pub fn metadata(file: &ClusterValues, access: &SecretMounts) -> Result<Rocketmq, Problem> {
     Ok(Rocketmq {
         client: client(Client::new(TIMEOUTS), file, access)?,
         credentials: credentials::read(access.credentials.as_deref())?,
@@ -35,7 +38,7 @@ pub fn metadata(file: &Cluster, access: &Access) -> Result<Rocketmq, Problem> {
 
 /// Creates the broker clients for the backup and restore of messages. Their calls are retried, so
 /// they have shorter timeouts.
-pub fn brokers(file: &Cluster, access: &Access) -> Result<Brokers, Problem> {
+pub fn brokers(file: &ClusterValues, access: &SecretMounts) -> Result<Brokers, Problem> {
     let desired = file.desired();
     let addresses =
         groups(&desired).map(|group| group.iter().map(|broker| broker.address.clone()).collect());
@@ -60,7 +63,7 @@ pub fn groups(desired: &Desired) -> impl Iterator<Item = &[Broker]> {
 pub(super) fn client(
     plain: Client,
     file: &rocketmq::Desired,
-    access: &Access,
+    access: &SecretMounts,
 ) -> Result<Client, Problem> {
     // Before an upgrade, the mounts follow the new values and `file` has the running ones.
     let tls = &file.values.tls;

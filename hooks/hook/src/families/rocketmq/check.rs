@@ -16,15 +16,15 @@ use tokio::time::Instant;
 
 use super::credentials;
 use super::tls;
-use super::wanted::Cluster;
-use crate::input::arguments::Source;
-use crate::input::certificates::Presented;
-use crate::input::desired::File;
+use super::wanted::ClusterValues;
+use crate::input::arguments::JobInput;
+use crate::input::certificates::ServerCertificate;
+use crate::input::desired::DesiredFile;
 use crate::input::expiry;
 use crate::kubernetes::connection::{identity, run_command};
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
-use crate::output::log::{self, told};
+use crate::output::log::{self, format_problem};
 
 /// The maximum length of a topic name that every broker version accepts.
 const LONGEST_TOPIC: usize = 127;
@@ -52,9 +52,9 @@ const ANOTHER_CERTIFICATE: &str = "its certificate differs from the one in tls.s
 const WRITABLE: u32 = 2;
 
 /// Checks a release, and prints each failure.
-pub fn check(arguments: &Source) -> Exit {
+pub fn check(arguments: &JobInput) -> Exit {
     let (desired, is_required) =
-        match File::read(&arguments.desired).and_then(|file| Cluster::read(&file)) {
+        match DesiredFile::read(&arguments.desired).and_then(|file| ClusterValues::read(&file)) {
             Ok(desired) => (desired.desired(), desired.values.tls.enforced),
             Err(error) => {
                 log::complain(&error.to_string());
@@ -69,18 +69,18 @@ pub fn check(arguments: &Source) -> Exit {
         Ok((
             credentials,
             encryption,
-            tls.map(Presented::read).transpose()?,
+            tls.map(ServerCertificate::read).transpose()?,
         ))
     });
     let (credentials, encryption, presented) = match read {
         Ok(read) => read,
         Err(problem) => {
-            log::complain(&told(&problem));
+            log::complain(&format_problem(&problem));
             return Exit::Failed;
         }
     };
     let clock = Clock::start();
-    let mut check = Check {
+    let mut check = HealthCheck {
         topic: topic(&identity(clock)),
         client: Client::new(Timeouts::default())
             .signing_with(credentials)
@@ -124,11 +124,11 @@ fn topic(identity: &str) -> String {
 }
 
 /// One check of a release.
-struct Check {
+struct HealthCheck {
     topic: String,
     client: Client,
     /// The certificate that the servers must present, if they use TLS.
-    presented: Option<Presented>,
+    presented: Option<ServerCertificate>,
     clock: Clock,
     desired: Desired,
     /// The masters on which the test topic may have been created.
@@ -136,7 +136,7 @@ struct Check {
     faults: Vec<String>,
 }
 
-impl Check {
+impl HealthCheck {
     /// Runs all checks, and then deletes the test topic, even after a failure or a signal.
     async fn run(&mut self) {
         let stopped = async {
@@ -153,21 +153,21 @@ impl Check {
             }
         };
         tokio::select! {
-            () = self.look() => (),
+            () = self.check_all() => (),
             () = stopped => self.fault("check", "interrupted by a signal"),
         }
         self.clean_up().await;
     }
 
-    async fn look(&mut self) {
-        self.see_certificates().await;
+    async fn check_all(&mut self) {
+        self.check_certificates().await;
         let end = Instant::now() + ROUTE_LIMIT;
         for server in self.desired.name_servers.clone() {
-            self.ask_name_server(&server, end).await;
+            self.check_name_server(&server, end).await;
         }
         if self.desired.is_elected() {
-            self.see_masters().await;
-            self.ask_controllers().await;
+            self.check_masters().await;
+            self.check_controllers().await;
         }
         let masters: Vec<Broker> = self
             .desired
@@ -178,7 +178,7 @@ impl Check {
             .collect();
         for master in masters {
             match self.round_trip(&master).await {
-                Ok(()) => self.told(&format!(
+                Ok(()) => self.log_line(&format!(
                     "master {}: test message sent and received",
                     master.address
                 )),
@@ -188,7 +188,7 @@ impl Check {
     }
 
     /// Checks that every server presents the certificate in the TLS Secret.
-    async fn see_certificates(&mut self) {
+    async fn check_certificates(&mut self) {
         let Some(presented) = self.presented.take() else {
             return;
         };
@@ -211,7 +211,7 @@ impl Check {
             }
         }
         if faults.is_empty() {
-            self.told(&format!(
+            self.log_line(&format!(
                 "TLS: {count} servers present the certificate of the Secret"
             ));
         }
@@ -221,7 +221,7 @@ impl Check {
     }
 
     /// Reads the broker IDs from the brokers, and checks that each group has exactly one master.
-    async fn see_masters(&mut self) {
+    async fn check_masters(&mut self) {
         let mut ids = BTreeMap::new();
         for broker in self.desired.brokers.clone() {
             let object = format!("broker {}", broker.address);
@@ -264,16 +264,16 @@ impl Check {
 
     /// Checks that every controller responds, one is the leader, and every broker is in sync with
     /// its master. It retries, because a new broker needs some seconds.
-    async fn ask_controllers(&mut self) {
+    async fn check_controllers(&mut self) {
         let end = Instant::now() + SYNC_LIMIT;
-        let faults = settled(
+        let faults = poll_until(
             end,
             async || self.faults_of_controllers().await,
             Vec::is_empty,
         )
         .await;
         if faults.is_empty() {
-            self.told(&format!(
+            self.log_line(&format!(
                 "controllers: {} available, and all brokers are in sync with their masters",
                 self.desired.controllers.len()
             ));
@@ -320,18 +320,18 @@ impl Check {
     }
 
     /// Checks that a name server lists every broker, retrying until `end`.
-    async fn ask_name_server(&mut self, server: &str, end: Instant) {
+    async fn check_name_server(&mut self, server: &str, end: Instant) {
         let object = format!("name server {server}");
         let is_complete =
             |lacking: &Result<Vec<String>, String>| lacking.as_ref().map_or(true, Vec::is_empty);
-        let lacking = settled(end, async || self.unlisted(server).await, is_complete).await;
+        let lacking = poll_until(end, async || self.unlisted(server).await, is_complete).await;
         let lacking = match lacking {
             Ok(lacking) => lacking.join(", "),
             Err(why) => return self.fault(&object, why),
         };
         if lacking.is_empty() {
             let count = self.desired.brokers.len();
-            self.told(&format!("{object}: all {count} brokers are registered"));
+            self.log_line(&format!("{object}: all {count} brokers are registered"));
         } else {
             self.fault(&object, format!("brokers not registered: {lacking}"));
         }
@@ -382,7 +382,7 @@ impl Check {
             wait: PULL_MILLISECONDS,
         };
         match self.call(&master.address, &pull).await? {
-            Reply::Messages(messages) => same(&messages, offset, &text),
+            Reply::Messages(messages) => require_sent_message(&messages, offset, &text),
             other => Err(unexpected(&other)),
         }
     }
@@ -396,7 +396,7 @@ impl Check {
                 let route = self.route(server).await?;
                 Ok(route.and_then(|route| writable(&route, &master.name)))
             };
-            match settled(end, look, is_known).await? {
+            match poll_until(end, look, is_known).await? {
                 Some(true) => {}
                 Some(false) => {
                     return Err(format!(
@@ -463,7 +463,7 @@ impl Check {
             Ok(self.route(server).await?.is_some())
         };
         let is_over = |listed: &Result<bool, String>| *listed != Ok(true);
-        if settled(end, look, is_over).await? {
+        if poll_until(end, look, is_over).await? {
             return Err(format!(
                 "the route still exists after {} s",
                 ROUTE_LIMIT.as_secs()
@@ -479,19 +479,23 @@ impl Check {
             .map_err(|error| error.to_string())
     }
 
-    fn told(&self, text: &str) {
+    fn log_line(&self, text: &str) {
         log::line(self.clock.now(), text);
     }
 
     fn fault(&mut self, object: &str, why: impl fmt::Display) {
         let text = format!("FAILED: {object}: {why}");
-        self.told(&text);
+        self.log_line(&text);
         self.faults.push(text);
     }
 }
 
 /// Polls until `is_enough` accepts the result or `end` has passed, and returns the last result.
-async fn settled<T>(end: Instant, look: impl AsyncFn() -> T, is_enough: impl Fn(&T) -> bool) -> T {
+async fn poll_until<T>(
+    end: Instant,
+    look: impl AsyncFn() -> T,
+    is_enough: impl Fn(&T) -> bool,
+) -> T {
     loop {
         let found = look().await;
         if is_enough(&found) || Instant::now() >= end {
@@ -509,7 +513,7 @@ fn writable(route: &TopicRoute, group: &str) -> Option<bool> {
 }
 
 /// Checks that `messages` contains exactly the message that was sent.
-fn same(messages: &[Message], offset: u64, sent: &str) -> Result<(), String> {
+fn require_sent_message(messages: &[Message], offset: u64, sent: &str) -> Result<(), String> {
     match messages {
         [message] if message.offset == offset && message.body == sent.as_bytes() => Ok(()),
         [] => Err(format!(
@@ -574,14 +578,14 @@ mod tests {
             offset,
             body: body.as_bytes().to_vec(),
         };
-        assert_eq!(same(&[message(3, "a")], 3, "a"), Ok(()));
+        assert_eq!(require_sent_message(&[message(3, "a")], 3, "a"), Ok(()));
         for wrong in [
             vec![],
             vec![message(3, "b")],
             vec![message(4, "a")],
             vec![message(3, "a"), message(4, "a")],
         ] {
-            assert!(same(&wrong, 3, "a").is_err(), "{wrong:?}");
+            assert!(require_sent_message(&wrong, 3, "a").is_err(), "{wrong:?}");
         }
     }
 }

@@ -14,20 +14,20 @@ use midships_operations_workloads::discard::{self, Extent, Lineage, Risk};
 use midships_questions_releases::commit_log::{self, CommitLog};
 use midships_questions_releases::long_stop;
 
-use super::adapter::Rocketmq;
+use super::adapter::RocketmqAdapter;
 use crate::output::clock::Clock;
 use crate::output::failure::Failure;
 use crate::output::log;
 
 /// The reports of a replica and of its master at a comparison, and its result.
 #[derive(Clone)]
-struct Comparison {
+struct LogComparison {
     replica: CommitLog,
     master: CommitLog,
     lineage: Lineage,
 }
 
-impl Comparison {
+impl LogComparison {
     /// The result for later reports. The logs can diverge only if the master restarts, or writes at
     /// offsets that the replica already has.
     fn lineage(&self, replica: &CommitLog, master: &CommitLog) -> Lineage {
@@ -42,14 +42,14 @@ impl Comparison {
 }
 
 /// The commit log comparisons of one Job, keyed by the replica's pod.
-pub struct Copies {
-    servers: Rocketmq,
+pub struct LogComparisons {
+    servers: RocketmqAdapter,
     retention: Duration,
-    compared: RefCell<BTreeMap<String, Comparison>>,
+    compared: RefCell<BTreeMap<String, LogComparison>>,
 }
 
-impl Copies {
-    pub fn new(servers: Rocketmq, values: &Values) -> Self {
+impl LogComparisons {
+    pub fn new(servers: RocketmqAdapter, values: &Values) -> Self {
         Self {
             servers,
             retention: long_stop::retention(&serde_json::json!(values)),
@@ -118,7 +118,7 @@ impl Copies {
         let checked = discard::check(self.extent(&copy), self.extent(&original), lineage);
         self.compared.borrow_mut().insert(
             replica.pod.clone(),
-            Comparison {
+            LogComparison {
                 replica: copy,
                 master: original,
                 lineage,
@@ -204,7 +204,7 @@ mod tests {
 
     #[test]
     fn a_comparison_holds_until_a_broker_restarts_or_the_master_overwrites_what_the_replica_has() {
-        let compared = |replica| Comparison {
+        let compared = |replica| LogComparison {
             replica: log(replica, 1),
             master: log(100, 1),
             lineage: Lineage::Shared,

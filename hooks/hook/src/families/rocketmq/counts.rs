@@ -3,13 +3,13 @@
 use midships_operations_rocketmq::Desired;
 use midships_questions_releases::replicas::totals;
 
-use super::adapter::Rocketmq;
+use super::adapter::RocketmqAdapter;
 use super::backup::groups;
-use crate::families::counts::Count;
+use crate::families::counts::DataCount;
 use crate::output::log;
 
 /// Counts the topics, consumer groups and messages of each broker group whose master responds.
-pub async fn counts(servers: &Rocketmq, desired: &Desired) -> Vec<Count> {
+pub async fn counts(servers: &RocketmqAdapter, desired: &Desired) -> Vec<DataCount> {
     let (servers, mut counts) = (servers.pooled(), Vec::new());
     for group in groups(desired) {
         let name = &group[0].name;
@@ -17,7 +17,7 @@ pub async fn counts(servers: &Rocketmq, desired: &Desired) -> Vec<Count> {
         if let Some(master) = servers.master(&desired.brokers, name).await
             && let Ok(totals) = totals(servers.peer(master)).await
         {
-            let count = |(what, value)| Count::exact(format!("{what} in {name}"), value);
+            let count = |(what, value)| DataCount::exact(format!("{what} in {name}"), value);
             counts.extend(totals.map(count));
         }
     }

@@ -14,7 +14,7 @@ use midships_model::rocketmq::access_control::{
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::transfer_topic::wish::{Selection, Wish};
 
-use super::wanted::Wanted;
+use super::wanted::DesiredRelease;
 
 /// The field that names the Secret, in every chart that has one.
 const FIELD: &str = "accessControl.secretName";
@@ -74,7 +74,7 @@ pub fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
 ///
 /// Fails if a name or key is too short for these versions, or the administrator cannot be inserted
 /// into the accounts file.
-pub fn judge_accounts(directory: Option<&Path>, values: &Values) -> Result<(), Problem> {
+pub fn check_accounts(directory: Option<&Path>, values: &Values) -> Result<(), Problem> {
     let Some(directory) = directory.filter(|_| {
         values.brokers.enabled
             && values
@@ -108,14 +108,14 @@ pub fn judge_accounts(directory: Option<&Path>, values: &Values) -> Result<(), P
         return Ok(());
     }
     let name = text(ACCESS_KEY);
-    unfit(&accounts, name.trim_end()).map_or(Ok(()), |why| {
+    accounts_defect(&accounts, name.trim_end()).map_or(Ok(()), |why| {
         Err(problem(format!("key `{ACCOUNTS_KEY}` of the Secret {why}")))
     })
 }
 
 /// Returns why the administrator cannot be inserted into the accounts file. The file is read line
 /// by line, because the pod's script has no YAML parser either.
-fn unfit(accounts: &str, administrator: &str) -> Option<String> {
+fn accounts_defect(accounts: &str, administrator: &str) -> Option<String> {
     let lines: Vec<_> = accounts.lines().map(str::trim_end).collect();
     let mut heads = lines
         .iter()
@@ -160,21 +160,23 @@ fn unfit(accounts: &str, administrator: &str) -> Option<String> {
 pub async fn refusal(
     client: &Client,
     credentials: Option<&Credentials>,
-    wanted: &Wanted,
+    wanted: &DesiredRelease,
     is_before: bool,
 ) -> Option<Problem> {
     let (brokers, must_sign) = match wanted {
-        Wanted::Rocketmq { file } => (
+        DesiredRelease::Rocketmq { file } => (
             file.desired().brokers,
             is_before && file.values.access_control.enforced,
         ),
-        Wanted::TopicTransfer(file) => (masters_of(client, &Wish::of(file, false)).await, false),
+        DesiredRelease::TopicTransfer(file) => {
+            (masters_of(client, &Wish::of(file, false)).await, false)
+        }
     };
     let asked = brokers.iter().map(|broker| async move {
         let answer = client
             .call(&broker.address, &Request::BrokerConfiguration)
             .await;
-        judged(
+        credentials_problem(
             broker,
             answer.map(|answer| answer.reply),
             credentials,
@@ -204,7 +206,7 @@ pub async fn masters_of(client: &Client, wish: &Wish) -> Vec<Broker> {
 }
 
 /// Returns the credentials problem that a broker's response shows, if any.
-fn judged(
+fn credentials_problem(
     broker: &Broker,
     answer: Result<Reply, CallError>,
     credentials: Option<&Credentials>,
@@ -314,7 +316,7 @@ mod tests {
     fn accounts_are_judged_as_the_pod_will_write_them() {
         let fit = "globalWhiteRemoteAddresses:\naccounts:\n\n# shop\n  - accessKey: shop-orders\n    \
              secretKey: \"s3cret!\" # new\n";
-        assert_eq!(unfit(fit, "administrator"), None);
+        assert_eq!(accounts_defect(fit, "administrator"), None);
         for (accounts, told) in [
             ("{\"accounts\": []}", "one line"),
             ("accounts: []\n", "one line"),
@@ -327,7 +329,7 @@ mod tests {
                 "line 3",
             ),
         ] {
-            let why = unfit(accounts, "administrator").unwrap();
+            let why = accounts_defect(accounts, "administrator").unwrap();
             assert!(
                 why.contains(told) && !why.contains("s3cret"),
                 "{accounts}: {why}"
@@ -347,14 +349,14 @@ mod tests {
         for (tag, is_fit) in [("5.4.0", true), ("4.9.7", false)] {
             tag.clone_into(&mut values.brokers.image.tag);
             assert_eq!(
-                judge_accounts(Some(secret.path()), &values).is_ok(),
+                check_accounts(Some(secret.path()), &values).is_ok(),
                 is_fit,
                 "{tag}"
             );
-            assert!(judge_accounts(None, &values).is_ok());
+            assert!(check_accounts(None, &values).is_ok());
         }
         let short = directory(&[(ACCESS_KEY, "admin\n"), (SECRET_KEY, "a-long-secret")]);
-        let problem = judge_accounts(Some(short.path()), &values).unwrap_err();
+        let problem = check_accounts(Some(short.path()), &values).unwrap_err();
         assert!(problem.why.contains("`accessKey`"), "{problem:?}");
     }
 
@@ -388,10 +390,11 @@ mod tests {
             }
         };
         let credentials = Credentials::new("admin".to_owned(), "s3cret".to_owned().into());
-        let signed = judged(&master, Err(declined()), Some(&credentials), false).unwrap();
+        let signed =
+            credentials_problem(&master, Err(declined()), Some(&credentials), false).unwrap();
         assert!(signed.why.contains("`admin`") && signed.why.contains("check signature failed."));
         assert!(!format!("{signed:?}").contains("s3cret"));
-        let unsigned = judged(&master, Err(declined()), None, false).unwrap();
+        let unsigned = credentials_problem(&master, Err(declined()), None, false).unwrap();
         assert!(
             unsigned.why.contains("requires authentication"),
             "{unsigned:?}"
@@ -402,10 +405,10 @@ mod tests {
             Reply::Configuration(pairs.collect::<BTreeMap<_, _>>())
         };
         let lacking = || configuration(&["brokerPermission"]);
-        let early = judged(&master, Ok(lacking()), Some(&credentials), true).unwrap();
+        let early = credentials_problem(&master, Ok(lacking()), Some(&credentials), true).unwrap();
         assert_eq!(early.object, "accessControl.enforced");
         assert_eq!(
-            judged(&master, Ok(lacking()), Some(&credentials), false),
+            credentials_problem(&master, Ok(lacking()), Some(&credentials), false),
             None
         );
         let pairs = [(HOME.to_owned(), ACCOUNTS_HOME.to_owned())];
@@ -414,7 +417,7 @@ mod tests {
             Reply::Configuration(BTreeMap::from(pairs)),
         ] {
             assert_eq!(
-                judged(&master, Ok(prepared), Some(&credentials), true),
+                credentials_problem(&master, Ok(prepared), Some(&credentials), true),
                 None
             );
         }

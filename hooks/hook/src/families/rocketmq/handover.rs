@@ -13,8 +13,8 @@ use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
 use midships_operations_rocketmq::copies::queue_ends::Position;
 use midships_questions_releases::replicas::Tables;
 
-use super::adapter::Rocketmq;
-use super::store::files::{Copied, fault};
+use super::adapter::RocketmqAdapter;
+use super::store::files::{CopyResult, fault};
 use super::store::queues;
 use crate::output::log;
 
@@ -27,7 +27,7 @@ const POLL: Duration = Duration::from_secs(3);
 const AT_ONCE: usize = 16;
 
 /// The observations of a replica since its master was fenced.
-struct Fenced {
+struct ProgressSinceFence {
     since: Instant,
     /// The master's timer message progress when it was fenced.
     timers: Option<[i64; 2]>,
@@ -36,7 +36,7 @@ struct Fenced {
     offsets_copied: Option<Instant>,
 }
 
-impl Fenced {
+impl ProgressSinceFence {
     /// Whether the replica would deliver scheduled messages again that the master has delivered.
     fn repeats(&mut self, master: &Tables, replica: &Tables, current: Duration) -> bool {
         if self.delays != replica.delays {
@@ -56,16 +56,16 @@ impl Fenced {
 }
 
 #[derive(Default)]
-struct Handover {
+struct SwitchoverState {
     /// The start times of both brokers at their comparison, and its result.
     compared: Option<([u64; 2], Result<Comparison, String>)>,
     /// A difference that was found after the comparison, and that prevents a switchover.
     obstacle: Option<String>,
-    fenced: Option<Fenced>,
+    fenced: Option<ProgressSinceFence>,
     waiting_since: Option<Instant>,
 }
 
-impl Handover {
+impl SwitchoverState {
     /// Turns a backlog into an obstacle after two fetch intervals. The replica will not catch up
     /// then, so the master must not stay read-only for it.
     fn limit_wait(&mut self, member: &mut Member) {
@@ -81,15 +81,15 @@ impl Handover {
 }
 
 /// The switchover readiness of each pair of replica and master in one Job, keyed by their pods.
-pub struct Handovers {
-    servers: Rocketmq,
-    pairs: RefCell<BTreeMap<[String; 2], Handover>>,
+pub struct SwitchoverTracker {
+    servers: RocketmqAdapter,
+    pairs: RefCell<BTreeMap<[String; 2], SwitchoverState>>,
     /// The pods whose volume or role depends on a comparison.
     examined: RefCell<BTreeSet<String>>,
 }
 
-impl Handovers {
-    pub fn new(servers: Rocketmq) -> Self {
+impl SwitchoverTracker {
+    pub fn new(servers: RocketmqAdapter) -> Self {
         Self {
             servers,
             pairs: RefCell::default(),
@@ -115,7 +115,7 @@ impl Handovers {
             && !is_compared([master, replica])
     }
 
-    fn with<T>(&self, pair: [&Broker; 2], work: impl FnOnce(&mut Handover) -> T) -> T {
+    fn with<T>(&self, pair: [&Broker; 2], work: impl FnOnce(&mut SwitchoverState) -> T) -> T {
         work(
             self.pairs
                 .borrow_mut()
@@ -165,10 +165,10 @@ impl Handovers {
                     .map_err(|it| it.why),
             ));
         }
-        self.with(pair, |it| {
-            *it = Handover {
+        self.with(pair, |state| {
+            *state = SwitchoverState {
                 compared,
-                ..Handover::default()
+                ..SwitchoverState::default()
             }
         });
     }
@@ -230,7 +230,7 @@ impl Handovers {
         // Allow for the few more table reads that precede the next command.
         let (found, current) = (own.compare(&copy), CURRENT + started.elapsed() * 6);
         self.with(pair, |handover| {
-            let fenced = handover.fenced.get_or_insert_with(|| Fenced {
+            let fenced = handover.fenced.get_or_insert_with(|| ProgressSinceFence {
                 since: started,
                 timers: own.timers,
                 delays: copy.delays.clone(),
@@ -251,7 +251,7 @@ impl Handovers {
     }
 
     /// Commits the master's consumer offsets on a replica, which would otherwise fetch them up to a minute later.
-    pub async fn copy_offsets(&self, pair @ [replica, _]: [&Broker; 2]) -> Copied {
+    pub async fn copy_offsets(&self, pair @ [replica, _]: [&Broker; 2]) -> CopyResult {
         let [copy, own] = self.tables(pair).await.map_err(|why| fault(replica, why))?;
         let (servers, positions) = (self.servers.pooled(), own.unfetched_offsets(&copy));
         let commit = async |position: &Position| {
@@ -269,8 +269,9 @@ impl Handovers {
         if let Some(fault) = faults.into_iter().flatten().next() {
             return Err(fault);
         }
-        self.with(pair, |it| {
-            it.fenced
+        self.with(pair, |state| {
+            state
+                .fenced
                 .as_mut()
                 .map(|fenced| fenced.offsets_copied = Some(Instant::now()))
         });

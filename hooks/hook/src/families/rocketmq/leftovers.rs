@@ -3,10 +3,10 @@
 use midships_engine::step::Problem;
 use midships_model::change::Change;
 
-use crate::families::leftovers::{Leftovers, entries, name};
+use crate::families::leftovers::{RollbackLeftovers, entries, name};
 
-pub fn of(changes: &[Change]) -> Leftovers {
-    let mut found = Leftovers::default();
+pub fn of(changes: &[Change]) -> RollbackLeftovers {
+    let mut found = RollbackLeftovers::default();
     for (path, kind) in [("topics", "topic"), ("consumerGroups", "consumer group")] {
         for (old, new) in entries(changes, path) {
             let object = format!("{kind} {}", name(old));

@@ -15,11 +15,11 @@ use midships_operations_rocketmq::view::{
 use midships_operations_rocketmq::{Broker, Desired};
 use midships_questions_releases::commit_log::CommitLog;
 
-use super::adapter::Rocketmq;
-use super::copies::Copies;
-use super::handover::Handovers;
-use super::store::files::Files;
-use crate::engine::members::{Servers, declined};
+use super::adapter::RocketmqAdapter;
+use super::copies::LogComparisons;
+use super::handover::SwitchoverTracker;
+use super::store::files::BrokerFiles;
+use crate::engine::members::{MemberServers, declined};
 
 const FLUSH_SETTING: &str = "flushDiskType";
 /// Without controllers, a replica that lags by fewer bytes than this counts as in sync. A volume is
@@ -29,9 +29,9 @@ const SMALL_LAG: u64 = 16 << 20;
 /// The servers of a RocketMQ release.
 pub struct RocketmqMembers {
     pub desired: Desired,
-    pub servers: Rocketmq,
-    pub copies: Copies,
-    pub handovers: Handovers,
+    pub servers: RocketmqAdapter,
+    pub copies: LogComparisons,
+    pub handovers: SwitchoverTracker,
     /// The output of `intact-since` for each master, by its pod and its start time.
     pub intact_since: RefCell<BTreeMap<(String, u64), String>>,
     /// Whether a fence must end by itself, because no Job follows if the apply that stops the brokers never comes.
@@ -207,7 +207,7 @@ impl RocketmqMembers {
     }
 }
 
-impl Servers for RocketmqMembers {
+impl MemberServers for RocketmqMembers {
     fn groups(&self) -> Vec<Group> {
         let desired = &self.desired;
         let kind = if desired.is_elected() {
@@ -329,7 +329,7 @@ impl Servers for RocketmqMembers {
             if !self.desired.is_elected()
                 && let Some([_, master]) = self.pairs(pod).await.pop()
                 && let Ok(log) = self.servers.commit_log(master).await
-                && let Ok(mut lines) = Files(client, master).run(&["intact-since"]).await
+                && let Ok(mut lines) = BrokerFiles(client, master).run(&["intact-since"]).await
             {
                 self.intact_since.borrow_mut().extend(
                     lines

@@ -15,13 +15,13 @@ use midships_questions_rocketmq::dead_letters::DeadLetters;
 use midships_questions_rocketmq::masters::Brokers;
 use midships_questions_rocketmq::search::{Messages, Search};
 
-use super::arguments::{self, Common};
+use super::arguments::{self, CommonOptions};
 use super::backup;
-use crate::backup::job::{Settings, mismatch};
-use crate::input::arguments::Source;
+use crate::backup::job::{ReleaseSettings, mismatch};
+use crate::input::arguments::JobInput;
 use crate::kubernetes::job_log::{cluster_flags, quoted};
-use crate::kubernetes::lookup::Person;
-use crate::kubernetes::write::{Effect, Write};
+use crate::kubernetes::lookup::UserApi;
+use crate::kubernetes::write::{ConfirmedWrite, WriteResult};
 use crate::kubernetes::{admission, connection};
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
@@ -29,7 +29,7 @@ use crate::output::log::{self, note};
 use crate::output::response::print;
 
 /// The release, unless the name servers are given by address.
-pub type Release<'a> = Option<(&'a Person, &'a Place)>;
+pub type TargetRelease<'a> = Option<(&'a UserApi, &'a Place)>;
 
 /// The resend yields the lease to an upgrade, because that upgrade may repair the brokers.
 const TASK: Task = Task {
@@ -43,7 +43,11 @@ const TIMEOUTS: Timeouts = Timeouts {
     call: Duration::from_secs(10),
 };
 
-pub async fn find(brokers: &dyn Brokers, mut scope: Scope, find: &arguments::Find) -> Exit {
+pub async fn find(
+    brokers: &dyn Brokers,
+    mut scope: Scope,
+    find: &arguments::FindArguments,
+) -> Exit {
     if find
         .since
         .zip(find.until)
@@ -83,7 +87,7 @@ pub async fn resend(
     brokers: &dyn Brokers,
     scope: &Scope,
     resend: &arguments::Resend,
-    release: Release<'_>,
+    release: TargetRelease<'_>,
 ) -> Exit {
     let plan = Resend::plan_for(
         brokers,
@@ -97,11 +101,11 @@ pub async fn resend(
         let (person, place) =
             release.ok_or_else(|| Refusal::conflict("a resend runs as a Job; name the release"))?;
         let request = plan.clone()?.request();
-        Ok(Effect::Job(
+        Ok(WriteResult::Job(
             midships_actions::start_task(person, place, &request).await?,
         ))
     };
-    let write = Write {
+    let write = ConfirmedWrite {
         release,
         approval: &resend.approval,
         output: resend.common.output,
@@ -115,7 +119,7 @@ pub async fn reset(
     brokers: &dyn Brokers,
     mut scope: Scope,
     reset: &arguments::ResetOffset,
-    release: Release<'_>,
+    release: TargetRelease<'_>,
 ) -> Exit {
     scope.topic.clone_from(&reset.topic);
     let target = reset
@@ -136,8 +140,8 @@ pub async fn reset(
             quoted(&offsets.join(","))
         ))
     });
-    let apply = async { Ok(Effect::Done(plan?.apply(brokers, &scope).await?)) };
-    let write = Write {
+    let apply = async { Ok(WriteResult::Done(plan?.apply(brokers, &scope).await?)) };
+    let write = ConfirmedWrite {
         release,
         approval: &reset.approval,
         output: reset.common.output,
@@ -146,7 +150,7 @@ pub async fn reset(
 }
 
 /// The arguments with which a printed command reaches the same brokers.
-fn same_servers(common: &Common, release: Release<'_>) -> String {
+fn same_servers(common: &CommonOptions, release: TargetRelease<'_>) -> String {
     let mut words = match (&common.release, release) {
         (Some(name), Some((_, place))) => vec![
             quoted(name),
@@ -176,9 +180,9 @@ fn same_servers(common: &Common, release: Release<'_>) -> String {
 }
 
 /// Runs a resend under the release's lease.
-pub fn resend_in_job(source: &Source, request: &str) -> Result<(), Failure> {
+pub fn resend_in_job(source: &JobInput, request: &str) -> Result<(), Failure> {
     let resend = Resend::from_request(request).map_err(mismatch)?;
-    let settings = Settings::read(&source.desired)?;
+    let settings = ReleaseSettings::read(&source.desired)?;
     let file = settings.file.typed::<Values>()?;
     let names = Names {
         full_name: file.full_name.clone(),

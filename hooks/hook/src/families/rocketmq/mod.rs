@@ -26,9 +26,9 @@ pub mod wanted;
 use clap::Subcommand;
 use midships_model::{rocketmq, rocketmq_topic_transfer};
 
-use self::wanted::{Cluster, Wanted};
-use super::registration::{Chart, Commands, DiscardField, FamilyCommand, Registration};
-use crate::input::arguments::Source;
+use self::wanted::{ClusterValues, DesiredRelease};
+use super::registration::{Chart, DiscardField, FamilyCommand, FamilyCommands, Registration};
+use crate::input::arguments::JobInput;
 use crate::output::exit::Exit;
 
 /// The registry entry.
@@ -46,17 +46,19 @@ pub const FAMILY: Registration = Registration {
             ],
             migration: "transfer the topics there",
             ..Chart::cluster::<rocketmq::Values>(|file| {
-                Ok(Box::new(Wanted::Rocketmq {
-                    file: Box::new(Cluster::read(file)?),
+                Ok(Box::new(DesiredRelease::Rocketmq {
+                    file: Box::new(ClusterValues::read(file)?),
                 }))
             })
         },
         Chart::operation::<rocketmq_topic_transfer::Values>(|file| {
-            Ok(Box::new(Wanted::TopicTransfer(Box::new(file.typed()?))))
+            Ok(Box::new(DesiredRelease::TopicTransfer(Box::new(
+                file.typed()?,
+            ))))
         }),
     ],
     secret: release::secret,
-    commands: Commands::of::<RocketmqCommand>(),
+    commands: FamilyCommands::of::<RocketmqCommand>(),
     task: Some(messages::resend_in_job),
 };
 
@@ -65,15 +67,15 @@ pub const FAMILY: Registration = Registration {
 pub enum RocketmqCommand {
     /// Send a test message to each RocketMQ master and read it back (used by `helm test`).
     #[command(hide = true)]
-    Check(Source),
+    Check(JobInput),
     /// Query the brokers, topics, consumer groups and messages of any RocketMQ cluster, resend dead letters, and reset offsets.
-    Rocketmq(arguments::Rocketmq),
+    Rocketmq(arguments::RocketmqArguments),
     /// Send a request to a RocketMQ server and print the response (used by pod scripts with TLS).
     #[command(hide = true)]
-    Send(scripts::Send),
+    Send(scripts::SendArguments),
     /// Wait until all brokers of a cluster present trusted certificates (used before TLS proxies start).
     #[command(hide = true)]
-    Encrypted(scripts::Encrypted),
+    Encrypted(scripts::AwaitTlsArguments),
     /// Write the load balancer address of a Service to a file (used before brokers start).
     #[command(hide = true)]
     ServiceAddress(service_address::ServiceAddress),

@@ -7,13 +7,13 @@ use midships_operations_rocketmq::declare_topics::reserved_name;
 use midships_operations_rocketmq::recovery::broker_names;
 
 use super::tls;
-use super::wanted::Cluster;
-use crate::input::arguments::Access;
+use super::wanted::ClusterValues;
+use crate::input::arguments::SecretMounts;
 use crate::kubernetes::connection;
 use crate::output::log;
 
 /// Refuses reserved topic names, and broker names that shared name servers already list.
-pub(super) fn check_names(file: &Cluster, access: &Access) -> Result<(), Problem> {
+pub(super) fn check_names(file: &ClusterValues, access: &SecretMounts) -> Result<(), Problem> {
     let desired = file.desired();
     if let Some(problem) = reserved_name(&desired) {
         return Err(problem);

@@ -8,9 +8,9 @@ use midships_questions_releases::families::rocketmq::connect;
 use midships_questions_rocketmq::masters::Brokers;
 use midships_questions_rocketmq::{Clusters, Groups, Offsets, Progress, Scope, Topics};
 
-use super::arguments::{Common, Question, Rocketmq};
+use super::arguments::{CommonOptions, QueryCommand, RocketmqArguments};
 use super::credentials;
-use super::messages::{self, Release};
+use super::messages::{self, TargetRelease};
 use super::tls;
 use crate::kubernetes::connection::run_command;
 use crate::kubernetes::lookup;
@@ -24,8 +24,8 @@ const TIMEOUTS: Timeouts = Timeouts {
 };
 
 /// Runs a query and prints the response.
-pub fn ask(arguments: &Rocketmq) -> Exit {
-    let Common {
+pub fn ask(arguments: &RocketmqArguments) -> Exit {
+    let CommonOptions {
         release,
         namespace,
         access,
@@ -39,7 +39,7 @@ pub fn ask(arguments: &Rocketmq) -> Exit {
             release,
             async |person, place, access| {
                 let (pods, scope) = connect(access)?;
-                Ok(asked(&pods, scope, &arguments.question, Some((person, place))).await)
+                Ok(run_query(&pods, scope, &arguments.question, Some((person, place))).await)
             },
         );
     }
@@ -58,31 +58,31 @@ pub fn ask(arguments: &Rocketmq) -> Exit {
         name_servers: name_servers.clone(),
         ..Scope::default()
     };
-    run_command(async { Ok(asked(&client, scope, &arguments.question, None).await) })
+    run_command(async { Ok(run_query(&client, scope, &arguments.question, None).await) })
 }
 
-async fn asked(
+async fn run_query(
     brokers: &dyn Brokers,
     mut scope: Scope,
-    question: &Question,
-    release: Release<'_>,
+    question: &QueryCommand,
+    release: TargetRelease<'_>,
 ) -> Exit {
     let servers = &brokers;
-    let Common {
+    let CommonOptions {
         cluster, output, ..
     } = question.common();
     scope.cluster = cluster.clone().or(scope.cluster);
     match question {
-        Question::Cluster { .. } => print(&Clusters::ask(servers, &scope).await, *output),
-        Question::Topics { topic, system, .. } => {
+        QueryCommand::Cluster { .. } => print(&Clusters::ask(servers, &scope).await, *output),
+        QueryCommand::Topics { topic, system, .. } => {
             (scope.topic, scope.system) = (topic.clone(), *system);
             print(&Topics::ask(servers, &scope).await, *output)
         }
-        Question::Groups { group, system, .. } => {
+        QueryCommand::Groups { group, system, .. } => {
             (scope.group, scope.system) = (group.clone(), *system);
             print(&Groups::ask(servers, &scope).await, *output)
         }
-        Question::Progress {
+        QueryCommand::Progress {
             group,
             topic,
             system,
@@ -91,13 +91,13 @@ async fn asked(
             (scope.group, scope.topic, scope.system) = (group.clone(), topic.clone(), *system);
             print(&Progress::ask(servers, &scope).await, *output)
         }
-        Question::Offsets { group, topic, .. } => {
+        QueryCommand::Offsets { group, topic, .. } => {
             (scope.group, scope.topic) = (Some(group.clone()), topic.clone());
             print(&Offsets::ask(servers, &scope).await, *output)
         }
-        Question::Message(find) => messages::find(brokers, scope, find).await,
-        Question::DeadLetters(list) => messages::dead_letters(brokers, &scope, list).await,
-        Question::Resend(resend) => messages::resend(brokers, &scope, resend, release).await,
-        Question::ResetOffset(reset) => messages::reset(brokers, scope, reset, release).await,
+        QueryCommand::Message(find) => messages::find(brokers, scope, find).await,
+        QueryCommand::DeadLetters(list) => messages::dead_letters(brokers, &scope, list).await,
+        QueryCommand::Resend(resend) => messages::resend(brokers, &scope, resend, release).await,
+        QueryCommand::ResetOffset(reset) => messages::reset(brokers, scope, reset, release).await,
     }
 }

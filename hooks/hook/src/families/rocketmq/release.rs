@@ -20,23 +20,23 @@ use midships_operations_rocketmq::transfer_topic::wish::Wish;
 use midships_questions_releases::long_stop;
 use serde_json::Value;
 
-use super::adapter::{Rocketmq, addresses};
-use super::copies::Copies;
-use super::handover::Handovers;
+use super::adapter::{RocketmqAdapter, addresses};
+use super::copies::LogComparisons;
+use super::handover::SwitchoverTracker;
 use super::members::RocketmqMembers;
-use super::restore::{Restores, Restoring, StoreOperations};
+use super::restore::{RestorePlanner, SessionWithStores, StoreOperations};
 use super::users::Users;
-use super::wanted::Wanted;
+use super::wanted::DesiredRelease;
 use super::{backup, counts, credentials, leftovers, preflight, renewal, tls};
-use crate::backup::subject::Subject;
-use crate::engine::adapter::Work;
-use crate::engine::execution::Execution;
-use crate::engine::members::Servers;
+use crate::backup::subject::BackupSubject;
+use crate::engine::adapter::PhaseOperations;
+use crate::engine::execution::PhaseExecution;
+use crate::engine::members::MemberServers;
 use crate::engine::session::Session;
-use crate::families::counts::Count;
-use crate::families::leftovers::Leftovers;
-use crate::families::registration::{Context, Release};
-use crate::input::arguments::{Access, Phase, job_name};
+use crate::families::counts::DataCount;
+use crate::families::leftovers::RollbackLeftovers;
+use crate::families::registration::{Release, RunContext};
+use crate::input::arguments::{Phase, SecretMounts, job_name};
 use crate::input::secrets::{SecretReference, text_at};
 use crate::kubernetes::connection::{block_on, with_client};
 use crate::output::failure::Failure;
@@ -51,7 +51,7 @@ pub fn secret(values: &Value) -> Option<SecretReference> {
     )
 }
 
-impl Release for Wanted {
+impl Release for DesiredRelease {
     fn addresses(&self) -> Vec<String> {
         match self {
             Self::Rocketmq { file } => addresses(&file.desired()),
@@ -93,8 +93,8 @@ impl Release for Wanted {
             .collect()
     }
 
-    fn rejects_secret(&self, _: &Value, access: &Access) -> bool {
-        let Ok(servers) = of_rocketmq(self, access, false, true) else {
+    fn rejects_secret(&self, _: &Value, access: &SecretMounts) -> bool {
+        let Ok(servers) = new_adapter(self, access, false, true) else {
             return true;
         };
         let refusal = credentials::refusal(servers.client(), servers.credentials(), self, false);
@@ -105,12 +105,12 @@ impl Release for Wanted {
         &self,
         changes: &[Change],
         _: &ManifestValues,
-        _: &Access,
-    ) -> Result<Leftovers, Failure> {
+        _: &SecretMounts,
+    ) -> Result<RollbackLeftovers, Failure> {
         Ok(leftovers::of(changes))
     }
 
-    fn check_new(&self, access: &Access) -> Result<(), Problem> {
+    fn check_new(&self, access: &SecretMounts) -> Result<(), Problem> {
         if let Self::Rocketmq { file } = self {
             let mount = access.credentials.as_deref();
             let mount = mount.filter(|mount| {
@@ -119,7 +119,7 @@ impl Release for Wanted {
                     .any(|key| mount.join(key).exists())
             });
             credentials::read(mount)?;
-            credentials::judge_accounts(mount, &file.values)?;
+            credentials::check_accounts(mount, &file.values)?;
             preflight::check_names(file, access)?;
         }
         Ok(())
@@ -129,7 +129,7 @@ impl Release for Wanted {
         &self,
         changes: &[Change],
         _: Option<&ManifestValues>,
-        _: &Access,
+        _: &SecretMounts,
     ) -> Result<(), Failure> {
         let paths = conversion::conflicts(changes);
         if !paths.is_empty() {
@@ -154,11 +154,11 @@ impl Release for Wanted {
     }
 
     fn check_certificate(&self, directory: &Path) -> Result<(), Problem> {
-        tls::judge(directory)
+        tls::check_secret(directory)
     }
 
-    fn counts(&self, access: &Access) -> Vec<Count> {
-        match (self, of_rocketmq(self, access, false, false)) {
+    fn counts(&self, access: &SecretMounts) -> Vec<DataCount> {
+        match (self, new_adapter(self, access, false, false)) {
             (Self::Rocketmq { file }, Ok(servers)) => {
                 block_on(counts::counts(&servers, &file.desired())).unwrap_or_default()
             }
@@ -170,17 +170,17 @@ impl Release for Wanted {
         matches!(self, Self::Rocketmq { file } if file.values.controllers.enabled)
     }
 
-    fn check_scale_in(&self, access: &Access) -> Result<(), Failure> {
+    fn check_scale_in(&self, access: &SecretMounts) -> Result<(), Failure> {
         let Self::Rocketmq { file } = self else {
             return Ok(());
         };
-        let copies = Copies::new(of_rocketmq(self, access, false, true)?, &file.values);
+        let copies = LogComparisons::new(new_adapter(self, access, false, true)?, &file.values);
         with_client(&file.namespace, async |client| {
             copies.check_removed_replicas(client, &file.desired()).await
         })
     }
 
-    fn load_certificate(&self, access: &Access) -> Result<(), Failure> {
+    fn load_certificate(&self, access: &SecretMounts) -> Result<(), Failure> {
         let (Self::Rocketmq { file }, Some(directory)) = (self, &access.tls) else {
             return Ok(());
         };
@@ -190,7 +190,7 @@ impl Release for Wanted {
         })
     }
 
-    fn backup_subject(&self, access: &Access) -> Result<Subject, Problem> {
+    fn backup_subject(&self, access: &SecretMounts) -> Result<BackupSubject, Problem> {
         match self {
             Self::Rocketmq { file } => backup::subject(file, access),
             Self::TopicTransfer(_) => Err(Problem::new(
@@ -201,28 +201,32 @@ impl Release for Wanted {
         }
     }
 
-    fn members(&self, access: &Access, is_stopping: bool) -> Result<Rc<dyn Servers>, Failure> {
+    fn members(
+        &self,
+        access: &SecretMounts,
+        is_stopping: bool,
+    ) -> Result<Rc<dyn MemberServers>, Failure> {
         let Self::Rocketmq { file } = self else {
             return Err(Failure::Usage("a topic transfer has no members".to_owned()));
         };
-        let servers = of_rocketmq(self, access, false, true)?;
+        let servers = new_adapter(self, access, false, true)?;
         Ok(Rc::new(RocketmqMembers {
             desired: file.desired(),
-            copies: Copies::new(servers.clone(), &file.values),
-            handovers: Handovers::new(servers.clone()),
+            copies: LogComparisons::new(servers.clone(), &file.values),
+            handovers: SwitchoverTracker::new(servers.clone()),
             intact_since: RefCell::default(),
             servers,
             is_stopping,
         }))
     }
 
-    fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
+    fn connect(self: Box<Self>, context: &RunContext<'_>) -> Result<Box<dyn Session>, Failure> {
         let (desired, phase) = (*self, context.phase);
         let is_delete = phase == Some(Phase::Delete);
         if is_delete && context.is_run {
             stop_transfer(desired.place())?;
         }
-        let family = of_rocketmq(&desired, context.access, is_delete, context.is_run)?;
+        let family = new_adapter(&desired, context.access, is_delete, context.is_run)?;
         if !is_delete {
             let is_before = phase != Some(Phase::After);
             let refusal = block_on(async {
@@ -245,7 +249,7 @@ impl Release for Wanted {
         let consents_to_loss = context.given_up.is_some();
         let stores = store_operations(&desired, family.clone(), Some(context));
         let users = match &desired {
-            Wanted::Rocketmq { file } if context.is_run && !is_delete => {
+            DesiredRelease::Rocketmq { file } if context.is_run && !is_delete => {
                 Users::read(file, &family, context)
             }
             _ => None,
@@ -257,7 +261,7 @@ impl Release for Wanted {
             work(&desired, phase, consents_to_loss)
         })?;
         Ok(match stores {
-            Some(stores) => Box::new(Restoring {
+            Some(stores) => Box::new(SessionWithStores {
                 session,
                 stores,
                 scope: context.scope,
@@ -269,12 +273,12 @@ impl Release for Wanted {
 
     fn align_replicas(
         &self,
-        access: &Access,
+        access: &SecretMounts,
         request: &Request,
         masters: &[String],
-        execution: &Execution<'_>,
+        execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
-        store_operations(self, of_rocketmq(self, access, false, true)?, None)
+        store_operations(self, new_adapter(self, access, false, true)?, None)
             .map_or(Ok(()), |stores| {
                 stores.align_with(request, masters, execution)
             })
@@ -282,11 +286,11 @@ impl Release for Wanted {
 
     fn recover_controllers(
         &self,
-        access: &Access,
+        access: &SecretMounts,
         accepts_loss: bool,
-        execution: &Execution<'_>,
+        execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
-        store_operations(self, of_rocketmq(self, access, false, true)?, None)
+        store_operations(self, new_adapter(self, access, false, true)?, None)
             .map_or(Ok(()), |stores| {
                 stores.finish(Task::RecoverControllers { accepts_loss }, execution)
             })
@@ -294,15 +298,15 @@ impl Release for Wanted {
 }
 
 fn store_operations(
-    wanted: &Wanted,
-    servers: Rocketmq,
-    context: Option<&Context<'_>>,
+    wanted: &DesiredRelease,
+    servers: RocketmqAdapter,
+    context: Option<&RunContext<'_>>,
 ) -> Option<StoreOperations> {
-    let Wanted::Rocketmq { file } = wanted else {
+    let DesiredRelease::Rocketmq { file } = wanted else {
         return None;
     };
     Some(StoreOperations {
-        restores: Restores::new(
+        restores: RestorePlanner::new(
             file.desired(),
             context.and_then(|context| context.given_up.cloned()),
             context.map_or_else(Vec::new, |context| {
@@ -315,14 +319,18 @@ fn store_operations(
     })
 }
 
-fn work(wanted: &Wanted, phase: Phase, consents_to_loss: bool) -> Work<RocketmqStep> {
-    let mut work = Work {
+fn work(
+    wanted: &DesiredRelease,
+    phase: Phase,
+    consents_to_loss: bool,
+) -> PhaseOperations<RocketmqStep> {
+    let mut work = PhaseOperations {
         operations: Vec::new(),
         repairs: Vec::new(),
         surveys: Surveys::InTurn,
     };
     match (wanted, phase.around_an_upgrade()) {
-        (Wanted::Rocketmq { file }, Some(phase)) => {
+        (DesiredRelease::Rocketmq { file }, Some(phase)) => {
             let extra = &file.manifest.name_servers.extra_addresses;
             let extra_name_servers: Vec<_> = extra.iter().map(|it| it.0.clone()).collect();
             let mut desired = file.desired();
@@ -335,7 +343,7 @@ fn work(wanted: &Wanted, phase: Phase, consents_to_loss: bool) -> Work<RocketmqS
                     desired.digest
                 ));
             }
-            work = Work {
+            work = PhaseOperations {
                 operations: if consents_to_loss {
                     release::operations(&desired, phase)
                 } else {
@@ -345,7 +353,7 @@ fn work(wanted: &Wanted, phase: Phase, consents_to_loss: bool) -> Work<RocketmqS
                 surveys: release::surveys(phase),
             };
         }
-        (Wanted::TopicTransfer(file), _) if phase != Phase::Before => {
+        (DesiredRelease::TopicTransfer(file), _) if phase != Phase::Before => {
             let wishes = Wish::each(file, phase == Phase::Delete);
             if wishes.len() > 1 {
                 work.surveys = Surveys::First;
@@ -377,12 +385,12 @@ fn stop_transfer((namespace, full_name): (&str, &str)) -> Result<(), Failure> {
 }
 
 /// Validates the mounted Secrets, and creates the adapter for the brokers and name servers.
-fn of_rocketmq(
-    desired: &Wanted,
-    access: &Access,
+fn new_adapter(
+    desired: &DesiredRelease,
+    access: &SecretMounts,
     is_delete: bool,
     is_run: bool,
-) -> Result<Rocketmq, Failure> {
+) -> Result<RocketmqAdapter, Failure> {
     let (signed, tls) = (access.credentials.as_deref(), access.tls.as_deref());
     let read = credentials::read(signed)
         .and_then(|signed| Ok((signed, tls::encryption(tls, desired.requires_tls())?)));
@@ -393,14 +401,14 @@ fn of_rocketmq(
         Err(_) if is_delete => (None, None),
         read => read?,
     };
-    if let (Wanted::Rocketmq { file }, false) = (desired, is_delete) {
-        credentials::judge_accounts(signed, &file.values)?;
+    if let (DesiredRelease::Rocketmq { file }, false) = (desired, is_delete) {
+        credentials::check_accounts(signed, &file.values)?;
     }
     // `plan` does not need the private key, so only a run checks it.
-    if let (Some(directory), Wanted::Rocketmq { .. }, true) = (tls, desired, is_run) {
-        tls::judge(directory)?;
+    if let (Some(directory), DesiredRelease::Rocketmq { .. }, true) = (tls, desired, is_run) {
+        tls::check_secret(directory)?;
     }
-    Ok(Rocketmq::new(credentials, encryption))
+    Ok(RocketmqAdapter::new(credentials, encryption))
 }
 
 #[cfg(test)]
@@ -412,14 +420,15 @@ mod tests {
 
     #[test]
     fn each_phase_has_the_operations_of_its_chart() {
-        let file = Box::new(super::super::wanted::Cluster {
+        let file = Box::new(super::super::wanted::ClusterValues {
             file: from_value(document()).unwrap(),
             manifest: midships_model::manifest::values::ManifestValues::default(),
             creates_secrets: false,
             revision: None,
         });
-        let cluster = Wanted::Rocketmq { file };
-        let transfer = Wanted::TopicTransfer(Box::new(from_value(transfer_document()).unwrap()));
+        let cluster = DesiredRelease::Rocketmq { file };
+        let transfer =
+            DesiredRelease::TopicTransfer(Box::new(from_value(transfer_document()).unwrap()));
         let names = |wanted, phase| -> Vec<&str> {
             let operations = work(wanted, phase, false).operations;
             operations

@@ -16,7 +16,7 @@ use midships_operations_rocketmq::Desired;
 use serde_json::json;
 
 use super::tls;
-use crate::input::certificates::{Presented, certificates};
+use crate::input::certificates::{ServerCertificate, certificates};
 use crate::output::failure::Failure;
 use crate::output::log;
 
@@ -33,7 +33,7 @@ pub async fn restart_stale(
     directory: &Path,
 ) -> Result<(), Failure> {
     let (current, chain) = (
-        Presented::read(directory)?,
+        ServerCertificate::read(directory)?,
         certificates(directory, CERTIFICATE_KEY)?,
     );
     let servers = rocketmq::Client::new(Timeouts::default())

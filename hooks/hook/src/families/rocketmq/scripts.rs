@@ -11,14 +11,14 @@ use tokio::time::Instant;
 
 use super::credentials;
 use super::tls;
-use crate::input::arguments::{Access, address};
+use crate::input::arguments::{SecretMounts, address};
 use crate::kubernetes::connection::run_command;
 use crate::output::exit::Exit;
-use crate::output::log::{self, told};
+use crate::output::log::{self, format_problem};
 
 /// Whose brokers are looked at.
 #[derive(Args, Debug)]
-pub struct Encrypted {
+pub struct AwaitTlsArguments {
     /// The name servers that list the brokers
     #[arg(value_delimiter = ';', value_parser = address, required = true, value_name = "HOST:PORT[;HOST:PORT]")]
     pub name_servers: Vec<String>,
@@ -30,18 +30,18 @@ pub struct Encrypted {
     pub seconds: u64,
     /// How servers are asked
     #[command(flatten)]
-    pub access: Access,
+    pub access: SecretMounts,
 }
 
 /// What a script sends.
 #[derive(Args, Debug)]
-pub struct Send {
+pub struct SendArguments {
     /// Server address
     #[arg(value_name = "HOST:PORT", value_parser = address)]
     pub address: String,
     /// Request code
     #[arg(value_enum, value_name = "CODE")]
-    pub command: Command,
+    pub command: RequestCode,
     /// Broker group, for requests to a controller
     #[arg(long, value_name = "NAME", required_if_eq_any = [("command", "1002"), ("command", "1006")])]
     pub group: Option<String>,
@@ -53,12 +53,12 @@ pub struct Send {
     pub only_tls: bool,
     /// How the server is asked
     #[command(flatten)]
-    pub access: Access,
+    pub access: SecretMounts,
 }
 
 /// A command that scripts send, by its code.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub enum Command {
+pub enum RequestCode {
     /// Make a broker read-only
     #[value(name = "25")]
     Close,
@@ -100,9 +100,9 @@ const LOOK: Duration = Duration::from_secs(2);
 const HEADER: usize = 8;
 
 /// Sends a request, and prints the header and body of the response regardless of its code.
-pub fn send(arguments: &Send) -> Exit {
+pub fn send(arguments: &SendArguments) -> Exit {
     let request = request(arguments);
-    within(
+    with_client(
         &arguments.access,
         arguments.only_tls,
         async |client| match client.ask(&arguments.address, &request).await {
@@ -121,8 +121,8 @@ pub fn send(arguments: &Send) -> Exit {
 
 /// Waits until all registered brokers present trusted certificates. Unreachable brokers are
 /// skipped.
-pub fn encrypted(arguments: &Encrypted) -> Exit {
-    within(&arguments.access, false, async |client| {
+pub fn encrypted(arguments: &AwaitTlsArguments) -> Exit {
+    with_client(&arguments.access, false, async |client| {
         let end = Instant::now() + Duration::from_secs(arguments.seconds);
         let (mut known, mut said) = (BTreeSet::new(), None);
         let mut since = Instant::now();
@@ -154,7 +154,7 @@ pub fn encrypted(arguments: &Encrypted) -> Exit {
 }
 
 /// The brokers of the cluster that the name servers list.
-async fn listed(client: &Client, arguments: &Encrypted) -> BTreeSet<String> {
+async fn listed(client: &Client, arguments: &AwaitTlsArguments) -> BTreeSet<String> {
     let mut addresses = BTreeSet::new();
     for server in &arguments.name_servers {
         if let Ok(answer) = client.call(server, &Request::ClusterInfo).await
@@ -180,11 +180,15 @@ async fn untrusted(client: &Client, addresses: &BTreeSet<String>) -> BTreeSet<St
 }
 
 /// Creates a client from the mounted Secrets, and runs `work` with it.
-fn within(access: &Access, only_tls: bool, work: impl AsyncFnOnce(&Client) -> Exit) -> Exit {
+fn with_client(
+    access: &SecretMounts,
+    only_tls: bool,
+    work: impl AsyncFnOnce(&Client) -> Exit,
+) -> Exit {
     let client = match client(access, only_tls) {
         Ok(client) => client,
         Err(problem) => {
-            log::complain(&told(&problem));
+            log::complain(&format_problem(&problem));
             return Exit::Usage;
         }
     };
@@ -192,7 +196,7 @@ fn within(access: &Access, only_tls: bool, work: impl AsyncFnOnce(&Client) -> Ex
 }
 
 /// Builds the RocketMQ request that the arguments describe.
-fn request(arguments: &Send) -> Request {
+fn request(arguments: &SendArguments) -> Request {
     let group = arguments.group.clone().unwrap_or_default();
     let mut entry = arguments.entry.as_deref().unwrap_or_default().split(' ');
     let mut word = || entry.next().unwrap_or_default().to_owned();
@@ -200,31 +204,31 @@ fn request(arguments: &Send) -> Request {
         properties: [(PERMISSION_SETTING.to_owned(), permission.to_owned())].into(),
     };
     match arguments.command {
-        Command::Close => permit(READ_ONLY),
-        Command::Open => permit(OPEN),
-        Command::BrokerConfiguration => Request::BrokerConfiguration,
-        Command::RuntimeInformation => Request::RuntimeInformation,
-        Command::ReplicationStatus => Request::ReplicationStatus,
-        Command::ClusterInfo => Request::ClusterInfo,
-        Command::KeyValues => Request::KeyValues { namespace: word() },
-        Command::PutKeyValue => Request::PutKeyValue {
+        RequestCode::Close => permit(READ_ONLY),
+        RequestCode::Open => permit(OPEN),
+        RequestCode::BrokerConfiguration => Request::BrokerConfiguration,
+        RequestCode::RuntimeInformation => Request::RuntimeInformation,
+        RequestCode::ReplicationStatus => Request::ReplicationStatus,
+        RequestCode::ClusterInfo => Request::ClusterInfo,
+        RequestCode::KeyValues => Request::KeyValues { namespace: word() },
+        RequestCode::PutKeyValue => Request::PutKeyValue {
             namespace: word(),
             key: word(),
             value: word(),
         },
-        Command::Reelect => Request::ElectMaster {
+        RequestCode::Reelect => Request::ElectMaster {
             // Controllers look the group up by its name alone.
             cluster: String::new(),
             group,
             id: -1,
         },
-        Command::Elections => Request::Elections {
+        RequestCode::Elections => Request::Elections {
             groups: [group].into(),
         },
     }
 }
 
-fn client(access: &Access, only_tls: bool) -> Result<Client, Problem> {
+fn client(access: &SecretMounts, only_tls: bool) -> Result<Client, Problem> {
     let credentials = credentials::read(access.credentials.as_deref())?;
     let encryption = tls::encryption(access.tls.as_deref(), only_tls)?;
     let timeouts = Timeouts {

@@ -15,9 +15,9 @@ use rustls::pki_types::PrivateKeyDer;
 use rustls::sign::CertifiedKey;
 
 use super::credentials::masters_of;
-use super::wanted::Wanted;
+use super::wanted::DesiredRelease;
 use crate::input::certificates::{
-    FIELD, Presented, authorities, certificates, private_key, unusable,
+    FIELD, ServerCertificate, authorities, certificates, private_key, unusable,
 };
 
 /// The values field that makes the servers reject plaintext.
@@ -47,8 +47,8 @@ pub fn encryption(
 /// # Errors
 ///
 /// Fails with a problem that names the invalid key of the Secret.
-pub fn judge(directory: &Path) -> Result<(), Problem> {
-    Presented::read(directory)?;
+pub fn check_secret(directory: &Path) -> Result<(), Problem> {
+    ServerCertificate::read(directory)?;
     let key = private_key(directory)?;
     if !matches!(key, PrivateKeyDer::Pkcs8(_)) {
         return Err(unusable(
@@ -93,7 +93,7 @@ enum Mode {
 
 /// Returns a problem if the TLS settings prevent, or would prevent, connections to a server.
 /// Servers that do not respond are ignored.
-pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Option<Problem> {
+pub async fn refusal(client: &Client, wanted: &DesiredRelease, is_before: bool) -> Option<Problem> {
     let mode = match (wanted.speaks_tls(), wanted.requires_tls()) {
         (false, _) => Mode::Plain,
         (true, false) => Mode::Permissive,
@@ -101,8 +101,8 @@ pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Optio
     };
     let servers = match wanted {
         // After the apply, the servers may not have restarted with the new settings yet.
-        Wanted::Rocketmq { .. } if !is_before => return None,
-        Wanted::Rocketmq { file } => {
+        DesiredRelease::Rocketmq { .. } if !is_before => return None,
+        DesiredRelease::Rocketmq { file } => {
             let desired = file.desired();
             let groups = desired.brokers.iter().map(|broker| broker.name.clone());
             let elections = Request::Elections {
@@ -115,7 +115,7 @@ pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Optio
             ]
             .concat()
         }
-        Wanted::TopicTransfer(file) => {
+        DesiredRelease::TopicTransfer(file) => {
             let wish = Wish::of(file, false);
             let masters = masters_of(client, &wish).await;
             [
@@ -130,7 +130,7 @@ pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Optio
         .map(|(address, request)| asked(client, mode, address, request));
     let why = join_all(asked).await.into_iter().flatten().next()?;
     Some(match wanted {
-        Wanted::Rocketmq { .. } => Problem {
+        DesiredRelease::Rocketmq { .. } => Problem {
             object: if mode == Mode::Enforcing {
                 ENFORCED
             } else {
@@ -148,7 +148,7 @@ pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Optio
                 ),
             },
         },
-        Wanted::TopicTransfer(_) => Problem {
+        DesiredRelease::TopicTransfer(_) => Problem {
             object: FIELD.to_owned(),
             why,
             remedy: format!(
@@ -202,7 +202,7 @@ mod tests {
     #[test]
     fn a_secret_of_an_authority_its_certificate_and_key_is_taken() {
         let secret = directory(&secret());
-        judge(secret.path()).unwrap();
+        check_secret(secret.path()).unwrap();
         assert!(encryption(Some(secret.path()), true).unwrap().is_some());
         assert!(encryption(None, true).unwrap().is_none());
     }
@@ -223,7 +223,7 @@ mod tests {
             (secret_of(&PKCS_ED25519).to_vec(), "ED25519"),
         ] {
             let secret = directory(&keys);
-            let problem = judge(secret.path()).unwrap_err();
+            let problem = check_secret(secret.path()).unwrap_err();
             assert_eq!(problem.object, FIELD);
             assert!(problem.why.contains(told), "{told}: {problem:?}");
             assert!(!format!("{problem:?}").contains("BEGIN EC"), "{problem:?}");

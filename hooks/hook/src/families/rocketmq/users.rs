@@ -10,9 +10,9 @@ use midships_model::manifest::values::DeclaredUser;
 use midships_model::rocketmq::access_control::{ACCOUNTS_KEY, SECRET_KEY};
 use midships_operations_rocketmq::Broker;
 
-use super::adapter::Rocketmq;
-use super::wanted::Cluster;
-use crate::families::registration::{Context, Scope};
+use super::adapter::RocketmqAdapter;
+use super::wanted::ClusterValues;
+use crate::families::registration::{OperationScope, RunContext};
 use crate::input::arguments::Phase;
 use crate::input::late_secrets;
 use crate::output::log;
@@ -49,7 +49,7 @@ fn secret_key(user: &DeclaredUser) -> Option<String> {
 /// The declared users of a release whose brokers store users.
 pub struct Users {
     declaration: Declaration,
-    servers: Rocketmq,
+    servers: RocketmqAdapter,
     brokers: Vec<Broker>,
     /// The problem of the first declared user that cannot be applied, and is left unchanged.
     fault: Option<Problem>,
@@ -58,7 +58,11 @@ pub struct Users {
 impl Users {
     /// Reads the declared users. It skips a user that has no secret key, or that the
     /// administrator's Secret also defines. [`Self::check`] and [`Self::apply`] report such a user.
-    pub fn read(file: &Cluster, servers: &Rocketmq, context: &Context<'_>) -> Option<Self> {
+    pub fn read(
+        file: &ClusterValues,
+        servers: &RocketmqAdapter,
+        context: &RunContext<'_>,
+    ) -> Option<Self> {
         let (values, declared) = (&file.values, &file.manifest.access_control.users);
         let (Some(administrator), Some(mount)) =
             (servers.credentials(), &context.access.credentials)
@@ -73,7 +77,7 @@ impl Users {
         }
         // The apply may create the Secrets.
         let is_early = context.phase == Some(Phase::Before) && file.creates_secrets;
-        if file.creates_secrets && !is_early && context.scope == Scope::Usual {
+        if file.creates_secrets && !is_early && context.scope == OperationScope::Usual {
             let missing = || declared.iter().find(|user| secret_key(user).is_none());
             late_secrets::wait(|| missing().map(|user| format!("Secret {}", user.secret_name)));
         }

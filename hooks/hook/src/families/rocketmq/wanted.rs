@@ -6,11 +6,11 @@ use midships_model::manifest::values::ManifestValues;
 use midships_model::{rocketmq, rocketmq_topic_transfer};
 use midships_operations_rocketmq::Desired;
 
-use crate::input::desired::{Error, File};
+use crate::input::desired::{DesiredFile, Error};
 
 /// The validated values of a release of the chart `rocketmq`.
 #[derive(Clone, Debug)]
-pub struct Cluster {
+pub struct ClusterValues {
     /// The typed contents of `desired.json`.
     pub file: rocketmq::Desired,
     /// The values that `desired.json` omits.
@@ -21,9 +21,9 @@ pub struct Cluster {
     pub revision: Option<u64>,
 }
 
-impl Cluster {
+impl ClusterValues {
     /// Validates the values.
-    pub fn read(file: &File) -> Result<Self, Error> {
+    pub fn read(file: &DesiredFile) -> Result<Self, Error> {
         Ok(Self {
             file: file.typed()?,
             manifest: file.rendering.values.clone(),
@@ -38,7 +38,7 @@ impl Cluster {
     }
 }
 
-impl Deref for Cluster {
+impl Deref for ClusterValues {
     type Target = rocketmq::Desired;
 
     fn deref(&self) -> &Self::Target {
@@ -48,17 +48,17 @@ impl Deref for Cluster {
 
 /// The desired state of a release of either RocketMQ chart.
 #[derive(Debug)]
-pub enum Wanted {
+pub enum DesiredRelease {
     /// A RocketMQ cluster.
     Rocketmq {
         /// The validated values of the cluster.
-        file: Box<Cluster>,
+        file: Box<ClusterValues>,
     },
     /// A transfer of topics from one set of brokers to another.
     TopicTransfer(Box<rocketmq_topic_transfer::Desired>),
 }
 
-impl Wanted {
+impl DesiredRelease {
     /// Whether connections to the servers use TLS.
     pub fn speaks_tls(&self) -> bool {
         let secret = match self {

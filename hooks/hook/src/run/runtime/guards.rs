@@ -109,9 +109,9 @@ async fn resize(client: &Client, target: &Target) -> Result<(), Error> {
 }
 
 /// The adapter of all guards.
-pub struct Guards;
+pub struct GuardAdapter;
 
-impl Adapter for Guards {
+impl Adapter for GuardAdapter {
     type Query = Scope;
     type Answer = Arc<Snapshot>;
     type Command = Command;

@@ -17,10 +17,10 @@ use midships_operations_members::Group;
 use serde_json::Value;
 
 use super::guards;
-use crate::engine::members::Members;
+use crate::engine::members::MemberAdapter;
 use crate::engine::reporter::Reporter;
-use crate::engine::tenure::Tenure;
-use crate::input::arguments::Access;
+use crate::engine::tenure::LeaseKeeper;
+use crate::input::arguments::SecretMounts;
 use crate::kubernetes::connection::{identity, runtime};
 use crate::output::clock::Clock;
 use crate::run::environment::Kubernetes;
@@ -32,9 +32,9 @@ pub struct JobRuntime {
     pub(super) clock: Clock,
     pub(super) namespace: String,
     pub(super) full_name: String,
-    pub(super) access: Access,
+    pub(super) access: SecretMounts,
     /// Absent before an install, and for a release without servers.
-    pub(super) tenure: OnceCell<Tenure>,
+    pub(super) tenure: OnceCell<LeaseKeeper>,
 }
 
 impl JobRuntime {
@@ -103,7 +103,9 @@ impl Kubernetes for JobRuntime {
     }
 
     fn describe_members(&self, groups: &mut [Group]) -> Result<(), Error> {
-        self.request(async |client| Members::read_objects(client, &self.full_name, groups).await)
+        self.request(async |client| {
+            MemberAdapter::read_objects(client, &self.full_name, groups).await
+        })
     }
 
     fn diagnose(&self) -> Vec<Finding> {

@@ -19,18 +19,18 @@ use midships_operations_guards::Guard;
 use midships_operations_members::{Group, MemberOperation, MemberStep};
 use serde_json::Value;
 
-use self::guards::Guards;
+use self::guards::GuardAdapter;
 pub use self::kubernetes::JobRuntime;
-use super::environment::{Environment, Examination};
-use crate::engine::execution::Execution;
+use super::environment::{DataInspection, Environment};
+use crate::engine::execution::PhaseExecution;
 use crate::engine::log_saver::LogSaver;
-use crate::engine::members::{Members, Servers};
-use crate::engine::succession::Succession;
-use crate::engine::tenure::{Hold, Tenure};
+use crate::engine::members::{MemberAdapter, MemberServers};
+use crate::engine::succession::JobRank;
+use crate::engine::tenure::{LeaseHold, LeaseKeeper};
 use crate::engine::world::RealWorld;
 use crate::families::registration::Release;
-use crate::input::arguments::{Access, Phase, Requested, job_name};
-use crate::input::desired::{File, is_offline};
+use crate::input::arguments::{Phase, RequestedAction, SecretMounts, job_name};
+use crate::input::desired::{DesiredFile, is_offline};
 use crate::kubernetes::admission;
 use crate::kubernetes::connection::identity;
 use crate::kubernetes::lookup::GUARD_JOURNAL;
@@ -41,7 +41,7 @@ use crate::{backup, families};
 
 impl JobRuntime {
     /// Creates the runtime without contacting the API server.
-    pub fn new(clock: Clock, desired: &Desired<Value>, access: &Access) -> Self {
+    pub fn new(clock: Clock, desired: &Desired<Value>, access: &SecretMounts) -> Self {
         Self {
             clock,
             namespace: desired.namespace.clone(),
@@ -58,7 +58,7 @@ impl JobRuntime {
         }
     }
 
-    fn members_world(&self, members: Members) -> Result<RealWorld<Members>, Failure> {
+    fn members_world(&self, members: MemberAdapter) -> Result<RealWorld<MemberAdapter>, Failure> {
         let store = |client| Store::new(client, &self.full_name).section(ACTION_JOURNAL);
         RealWorld::connect(self.clock, &self.namespace, store, members)
     }
@@ -96,13 +96,12 @@ impl Environment for JobRuntime {
     fn take_turn(
         &self,
         phase: Phase,
-        requested: &Requested,
-    ) -> Result<Option<Succession>, Failure> {
+        requested: &RequestedAction,
+    ) -> Result<Option<JobRank>, Failure> {
         let (namespace, full_name) = (self.namespace.as_str(), self.full_name.as_str());
-        let Some(tenure) = Tenure::open(self.clock, namespace, full_name)? else {
-            return Ok(self.request(async |client| {
-                Succession::discover(client, full_name, self.now()).await
-            })?);
+        let Some(tenure) = LeaseKeeper::open(self.clock, namespace, full_name)? else {
+            return Ok(self
+                .request(async |client| JobRank::discover(client, full_name, self.now()).await)?);
         };
         let tenure = self.tenure.get_or_init(|| tenure);
         turn::take(
@@ -114,18 +113,18 @@ impl Environment for JobRuntime {
         Ok(tenure.succession())
     }
 
-    fn set_succession(&self, succession: Option<Succession>) {
+    fn set_succession(&self, succession: Option<JobRank>) {
         if let Some(tenure) = self.tenure.get() {
             tenure.set_succession(succession);
         }
     }
 
-    fn has_successor(&self, succession: &Succession) -> Result<bool, Error> {
+    fn has_successor(&self, succession: &JobRank) -> Result<bool, Error> {
         self.request(async |client| Ok(succession.has_successor(client).await))
     }
 
-    fn hold(&self) -> Option<Hold> {
-        self.tenure.get().map(Tenure::hold)
+    fn hold(&self) -> Option<LeaseHold> {
+        self.tenure.get().map(LeaseKeeper::hold)
     }
 
     fn mark(&self, key: &str) -> Option<String> {
@@ -144,7 +143,7 @@ impl Environment for JobRuntime {
         }
     }
 
-    fn release(&self, file: &File) -> Result<Box<dyn Release>, Failure> {
+    fn release(&self, file: &DesiredFile) -> Result<Box<dyn Release>, Failure> {
         Ok(families::release(file)?)
     }
 
@@ -152,26 +151,26 @@ impl Environment for JobRuntime {
         admission::wait(addresses);
     }
 
-    fn execution(&self, phase: Phase) -> Execution<'_> {
-        Execution::new(self.clock, phase, self.tenure.get())
+    fn execution(&self, phase: Phase) -> PhaseExecution<'_> {
+        PhaseExecution::new(self.clock, phase, self.tenure.get())
     }
 
     fn run_guard(
         &self,
         guard: &Guard<'_>,
         store: &str,
-        execution: &Execution<'_>,
+        execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
         let store = |client| Store::new(client, store).section(GUARD_JOURNAL);
-        let world = RealWorld::connect(self.clock, &self.namespace, store, Guards)?;
+        let world = RealWorld::connect(self.clock, &self.namespace, store, GuardAdapter)?;
         execution.supervise(world, |world, identity| runner::run(world, guard, identity))
     }
 
     fn run_members(
         &self,
-        members: Members,
+        members: MemberAdapter,
         operation: &MemberOperation,
-        execution: &Execution<'_>,
+        execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
         let (mut world, credentials) = (self.members_world(members)?, &self.access.credentials);
         world.log_saver = Some(LogSaver::new(&self.full_name, credentials.as_deref()));
@@ -182,7 +181,7 @@ impl Environment for JobRuntime {
 
     fn plan_members(
         &self,
-        members: Members,
+        members: MemberAdapter,
         operation: &MemberOperation,
     ) -> Result<Planning<MemberStep>, Failure> {
         let mut world = self.members_world(members)?;
@@ -190,19 +189,27 @@ impl Environment for JobRuntime {
         runner::plan_once(&mut world, operation).map_err(|stop| Failure::Crash(stop.why))
     }
 
-    fn observe_members(&self, members: Members, groups: &[String]) -> Result<Vec<Group>, Failure> {
+    fn observe_members(
+        &self,
+        members: MemberAdapter,
+        groups: &[String],
+    ) -> Result<Vec<Group>, Failure> {
         let observed = self.members_world(members)?.ask(groups);
         let observed = observed.map_err(|stop| Failure::Crash(stop.why))?;
         Ok(observed.into_iter().flatten().collect())
     }
 
-    fn examine(&self, servers: &dyn Servers, all: &[Examination<'_>]) -> Result<(), Error> {
+    fn examine(
+        &self,
+        servers: &dyn MemberServers,
+        all: &[DataInspection<'_>],
+    ) -> Result<(), Error> {
         self.request(async |client| {
             for examination in all {
                 let query = match *examination {
-                    Examination::Log(pod) => servers.compare(client, pod),
-                    Examination::SoleData(pod) => servers.inspect(client, pod),
-                    Examination::State { pod, is_leaving } => {
+                    DataInspection::Log(pod) => servers.compare(client, pod),
+                    DataInspection::SoleData(pod) => servers.inspect(client, pod),
+                    DataInspection::State { pod, is_leaving } => {
                         servers.compare_state(client, pod, is_leaving)
                     }
                 };
@@ -212,11 +219,11 @@ impl Environment for JobRuntime {
         })
     }
 
-    fn keep_open(&self, file: &File) -> Result<(), Failure> {
+    fn keep_open(&self, file: &DesiredFile) -> Result<(), Failure> {
         backup::upgrade::keep_open(file)
     }
 
-    fn abandon_restore(&self, file: &File) -> Result<(), Failure> {
+    fn abandon_restore(&self, file: &DesiredFile) -> Result<(), Failure> {
         backup::upgrade::abandon_restore(file, &self.access)
     }
 }

@@ -7,12 +7,12 @@ use midships_client_kubernetes::Store;
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 
-use crate::engine::adapter::NoSteps;
-use crate::engine::execution::Execution;
+use crate::engine::adapter::NoOpAdapter;
+use crate::engine::execution::PhaseExecution;
 use crate::engine::succession::Trigger;
-use crate::engine::tenure::Tenure;
+use crate::engine::tenure::LeaseKeeper;
 use crate::engine::world::RealWorld;
-use crate::input::arguments::Requested;
+use crate::input::arguments::RequestedAction;
 use crate::kubernetes::connection::with_client;
 use crate::output::failure::Failure;
 use crate::output::log;
@@ -22,10 +22,10 @@ const POLLS_PER_LINE: u32 = 15;
 
 /// Waits for the lease. Self-healing takes it only when it has work, so that it writes nothing to a healthy release.
 pub fn take(
-    tenure: &Tenure,
+    tenure: &LeaseKeeper,
     (namespace, full_name): (&str, &str),
-    requested: &Requested,
-    execution: &Execution<'_>,
+    requested: &RequestedAction,
+    execution: &PhaseExecution<'_>,
 ) -> Result<(), Failure> {
     let clock = execution.clock;
     let mut succession = tenure.succession();
@@ -40,7 +40,7 @@ pub fn take(
         return Ok(());
     }
     tenure.queue();
-    let execution = Execution {
+    let execution = PhaseExecution {
         cluster: Some(full_name),
         succession: succession.as_ref(),
         ..*execution
@@ -71,7 +71,7 @@ pub fn take(
         }
         let store = |client| Store::new(client, full_name);
         match execution.supervise(
-            RealWorld::connect(clock, namespace, store, NoSteps)?,
+            RealWorld::connect(clock, namespace, store, NoOpAdapter)?,
             runner::acquire,
         ) {
             Err(Failure::Ended(Outcome::Superseded, _)) if action.is_some() => {

@@ -14,16 +14,16 @@ use midships_operations_members::{Group, MemberOperation, MemberStep};
 
 use super::family::SimulatedFamily;
 use super::world::{self, Guards, Process, Stage, result};
-use crate::engine::execution::Execution;
-use crate::engine::members::{Members, Servers};
-use crate::engine::succession::{Succession, Trigger};
-use crate::engine::tenure::Hold;
+use crate::engine::execution::PhaseExecution;
+use crate::engine::members::{MemberAdapter, MemberServers};
+use crate::engine::succession::{JobRank, Trigger};
+use crate::engine::tenure::LeaseHold;
 use crate::families::registration::Release;
-use crate::input::arguments::{Phase, Requested};
-use crate::input::desired::File;
+use crate::input::arguments::{Phase, RequestedAction};
+use crate::input::desired::DesiredFile;
 use crate::output::clock::Clock;
 use crate::output::failure::Failure;
-use crate::run::environment::{Environment, Examination};
+use crate::run::environment::{DataInspection, Environment};
 
 impl Environment for Rc<Process> {
     fn now(&self) -> Moment {
@@ -52,11 +52,11 @@ impl Environment for Rc<Process> {
 
     fn set_deployment(&self, _: Deployment) {}
 
-    fn take_turn(&self, _: Phase, _: &Requested) -> Result<Option<Succession>, Failure> {
+    fn take_turn(&self, _: Phase, _: &RequestedAction) -> Result<Option<JobRank>, Failure> {
         let (release, job) = (&self.release, self.succession.borrow().clone());
         if job.trigger == Trigger::Schedule {
             let lease = release.lease.borrow().clone();
-            self.hold.set(Some(Hold::Optional(lease.epoch)));
+            self.hold.set(Some(LeaseHold::Optional(lease.epoch)));
             let is_free =
                 lease.holder.is_none() && job.apply_time_left(&self.marks(), self.now()).is_none();
             if !is_free && (release.is_upgrading.get() || release.is_operating.get()) {
@@ -69,7 +69,7 @@ impl Environment for Rc<Process> {
             .find("ConfigMap", "r-operations")
             .is_some()
         {
-            self.hold.set(Some(Hold::Queued));
+            self.hold.set(Some(LeaseHold::Queued));
             let mut world = Stage::<world::Members>::new(self);
             result(runner::acquire(&mut world, &self.identity))?;
         }
@@ -77,17 +77,17 @@ impl Environment for Rc<Process> {
         Ok(Some(job))
     }
 
-    fn set_succession(&self, succession: Option<Succession>) {
+    fn set_succession(&self, succession: Option<JobRank>) {
         self.succession.replace(succession.unwrap());
     }
 
-    fn has_successor(&self, _: &Succession) -> Result<bool, Error> {
+    fn has_successor(&self, _: &JobRank) -> Result<bool, Error> {
         Ok(self.is_outranked())
     }
 
-    fn hold(&self) -> Option<Hold> {
+    fn hold(&self) -> Option<LeaseHold> {
         if self.is_killed.get() {
-            return Some(Hold::Ended);
+            return Some(LeaseHold::Ended);
         }
         self.hold.get()
     }
@@ -97,36 +97,36 @@ impl Environment for Rc<Process> {
     }
 
     fn set_mark(&self, key: &str, value: &str) {
-        if self.hold() == Some(Hold::Held) {
+        if self.hold() == Some(LeaseHold::Held) {
             self.release.set_mark(key, value);
         }
     }
 
     fn leave_mark(&self, key: &str, value: &str) {
-        if self.hold() != Some(Hold::Ended) {
+        if self.hold() != Some(LeaseHold::Ended) {
             self.release.set_mark(key, value);
         }
     }
 
-    fn release(&self, file: &File) -> Result<Box<dyn Release>, Failure> {
+    fn release(&self, file: &DesiredFile) -> Result<Box<dyn Release>, Failure> {
         Ok(Box::new(SimulatedFamily::new(self, file)))
     }
 
     fn await_network(&self, _: &[String]) {}
 
-    fn execution(&self, phase: Phase) -> Execution<'_> {
-        Execution::new(Clock::start(), phase, None)
+    fn execution(&self, phase: Phase) -> PhaseExecution<'_> {
+        PhaseExecution::new(Clock::start(), phase, None)
     }
 
-    fn run_guard(&self, guard: &Guard<'_>, _: &str, _: &Execution<'_>) -> Result<(), Failure> {
+    fn run_guard(&self, guard: &Guard<'_>, _: &str, _: &PhaseExecution<'_>) -> Result<(), Failure> {
         Stage::<Guards>::new(self).run(guard)
     }
 
     fn run_members(
         &self,
-        members: Members,
+        members: MemberAdapter,
         operation: &MemberOperation,
-        execution: &Execution<'_>,
+        execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
         self.release.checks_admission.set(members.checks_admission);
         let mut world = Stage::<world::Members>::new(self);
@@ -136,7 +136,7 @@ impl Environment for Rc<Process> {
 
     fn plan_members(
         &self,
-        members: Members,
+        members: MemberAdapter,
         operation: &MemberOperation,
     ) -> Result<Planning<MemberStep>, Failure> {
         self.release.checks_admission.set(members.checks_admission);
@@ -144,21 +144,21 @@ impl Environment for Rc<Process> {
             .map_err(|stop| Failure::Crash(stop.why))
     }
 
-    fn observe_members(&self, _: Members, groups: &[String]) -> Result<Vec<Group>, Failure> {
+    fn observe_members(&self, _: MemberAdapter, groups: &[String]) -> Result<Vec<Group>, Failure> {
         let servers = self.release.servers();
         Ok(groups.iter().map(|name| servers.observe(name)).collect())
     }
 
     /// Every simulated observation already compares the data.
-    fn examine(&self, _: &dyn Servers, _: &[Examination<'_>]) -> Result<(), Error> {
+    fn examine(&self, _: &dyn MemberServers, _: &[DataInspection<'_>]) -> Result<(), Error> {
         Ok(())
     }
 
-    fn keep_open(&self, _: &File) -> Result<(), Failure> {
+    fn keep_open(&self, _: &DesiredFile) -> Result<(), Failure> {
         Ok(self.release.call("keep_open")?)
     }
 
-    fn abandon_restore(&self, _: &File) -> Result<(), Failure> {
+    fn abandon_restore(&self, _: &DesiredFile) -> Result<(), Failure> {
         Ok(self.release.call("abandon_restore")?)
     }
 }

@@ -19,15 +19,15 @@ use serde_json::Value;
 
 use super::copies::{BROKERS, Copies};
 use super::world::{MAIN, Process, Stage, Stores, broker_pod};
-use crate::engine::execution::Execution;
-use crate::engine::members::Servers;
+use crate::engine::execution::PhaseExecution;
+use crate::engine::members::MemberServers;
 use crate::engine::session::Session;
-use crate::families::counts::Count;
-use crate::families::leftovers::Leftovers;
-use crate::families::registration::{Context, Release, Scope};
-use crate::families::rocketmq::restore::{Restores, tasks};
-use crate::input::arguments::{Access, Phase};
-use crate::input::desired::File;
+use crate::families::counts::DataCount;
+use crate::families::leftovers::RollbackLeftovers;
+use crate::families::registration::{OperationScope, Release, RunContext};
+use crate::families::rocketmq::restore::{RestorePlanner, tasks};
+use crate::input::arguments::{Phase, SecretMounts};
+use crate::input::desired::DesiredFile;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::run::consent;
@@ -36,16 +36,16 @@ use crate::run::consent;
 pub struct SimulatedFamily {
     process: Rc<Process>,
     values: Value,
-    scope: Scope,
+    scope: OperationScope,
     given_up: Option<BTreeSet<String>>,
 }
 
 impl SimulatedFamily {
-    pub fn new(process: &Rc<Process>, file: &File) -> Self {
+    pub fn new(process: &Rc<Process>, file: &DesiredFile) -> Self {
         Self {
             process: process.clone(),
             values: file.values().clone(),
-            scope: Scope::Usual,
+            scope: OperationScope::Usual,
             given_up: None,
         }
     }
@@ -57,7 +57,11 @@ impl SimulatedFamily {
         (0..2).try_for_each(|_| Stage::<Copies>::new(&self.process).run(&operation))
     }
 
-    fn restore_masters(&self, discards: bool, execution: &Execution<'_>) -> Result<(), Failure> {
+    fn restore_masters(
+        &self,
+        discards: bool,
+        execution: &PhaseExecution<'_>,
+    ) -> Result<(), Failure> {
         let (release, mut desired) = (&self.process.release, BROKERS.clone());
         desired.drain.discard_unread = discards;
         desired.digest.clone_from(&self.process.identity);
@@ -65,7 +69,7 @@ impl SimulatedFamily {
             let name = |pod: &String| broker_pod(release.servers().get(pod));
             pods.iter().map(name).collect()
         });
-        let restores = Restores::new(desired, given_up, Vec::new());
+        let restores = RestorePlanner::new(desired, given_up, Vec::new());
         let run = |restore: &RestoreMasters| Stage::<Stores>::new(&self.process).run(restore);
         if execution.phase == Phase::After && !execution.is_scheduled {
             restores.finish(run)?;
@@ -84,10 +88,10 @@ impl SimulatedFamily {
 }
 
 impl Session for SimulatedFamily {
-    fn run(self: Box<Self>, execution: &Execution<'_>) -> Result<(), Failure> {
+    fn run(self: Box<Self>, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let (release, is_after) = (&self.process.release, execution.phase == Phase::After);
         release.call("operate")?;
-        if self.scope == Scope::Rebalance {
+        if self.scope == OperationScope::Rebalance {
             return Ok(());
         }
         let fields = || {
@@ -157,12 +161,12 @@ impl Release for SimulatedFamily {
         self.process.release.family.kind == Kind::Elected
     }
 
-    fn missing_secret(&self, _: &Access) -> Option<String> {
+    fn missing_secret(&self, _: &SecretMounts) -> Option<String> {
         let release = &self.process.release;
         (release.clock.get() < release.secret_created.get()).then(|| "the Secret".to_owned())
     }
 
-    fn rejects_secret(&self, _: &Value, _: &Access) -> bool {
+    fn rejects_secret(&self, _: &Value, _: &SecretMounts) -> bool {
         self.process.release.call("login").is_err()
     }
 
@@ -170,39 +174,39 @@ impl Release for SimulatedFamily {
         &self,
         _: &[Change],
         _: &ManifestValues,
-        _: &Access,
-    ) -> Result<Leftovers, Failure> {
-        Ok(Leftovers {
+        _: &SecretMounts,
+    ) -> Result<RollbackLeftovers, Failure> {
+        Ok(RollbackLeftovers {
             kept: vec!["a topic".to_owned()],
             obstacle: self.process.release.call("leftovers").err(),
         })
     }
 
-    fn load_certificate(&self, _: &Access) -> Result<(), Failure> {
+    fn load_certificate(&self, _: &SecretMounts) -> Result<(), Failure> {
         Ok(self.process.release.call("load_certificate")?)
     }
 
-    fn preflight(&self, _: &Value, _: &Access) -> Result<(), Failure> {
+    fn preflight(&self, _: &Value, _: &SecretMounts) -> Result<(), Failure> {
         Ok(self.process.release.call("preflight")?)
     }
 
-    fn check_scale_in(&self, _: &Access) -> Result<(), Failure> {
+    fn check_scale_in(&self, _: &SecretMounts) -> Result<(), Failure> {
         Ok(self.process.release.call("check_scale_in")?)
     }
 
-    fn save(&self, _: &Access, _: Option<&[String]>) {
+    fn save(&self, _: &SecretMounts, _: Option<&[String]>) {
         self.process.release.record("save");
     }
 
-    fn stop_risk(&self, _: &Access, _: &Pod) -> Result<Option<StopRisk>, Failure> {
+    fn stop_risk(&self, _: &SecretMounts, _: &Pod) -> Result<Option<StopRisk>, Failure> {
         let release = &self.process.release;
         let has_failed = release.has_recorded("save") && release.call("stop_risk").is_err();
         Ok(has_failed.then_some(StopRisk::Unsaved("status")))
     }
 
-    fn counts(&self, _: &Access) -> Vec<Count> {
+    fn counts(&self, _: &SecretMounts) -> Vec<DataCount> {
         let is_whole = self.process.release.call("counts").is_ok();
-        vec![Count::exact(
+        vec![DataCount::exact(
             "keys".to_owned(),
             if is_whole { 9 } else { 8 },
         )]
@@ -212,37 +216,41 @@ impl Release for SimulatedFamily {
         true
     }
 
-    fn report_blank_servers(&self, _: &Access, _: &[String], _: &[String]) -> bool {
+    fn report_blank_servers(&self, _: &SecretMounts, _: &[String], _: &[String]) -> bool {
         true
     }
 
-    fn check_new(&self, _: &Access) -> Result<(), Problem> {
+    fn check_new(&self, _: &SecretMounts) -> Result<(), Problem> {
         self.process.release.call("check_new")
     }
 
-    fn clean_up(&self, _: &Access, _: Phase) -> Result<(), Failure> {
+    fn clean_up(&self, _: &SecretMounts, _: Phase) -> Result<(), Failure> {
         Ok(self.process.release.call("clean_up")?)
     }
 
-    fn warnings(&self, _: &Value, _: &Access) -> Result<Vec<String>, Failure> {
+    fn warnings(&self, _: &Value, _: &SecretMounts) -> Result<Vec<String>, Failure> {
         Ok(vec!["the family has a warning".to_owned()])
     }
 
     fn recover_controllers(
         &self,
-        _: &Access,
+        _: &SecretMounts,
         accepts_loss: bool,
-        _: &Execution<'_>,
+        _: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
         self.finish(Task::RecoverControllers { accepts_loss })
     }
 
-    fn members(&self, _: &Access, is_stopping: bool) -> Result<Rc<dyn Servers>, Failure> {
+    fn members(
+        &self,
+        _: &SecretMounts,
+        is_stopping: bool,
+    ) -> Result<Rc<dyn MemberServers>, Failure> {
         self.process.release.servers().is_stopping = is_stopping;
         Ok(Rc::new(self.clone()))
     }
 
-    fn connect(mut self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
+    fn connect(mut self: Box<Self>, context: &RunContext<'_>) -> Result<Box<dyn Session>, Failure> {
         if let Some(missing) = self.missing_secret(context.access) {
             return Err(Problem::new(missing, "it does not exist", "create it").into());
         }
@@ -251,7 +259,7 @@ impl Release for SimulatedFamily {
     }
 }
 
-impl Servers for SimulatedFamily {
+impl MemberServers for SimulatedFamily {
     fn groups(&self) -> Vec<Group> {
         self.process.release.servers().groups()
     }

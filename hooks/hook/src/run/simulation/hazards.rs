@@ -23,9 +23,9 @@ use super::release::{Ask, Ending, FAMILIES, Release, State};
 use super::servers::Pod;
 use crate::engine::succession::{REPLACED_VALUES, Trigger};
 use crate::input::arguments::{Action, Phase};
-use crate::output::log::told;
+use crate::output::log::format_problem;
 use crate::run::consent;
-use crate::run::triggers::{self, Situation, Stage};
+use crate::run::triggers::{self, Stage, StageSelector};
 
 /// A way to start a Job, for each list of stages.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -460,7 +460,7 @@ fn meet(
     release.omitted.set(omitted);
     let ending = release.job(&ask, trigger, &new, false);
     let fails_with =
-        |text| matches!(&ending, Ending::Failed(problem) if told(problem).contains(text));
+        |text| matches!(&ending, Ending::Failed(problem) if format_problem(problem).contains(text));
     let is_handled = match *expected {
         Refusal(text) => fails_with(text) && !release.has_recorded("operate"),
         Failure(text) => fails_with(text),
@@ -528,7 +528,7 @@ fn no_stage_can_be_left_out_of_any_trigger() {
 #[test]
 fn every_list_of_stages_has_a_start() {
     use clap::ValueEnum;
-    use triggers::State::{New, Running, Stopped, WithoutSecret, WithoutServers};
+    use triggers::ReleaseState::{New, Running, Stopped, WithoutSecret, WithoutServers};
 
     let known = STARTS.map(stages);
     let actions = Action::value_variants().iter().copied().map(Some);
@@ -540,7 +540,7 @@ fn every_list_of_stages_has_a_start() {
                 (Phase::After, Trigger::Schedule),
             ] {
                 for stops in [false, true] {
-                    let situation = Situation {
+                    let situation = StageSelector {
                         phase,
                         trigger: Some(trigger),
                         action,

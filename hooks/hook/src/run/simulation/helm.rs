@@ -12,9 +12,9 @@ use super::objects::Revision;
 use super::release::{Ask, Ending, Other, Release};
 use super::servers::Pod;
 use super::world::{MAIN, Members, Process, Stage as World};
-use crate::engine::succession::{Succession, Trigger};
-use crate::engine::tenure::Hold;
-use crate::input::arguments::{Access, Action, Phase, Requested};
+use crate::engine::succession::{JobRank, Trigger};
+use crate::engine::tenure::LeaseHold;
+use crate::input::arguments::{Action, Phase, RequestedAction, SecretMounts};
 use crate::output::failure::Failure;
 use crate::run::job::Run;
 use crate::run::{consent, stages};
@@ -24,7 +24,7 @@ fn run_pod(
     process: &Rc<Process>,
     ask: &Ask,
     mounted: &Revision,
-    requested: &Requested,
+    requested: &RequestedAction,
 ) -> Result<(), Failure> {
     let (release, trigger) = (&process.release, process.succession.borrow().trigger);
     let phase = if trigger == Trigger::PreUpgrade {
@@ -32,7 +32,7 @@ fn run_pod(
     } else {
         Phase::After
     };
-    let access = Access {
+    let access = SecretMounts {
         credentials: release.credentials.get().map(|it| it.path().to_owned()),
         tls: None,
     };
@@ -62,7 +62,7 @@ fn run_pod(
 
 impl Release {
     fn process(self: &Rc<Self>, job: &str, trigger: Trigger, is_impatient: bool) -> Rc<Process> {
-        let mut succession = Succession::new(trigger, "r", self.clock.get());
+        let mut succession = JobRank::new(trigger, "r", self.clock.get());
         succession.reads_values = true;
         Rc::new(Process {
             release: self.clone(),
@@ -76,13 +76,13 @@ impl Release {
         })
     }
 
-    fn requested(&self, ask: &Ask) -> Requested {
+    fn requested(&self, ask: &Ask) -> RequestedAction {
         let (action, pod, accept_data_loss) = match ask {
             Ask::Action(action) => (Some(*action), None, false),
             Ask::Rebuild(pod, accepts_loss) => (Some(Action::Rebuild), Some(pod), *accepts_loss),
             _ => (None, None, false),
         };
-        Requested {
+        RequestedAction {
             action,
             pod: Vec::from_iter(pod.cloned()),
             claim: Vec::from_iter(pod.map(|pod| self.servers().get(pod).claim())),
@@ -108,7 +108,7 @@ impl Release {
                 continue;
             }
             let lease = self.lease.borrow().clone();
-            if !Hold::Held.is_broken(&lease, &process.identity) {
+            if !LeaseHold::Held.is_broken(&lease, &process.identity) {
                 process.write_lease(
                     &LeaseRecord {
                         holder: None,

@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::servers::{Pod, Server, Servers};
-use crate::input::desired::File;
+use crate::input::desired::DesiredFile;
 
 /// The field whose change replaces every volume.
 pub const CLASS: &str = "/persistence/storage/className";
@@ -60,8 +60,10 @@ impl Revision {
             .into()
     }
 
-    pub fn file(&self) -> File {
-        File::applied("r-after", &self.data()).unwrap().unwrap()
+    pub fn file(&self) -> DesiredFile {
+        DesiredFile::applied("r-after", &self.data())
+            .unwrap()
+            .unwrap()
     }
 }
 

@@ -20,8 +20,8 @@ use midships_operations_rocketmq::restore_masters::vocabulary::{Answer, Command,
 
 use super::release::{Accident, Release};
 use super::servers::{Pod, Server, Servers, declined};
-use crate::engine::succession::{Marks, Succession, Trigger};
-use crate::engine::tenure::Hold;
+use crate::engine::succession::{JobRank, LeaseMarks, Trigger};
+use crate::engine::tenure::LeaseHold;
 use crate::kubernetes::lookup::{GUARD_JOURNAL, RESTORE_JOURNAL};
 use crate::output::failure::Failure;
 
@@ -33,8 +33,8 @@ pub struct Process {
     pub release: Rc<Release>,
     pub job: String,
     pub identity: String,
-    pub succession: RefCell<Succession>,
-    pub hold: Cell<Option<Hold>>,
+    pub succession: RefCell<JobRank>,
+    pub hold: Cell<Option<LeaseHold>>,
     pub is_killed: Cell<bool>,
     pub pauses: Cell<u32>,
     /// Whether it returns instead of waiting, because the run that it would wait for is further up the stack.
@@ -42,9 +42,9 @@ pub struct Process {
 }
 
 impl Process {
-    pub fn marks(&self) -> Marks {
+    pub fn marks(&self) -> LeaseMarks {
         let marks = self.release.marks.borrow();
-        Marks::read(|key| marks.get(key).map(String::as_str))
+        LeaseMarks::read(|key| marks.get(key).map(String::as_str))
     }
 
     pub fn is_outranked(&self) -> bool {
@@ -333,7 +333,7 @@ impl<V: Vocabulary> World for Stage<'_, V> {
             return Err(StoreFault::Conflict);
         }
         if lease.holder.as_ref() == Some(&self.process.identity) {
-            self.process.hold.set(Some(Hold::Held));
+            self.process.hold.set(Some(LeaseHold::Held));
         }
         Ok(self.process.write_lease(lease, false))
     }

@@ -8,7 +8,7 @@ use midships_operations_guards::volumes::moves;
 
 use crate::input::arguments::{Action, Phase};
 use crate::output::failure::Failure;
-use crate::output::log::told;
+use crate::output::log::format_problem;
 use crate::run::environment::{Environment, Kubernetes};
 use crate::run::installation::Installation;
 use crate::run::job::Run;
@@ -94,6 +94,6 @@ pub fn deleted_claims(run: &Run<'_, impl Environment>, it: &Installation) -> Res
     if is_refused {
         return Err(problem.into());
     }
-    run.warn(&[told(&problem)]);
+    run.warn(&[format_problem(&problem)]);
     Ok(())
 }

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 
 use crate::output::failure::Failure;
 use crate::run::environment::{Environment, Kubernetes, replacing_owners};
-use crate::run::triggers::SecretState;
+use crate::run::triggers::ConnectionSecretPhase;
 
 /// Everything except the unreserved characters of a URI.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
@@ -82,7 +82,7 @@ pub fn reconcile(
     env: &impl Environment,
     rollout: &Rollout,
     credentials: Option<&Path>,
-    stage: SecretState,
+    stage: ConnectionSecretPhase,
 ) -> Result<(), Failure> {
     let Some(connection) = &rollout.rendering.connection else {
         return Ok(());
@@ -101,7 +101,7 @@ pub fn reconcile(
         )
         .into());
     }
-    if stage == SecretState::Checking {
+    if stage == ConnectionSecretPhase::Checking {
         let mut files = connection.files.values().map(Path::new);
         if !rollout.rendering.creates_secrets
             && files.any(|file| file.is_absolute() && !file.exists())
@@ -132,7 +132,7 @@ pub fn reconcile(
         secret["data"] = data;
         return Ok(env.apply::<Secret>(secret, Apply::Normal).map(drop)?);
     };
-    if stage == SecretState::Applied {
+    if stage == ConnectionSecretPhase::Applied {
         // Unlike an apply, this also overwrites manual edits.
         secret["data"] = data;
         secret["data"]["$patch"] = json!("replace");

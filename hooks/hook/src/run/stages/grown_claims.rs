@@ -21,11 +21,11 @@ const POLL: Duration = Duration::from_secs(2);
 const POLLS: u32 = 150;
 
 /// PVC sizes in MiB, by pod name.
-type Sizes = BTreeMap<String, u64>;
+type PvcSizes = BTreeMap<String, u64>;
 
-fn remembered(env: &impl Environment, pods: &[String]) -> Sizes {
+fn remembered(env: &impl Environment, pods: &[String]) -> PvcSizes {
     let mark = env.mark(MARK);
-    let mut sizes: Sizes = serde_json::from_str(&mark.unwrap_or_default()).unwrap_or_default();
+    let mut sizes: PvcSizes = serde_json::from_str(&mark.unwrap_or_default()).unwrap_or_default();
     sizes.retain(|pod, _| pods.contains(pod));
     sizes
 }
@@ -53,7 +53,7 @@ pub fn restore(env: &impl Environment, cluster: &str, pods: &[String]) -> Result
 }
 
 /// The largest request in the group of each pod, where that exceeds its claim template.
-fn sizes(live: &Snapshot, groups: &[Group], pods: &[String]) -> Sizes {
+fn sizes(live: &Snapshot, groups: &[Group], pods: &[String]) -> PvcSizes {
     let size = |pod: &String| {
         let group = groups.iter().find(|group| group.member(pod).is_some())?;
         let claims = group
@@ -73,7 +73,7 @@ fn sizes(live: &Snapshot, groups: &[Group], pods: &[String]) -> Sizes {
 
 /// Expands the PVCs. A failure is only logged, because a member with a small volume is better than
 /// none.
-fn expand(env: &impl Environment, cluster: &str, sizes: &Sizes) -> Result<(), Error> {
+fn expand(env: &impl Environment, cluster: &str, sizes: &PvcSizes) -> Result<(), Error> {
     let wanted: Vec<_> = sizes
         .iter()
         .map(|(pod, size)| GrownClaim::of(pod, *size))

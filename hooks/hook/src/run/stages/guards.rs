@@ -8,7 +8,7 @@ use midships_operations_guards::objects::reference;
 use midships_operations_guards::{Guard, Stage};
 use serde_json::json;
 
-use crate::engine::execution::Execution;
+use crate::engine::execution::PhaseExecution;
 use crate::kubernetes::lookup::GUARD_JOURNAL;
 use crate::output::failure::Failure;
 use crate::run::environment::{Environment, Kubernetes};
@@ -44,7 +44,7 @@ pub fn run(
     } else if has_steps {
         let job = rollout.object("before");
         create_store(env, &job)?;
-        let execution = Execution {
+        let execution = PhaseExecution {
             tenure: None,
             ..run.execution()
         };

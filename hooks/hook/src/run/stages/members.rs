@@ -9,33 +9,35 @@ use midships_engine::step::Planning;
 use midships_operations_members::{Group, Kind, MemberOperation, MemberStep, Request, Role};
 
 use super::checks::unfinished;
-use crate::engine::execution::Execution;
-use crate::engine::members::{InSync, Members, Servers, unbroken_since, was_seen};
-use crate::engine::tenure::Hold;
+use crate::engine::execution::PhaseExecution;
+use crate::engine::members::{
+    InSyncRecord, MemberAdapter, MemberServers, unbroken_since, was_seen,
+};
+use crate::engine::tenure::LeaseHold;
 use crate::input::arguments::Phase;
 use crate::kubernetes::connection::block_on;
 use crate::output::failure::Failure;
 
-use crate::output::log::told;
-use crate::run::environment::{Environment, Examination};
+use crate::output::log::format_problem;
+use crate::run::environment::{DataInspection, Environment};
 use crate::run::job::Run;
 
-/// The lease key with the [`InSync`] record.
+/// The lease key with the [`InSyncRecord`] record.
 const IN_SYNC: &str = "inSync";
-/// The largest commit log, in bytes, that a Job with a short deadline compares for the [`InSync`]
+/// The largest commit log, in bytes, that a Job with a short deadline compares for the [`InSyncRecord`]
 /// record.
 const QUICK_COMPARISON: u64 = 4 << 30;
 
 /// Runs switchovers, rebuilds and write stops on the members of one release.
 pub struct MemberControl<'a, E> {
     run: &'a Run<'a, E>,
-    pub servers: Rc<dyn Servers>,
-    execution: Execution<'a>,
+    pub servers: Rc<dyn MemberServers>,
+    execution: PhaseExecution<'a>,
 }
 
 /// Makes fenced masters writable again. A failure is only logged: the next stage reports the same
 /// cause more precisely, and may fix it.
-pub fn reopen(run: &Run<'_, impl Environment>, execution: Execution<'_>) {
+pub fn reopen(run: &Run<'_, impl Environment>, execution: PhaseExecution<'_>) {
     let reopened = MemberControl::of(run).and_then(|members| {
         MemberControl {
             execution,
@@ -46,7 +48,7 @@ pub fn reopen(run: &Run<'_, impl Environment>, execution: Execution<'_>) {
     if let Some(problem) = reopened.as_ref().err().and_then(Failure::problem) {
         run.env.log(&format!(
             "WARNING: a master may still be read-only: {}",
-            told(problem)
+            format_problem(problem)
         ));
     }
 }
@@ -54,10 +56,10 @@ pub fn reopen(run: &Run<'_, impl Environment>, execution: Execution<'_>) {
 /// Makes fenced masters writable again after a failed stage. It does not yield to a newer Job,
 /// because that Job may fail before it does the same.
 pub fn reopen_after_failure(run: &Run<'_, impl Environment>) {
-    if run.env.hold() == Some(Hold::Held) {
+    if run.env.hold() == Some(LeaseHold::Held) {
         reopen(
             run,
-            Execution {
+            PhaseExecution {
                 succession: None,
                 ends_on_stall: false,
                 ..run.execution()
@@ -91,9 +93,9 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         })
     }
 
-    fn adapter(&self, request: &Request, is_preview: bool) -> Members {
+    fn adapter(&self, request: &Request, is_preview: bool) -> MemberAdapter {
         let claims = request.claims();
-        Members {
+        MemberAdapter {
             is_preview,
             // Before the apply, the StatefulSets do not have the templates of the replacements yet.
             checks_admission: self.execution.checks_admission
@@ -102,7 +104,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
             servers: self.servers.clone(),
             evicted: claims.iter().map(|(pod, _)| (*pod).clone()).collect(),
             in_sync: if claims.is_empty() {
-                InSync::new()
+                InSyncRecord::new()
             } else {
                 self.in_sync()
             },
@@ -119,7 +121,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         MemberOperation::new(request.clone(), self.servers.groups(), &fingerprint)
     }
 
-    fn examine(&self, all: &[Examination<'_>]) -> Result<(), Failure> {
+    fn examine(&self, all: &[DataInspection<'_>]) -> Result<(), Failure> {
         Ok(self.run.env.examine(&*self.servers, all)?)
     }
 
@@ -175,9 +177,10 @@ impl<'a, E: Environment> MemberControl<'a, E> {
             release.align_replicas(access, request, &leaving, &self.execution)?;
         }
         let discarded = || claims.iter().map(|(pod, _)| *pod);
-        let data = discarded().flat_map(|pod| [Examination::Log(pod), Examination::SoleData(pod)]);
+        let data =
+            discarded().flat_map(|pod| [DataInspection::Log(pod), DataInspection::SoleData(pod)]);
         let affected: BTreeSet<_> = discarded().chain(&leaving).collect();
-        let states = affected.into_iter().map(|pod| Examination::State {
+        let states = affected.into_iter().map(|pod| DataInspection::State {
             pod,
             is_leaving: leaving.contains(pod),
         });
@@ -189,7 +192,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
     /// Plans a request without taking the lease or changing anything.
     pub fn preview(&self, request: &Request) -> Result<Planning<MemberStep>, Failure> {
         for (pod, _) in request.claims() {
-            self.examine(&[Examination::SoleData(pod)])?;
+            self.examine(&[DataInspection::SoleData(pod)])?;
         }
         let operation = self.operation(request);
         self.run
@@ -220,8 +223,8 @@ impl<'a, E: Environment> MemberControl<'a, E> {
     pub fn compare(&self, pod: &str) -> Result<(), Failure> {
         let is_leaving = false;
         self.examine(&[
-            Examination::Log(pod),
-            Examination::State { pod, is_leaving },
+            DataInspection::Log(pod),
+            DataInspection::State { pod, is_leaving },
         ])
     }
 
@@ -261,7 +264,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
     }
 
     /// Reads the in-sync record from the lease. An unreadable record counts as empty.
-    fn in_sync(&self) -> InSync {
+    fn in_sync(&self) -> InSyncRecord {
         let stored = self.run.env.mark(IN_SYNC);
         stored
             .and_then(|text| serde_json::from_str(&text).ok())
@@ -272,7 +275,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
     fn compare_after_restart(
         &self,
         group: &Group,
-        old: &InSync,
+        old: &InSyncRecord,
         is_thorough: bool,
     ) -> Result<(), Failure> {
         let Some(pod) = group
@@ -283,7 +286,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         else {
             return Ok(());
         };
-        self.examine(&[Examination::SoleData(pod)])?;
+        self.examine(&[DataInspection::SoleData(pod)])?;
         let mut group = group.clone();
         let is_whole = group.members.iter().all(|it| it.is_ready)
             && block_on(self.servers.observe(&mut group))?.is_ok();
@@ -294,7 +297,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         if let Some(master) = master
             .filter(|it| !was_seen(old, it) && (is_thorough || it.log_bytes <= QUICK_COMPARISON))
         {
-            self.examine(&[Examination::Log(&master.pod)])?;
+            self.examine(&[DataInspection::Log(&master.pod)])?;
         }
         Ok(())
     }

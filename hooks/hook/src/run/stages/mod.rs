@@ -30,7 +30,7 @@ use super::installation::Installation;
 use super::job::Run;
 use super::triggers::Stage;
 use crate::output::failure::Failure;
-use crate::output::log::told;
+use crate::output::log::format_problem;
 
 /// Runs the stages until one fails. If a stage that fences masters has started by then, every group
 /// is made writable again.
@@ -57,7 +57,7 @@ pub fn perform_all(
         // A failed Job would raise alerts, and yielding is routine for the schedule.
         Err(Failure::Ended(Outcome::Superseded, _)) if run.is_scheduled() => Ok(()),
         Err(Failure::Refused(problem)) => {
-            run.publish(Reason::OperationRefused, &[told(&problem)]);
+            run.publish(Reason::OperationRefused, &[format_problem(&problem)]);
             Err(Failure::Refused(problem))
         }
         result => result,

@@ -8,7 +8,7 @@ use midships_operations_guards::{Rollout, Snapshot, assume_relabeled};
 use midships_questions_releases::memory_limits::LoweredLimit;
 
 use crate::engine::session::Session;
-use crate::families::registration::{Context, Scope};
+use crate::families::registration::{OperationScope, RunContext};
 use crate::input::arguments::{Action, Phase};
 use crate::output::failure::Failure;
 use crate::run::environment::Environment;
@@ -38,7 +38,7 @@ fn limit_at_start(run: &Run<'_, impl Environment>) -> Option<LoweredLimit> {
 pub fn connect(
     run: &Run<'_, impl Environment>,
     phase: Phase,
-    scope: Scope,
+    scope: OperationScope,
 ) -> Result<Box<dyn Session>, Failure> {
     connect_within(run, phase, scope, limit_at_start(run))
 }
@@ -46,10 +46,10 @@ pub fn connect(
 fn connect_within(
     run: &Run<'_, impl Environment>,
     phase: Phase,
-    scope: Scope,
+    scope: OperationScope,
     memory_limit: Option<LoweredLimit>,
 ) -> Result<Box<dyn Session>, Failure> {
-    run.env.release(&run.file)?.connect(&Context {
+    run.env.release(&run.file)?.connect(&RunContext {
         clock: run.env.execution(phase).clock,
         access: run.access,
         manifest: &run.file.rendering.values,
@@ -86,7 +86,7 @@ pub fn operate(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
     Ok(())
 }
 
-fn scope(run: &Run<'_, impl Environment>) -> Scope {
+fn scope(run: &Run<'_, impl Environment>) -> OperationScope {
     let heals_restarts = |Installation { rollout, .. }: &Installation| {
         let desired = &rollout.desired;
         run.is_scheduled()
@@ -97,10 +97,10 @@ fn scope(run: &Run<'_, impl Environment>) -> Scope {
             && run.env.mark(degradation::RECONCILED).as_ref() == Some(&run.file.digest)
     };
     match run.requested.action {
-        Some(Action::Rebalance) => Scope::Rebalance,
-        Some(Action::Reconcile) => Scope::Reconcile,
-        _ if run.when(heals_restarts).is_some() => Scope::HealingRestarts,
-        _ => Scope::Usual,
+        Some(Action::Rebalance) => OperationScope::Rebalance,
+        Some(Action::Reconcile) => OperationScope::Reconcile,
+        _ if run.when(heals_restarts).is_some() => OperationScope::HealingRestarts,
+        _ => OperationScope::Usual,
     }
 }
 
@@ -108,14 +108,14 @@ fn scope(run: &Run<'_, impl Environment>) -> Scope {
 /// eviction detects a failed save.
 pub fn save_data(run: &Run<'_, impl Environment>, it: &Installation) {
     let pods = it.pending_restarts();
-    if !pods.is_empty() && (!run.is_scheduled() || scope(run) == Scope::HealingRestarts) {
+    if !pods.is_empty() && (!run.is_scheduled() || scope(run) == OperationScope::HealingRestarts) {
         run.release.save(run.access, Some(&pods));
     }
 }
 
 /// Restarts the servers that lack a renewed certificate, if self-healing may restart servers.
 pub fn load_certificate(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
-    if scope(run) == Scope::HealingRestarts {
+    if scope(run) == OperationScope::HealingRestarts {
         run.release.load_certificate(run.access)?;
     }
     Ok(())

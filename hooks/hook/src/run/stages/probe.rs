@@ -18,7 +18,7 @@ use midships_operations_guards::{Rollout, Snapshot};
 use serde_json::json;
 
 use super::operations;
-use crate::families::registration::Scope;
+use crate::families::registration::OperationScope;
 use crate::input::arguments::Phase;
 use crate::input::late_secrets::MOUNT_SECONDS;
 use crate::output::failure::Failure;
@@ -63,7 +63,7 @@ pub fn check_replacements(
     if asks_operations
         && trigger.is_hook()
         && let Some(problem) =
-            operations::connect(run, Phase::Before, Scope::Usual)?.refusal(Phase::Before)
+            operations::connect(run, Phase::Before, OperationScope::Usual)?.refusal(Phase::Before)
     {
         return Err(problem.into());
     }
@@ -85,8 +85,8 @@ pub fn check_start(
         omit_objects(&mut new.template, &rollout.desired.full_name);
     }
     let (own, mut present) = (obstacle(&changed)?, unchanged(rollout, live));
-    present.retain(|it| {
-        let is_replaced = changed.iter().any(|new| new.component == it.component);
+    present.retain(|current| {
+        let is_replaced = changed.iter().any(|new| new.component == current.component);
         rollout.rendering.pods.is_some() && (own.is_some() || !is_replaced)
     });
     Ok((own, obstacle(&present)?))

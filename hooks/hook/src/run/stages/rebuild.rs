@@ -16,10 +16,10 @@ use midships_operations_members::{MemberStep, Request};
 use super::checks::unfinished;
 use super::members::MemberControl;
 use super::{grown_claims, operations};
-use crate::engine::execution::Execution;
-use crate::families::registration::Scope;
+use crate::engine::execution::PhaseExecution;
+use crate::families::registration::OperationScope;
 use crate::output::failure::Failure;
-use crate::output::log::told;
+use crate::output::log::format_problem;
 use crate::run::environment::Environment;
 use crate::run::installation::Installation;
 use crate::run::job::Run;
@@ -105,7 +105,7 @@ fn dispensable(
                 Planning::Refused(problem)
                 | Planning::Wait {
                     otherwise: problem, ..
-                } => skip(&told(&problem)),
+                } => skip(&format_problem(&problem)),
                 _ => drop(claims.insert(pod.clone(), claim.clone())),
             }
         }
@@ -195,7 +195,7 @@ pub fn refill(run: &Run<'_, impl Environment>, pods: &[String]) -> Result<(), Fa
             );
             // Some repairs, such as new queue replicas, are possible only once the pod is ready.
             run.require_lease()?;
-            operations::connect(run, run.phase, Scope::Refill)?.run(&Execution {
+            operations::connect(run, run.phase, OperationScope::Refill)?.run(&PhaseExecution {
                 is_scheduled: true,
                 ..run.execution()
             })?;

@@ -3,7 +3,7 @@
 use crate::input::arguments::Phase;
 use crate::input::late_secrets;
 use crate::output::failure::Failure;
-use crate::output::log::told;
+use crate::output::log::format_problem;
 use crate::run::environment::Environment;
 use crate::run::installation::Installation;
 use crate::run::job::Run;
@@ -36,7 +36,12 @@ pub fn check_credentials(
     it: &Installation,
 ) -> Result<(), Failure> {
     if let Some(mount) = &run.access.credentials {
-        run.warn(it.check_secret(mount)?.as_ref().map(told).as_slice());
+        run.warn(
+            it.check_secret(mount)?
+                .as_ref()
+                .map(format_problem)
+                .as_slice(),
+        );
     }
     run.env.await_network(&run.release.addresses());
     Ok(())

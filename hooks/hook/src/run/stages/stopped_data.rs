@@ -13,16 +13,16 @@ use midships_operations_guards::objects::Object;
 use midships_questions_releases::long_stop::{LAST_STOP, LOST_IN_STOP};
 use serde::{Deserialize, Serialize};
 
-use crate::families::counts::Count;
+use crate::families::counts::DataCount;
 use crate::families::registration::Release;
-use crate::input::arguments::{Access, Action};
+use crate::input::arguments::{Action, SecretMounts};
 use crate::output::failure::Failure;
-use crate::output::log::told;
+use crate::output::log::format_problem;
 use crate::run::environment::Environment;
 use crate::run::installation::Installation;
 use crate::run::job::{Run, applied_file};
 
-/// The lease key with the [`Record`], from a stop until the next start.
+/// The lease key with the [`StopCounts`], from a stop until the next start.
 const COUNTS: &str = "countsAtStop";
 /// The time between the two readings that show how fast clients remove data.
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -35,14 +35,14 @@ const LATEST_COMPARISON: SignedDuration = SignedDuration::from_hours(1);
 
 /// The minimum counts that the next start must find, and the time at which they were taken.
 #[derive(Deserialize, Serialize)]
-struct Record {
+struct StopCounts {
     seconds: i64,
     floors: BTreeMap<String, u64>,
 }
 
 /// Returns the release with the applied values, and the matching access. The stop may change TLS
 /// settings that the running servers do not have yet.
-fn running(run: &Run<'_, impl Environment>) -> Result<(Box<dyn Release>, Access), Failure> {
+fn running(run: &Run<'_, impl Environment>) -> Result<(Box<dyn Release>, SecretMounts), Failure> {
     let applied = applied_file(run.env, &run.file.desired.full_name)?;
     let (file, mut access) = (applied.as_ref().unwrap_or(&run.file), run.access.clone());
     access.tls.take_if(|_| !file.has_tls());
@@ -106,7 +106,7 @@ pub fn record_counts(run: &Run<'_, impl Environment>, it: &Installation) -> Resu
     }
     floors.retain(|_, floor| *floor > 0);
     let seconds = env.time().as_second();
-    let record = serde_json::json!(Record { seconds, floors });
+    let record = serde_json::json!(StopCounts { seconds, floors });
     env.set_mark(COUNTS, &record.to_string());
     Ok(())
 }
@@ -132,8 +132,8 @@ fn floors(
     it: &Installation,
 ) -> Result<BTreeMap<String, u64>, Failure> {
     let env = run.env;
-    let record = (env.mark(COUNTS)).and_then(|text| serde_json::from_str::<Record>(&text).ok());
-    let Some(Record { seconds, floors }) = record else {
+    let record = (env.mark(COUNTS)).and_then(|text| serde_json::from_str::<StopCounts>(&text).ok());
+    let Some(StopCounts { seconds, floors }) = record else {
         return Ok(BTreeMap::new());
     };
     let stopped = (env.mark(LAST_STOP)).and_then(|text| text.parse::<Timestamp>().ok());
@@ -162,10 +162,12 @@ fn shortfalls(run: &Run<'_, impl Environment>, mut floors: BTreeMap<String, u64>
         found = (run.release.counts(run.access).into_iter())
             .map(|count| (count.name.clone(), count))
             .collect();
-        floors.retain(|name, floor| (found.get(name)).is_none_or(|it: &Count| it.is_below(*floor)));
+        floors.retain(|name, floor| {
+            (found.get(name)).is_none_or(|it: &DataCount| it.is_below(*floor))
+        });
     }
     let describe = |(name, floor)| {
-        let Some(Count { value, .. }) = found.get(&name) else {
+        let Some(DataCount { value, .. }) = found.get(&name) else {
             run.warn(&[format!("cannot compare the {name} with the stop")]);
             return None;
         };
@@ -196,7 +198,11 @@ pub fn compare_counts(run: &Run<'_, impl Environment>, it: &Installation) -> Res
         return Err(Problem::new("the start", why, format!("{first} {remedy}")).into());
     }
     if !all.is_empty() {
-        run.warn(&[told(&Problem::new("an earlier start", why, remedy))]);
+        run.warn(&[format_problem(&Problem::new(
+            "an earlier start",
+            why,
+            remedy,
+        ))]);
     }
     Ok(())
 }

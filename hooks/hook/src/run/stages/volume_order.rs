@@ -6,7 +6,7 @@ use midships_engine::step::{Planning, Problem};
 use midships_operations_members::{Group, Kind, MemberStep, Request, Role};
 
 use crate::output::failure::Failure;
-use crate::output::log::told;
+use crate::output::log::format_problem;
 use crate::run::environment::Environment;
 
 /// How long to wait until a quorum can spare the next member, for example while queue replicas
@@ -15,10 +15,10 @@ const PATIENCE: Duration = Duration::from_mins(30);
 const POLL: Duration = Duration::from_secs(5);
 
 /// A pod and the UID of its PVC.
-pub type Volume = (String, String);
+pub type PodVolume = (String, String);
 
 /// The request to discard one volume. It never accepts data loss.
-pub fn discard((pod, claim): &Volume) -> Request {
+pub fn discard((pod, claim): &PodVolume) -> Request {
     Request::Discard(pod.clone(), claim.clone())
 }
 
@@ -41,7 +41,7 @@ pub fn obstacle(planning: Planning<MemberStep>) -> Option<Problem> {
 }
 
 /// The volume to replace next. One that is already being deleted comes first, and masters come last, so each group switches over once.
-pub fn next<'a>(due: &'a [Volume], groups: &[Group]) -> Option<&'a Volume> {
+pub fn next<'a>(due: &'a [PodVolume], groups: &[Group]) -> Option<&'a PodVolume> {
     due.iter().min_by_key(|(pod, _)| {
         let member = groups.iter().find_map(|group| group.member(pod));
         member.map(|it| (!it.is_claim_deleted, it.role == Role::Master))
@@ -52,7 +52,7 @@ pub fn next<'a>(due: &'a [Volume], groups: &[Group]) -> Option<&'a Volume> {
 /// refill has already waited for them.
 pub fn await_quorum(
     env: &impl Environment,
-    volume: &Volume,
+    volume: &PodVolume,
     groups: &[Group],
     preview: impl Fn(&Request) -> Result<Planning<MemberStep>, Failure>,
 ) -> Result<(), Failure> {
@@ -64,7 +64,10 @@ pub fn await_quorum(
         if env.elapsed(started) > PATIENCE {
             return Err(problem.into());
         }
-        env.log(&format!("waiting to replace a volume: {}", told(&problem)));
+        env.log(&format!(
+            "waiting to replace a volume: {}",
+            format_problem(&problem)
+        ));
         env.pause(POLL);
     }
     Ok(())

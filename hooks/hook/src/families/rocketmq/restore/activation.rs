@@ -11,8 +11,8 @@ use midships_operations_rocketmq::{Broker, Desired};
 use midships_questions_releases::api::Refusal;
 use midships_questions_releases::replicas::Tables;
 
-use crate::families::rocketmq::adapter::Rocketmq;
-use crate::families::rocketmq::store::files::{Copied, Files, fault};
+use crate::families::rocketmq::adapter::RocketmqAdapter;
+use crate::families::rocketmq::store::files::{BrokerFiles, CopyResult, fault};
 use crate::families::rocketmq::store::queues;
 use crate::kubernetes::connection::identity;
 use crate::output::clock::Clock;
@@ -39,22 +39,22 @@ fn topic_members(topics: &BTreeMap<String, u32>) -> String {
 }
 
 /// The last command of a restore.
-pub struct Activation {
+pub struct StoreActivation {
     pub client: Client,
-    pub servers: Rocketmq,
+    pub servers: RocketmqAdapter,
     pub desired: Desired,
     pub retention: Duration,
     pub master: Broker,
     pub source: Source,
 }
 
-impl Activation {
+impl StoreActivation {
     /// Activates the staged store. `expired` are the staged parts to drop, and `topics` those to
     /// add to the configuration.
-    pub async fn run(self, expired: Vec<String>, topics: BTreeMap<String, u32>) -> Copied {
+    pub async fn run(self, expired: Vec<String>, topics: BTreeMap<String, u32>) -> CopyResult {
         self.continue_queues().await?;
         tokio::time::sleep(OFFSET_FLUSH).await;
-        let (files, stage) = (Files(&self.client, &self.master), stage(&self.source));
+        let (files, stage) = (BrokerFiles(&self.client, &self.master), stage(&self.source));
         let name = files
             .receive(&self.source.replica, "send-metadata", &[], &stage)
             .await?;
@@ -83,7 +83,7 @@ impl Activation {
             .map(drop)
     }
 
-    async fn continue_queues(&self) -> Copied {
+    async fn continue_queues(&self) -> CopyResult {
         let (servers, replica) = (&self.servers, &self.source.replica);
         let log = servers.commit_log(replica).await?;
         let positions = queues::positions(servers, replica).await?;
@@ -96,14 +96,16 @@ impl Activation {
             ))
             .await;
         }
-        let is_editable = !Files(&self.client, replica)
+        let is_editable = !BrokerFiles(&self.client, replica)
             .edit(&["volume"], &[])
             .await?
             .contains("database");
         let plan = Continuation::of(&positions, log.start, is_editable);
         for other in &self.desired.brokers {
             if plan.outdates_replicas() && other.name == replica.name && !other.is_master() {
-                let marked = Files(&self.client, other).edit(&["mark-stale"], &[]).await;
+                let marked = BrokerFiles(&self.client, other)
+                    .edit(&["mark-stale"], &[])
+                    .await;
                 // With consent, a restore continues without the replicas that are down.
                 if other == replica || !self.desired.drain.discard_unread {
                     marked?;
@@ -117,7 +119,7 @@ impl Activation {
                 self.master.pod
             ));
             queues::set_ends(
-                Files(&self.client, &self.master),
+                BrokerFiles(&self.client, &self.master),
                 &stage(&self.source),
                 &plan.padded,
             )

@@ -11,37 +11,37 @@ use midships_operations_rocketmq::restore_masters::vocabulary::{Answer, Command,
 use midships_operations_rocketmq::restore_masters::{restorable, unready_masters};
 use midships_operations_rocketmq::{Broker, Desired};
 
-use super::activation::{Activation, stage};
+use super::activation::{StoreActivation, stage};
 use crate::engine::adapter::Adapter;
-use crate::families::rocketmq::adapter::Rocketmq;
-use crate::families::rocketmq::store::files::{Copied, Files, Transfers, fault};
+use crate::families::rocketmq::adapter::RocketmqAdapter;
+use crate::families::rocketmq::store::files::{BrokerFiles, CopyResult, CopyRunner, fault};
 use crate::families::rocketmq::store::queues::queue_at;
 use crate::output::clock::Clock;
 
 /// The engine adapter that restores the stores of masters from their replicas.
-pub struct Stores {
-    servers: Rocketmq,
+pub struct RestoreAdapter {
+    servers: RocketmqAdapter,
     desired: Desired,
     retention: Duration,
-    transfers: Transfers<Command>,
+    transfers: CopyRunner<Command>,
 }
 
-async fn copy(client: Client, master: Broker, source: Source, parts: Vec<String>) -> Copied {
-    let (files, stage) = (Files(&client, &master), stage(&source));
+async fn copy(client: Client, master: Broker, source: Source, parts: Vec<String>) -> CopyResult {
+    let (files, stage) = (BrokerFiles(&client, &master), stage(&source));
     let name = files
         .receive(&source.replica, "send", &parts, &stage)
         .await?;
     files.edit(&["stage", &name, &stage], &[]).await.map(drop)
 }
 
-impl Stores {
+impl RestoreAdapter {
     /// Creates the adapter for a release whose brokers keep messages for `retention`.
-    pub fn new(servers: Rocketmq, desired: Desired, retention: Duration) -> Self {
+    pub fn new(servers: RocketmqAdapter, desired: Desired, retention: Duration) -> Self {
         Self {
             servers,
             desired,
             retention,
-            transfers: Transfers::new(),
+            transfers: CopyRunner::new(),
         }
     }
 
@@ -90,7 +90,7 @@ impl Stores {
                 && !topic.starts_with("%LMQ%")
                 && !rocketmq::system::is_system_topic(topic, |_| false)
         };
-        let mut directories = Files(client, replica).run(&["recent-topics"]).await?;
+        let mut directories = BrokerFiles(client, replica).run(&["recent-topics"]).await?;
         directories.retain(|directory| {
             directory
                 .strip_prefix("consumequeue/")
@@ -102,7 +102,7 @@ impl Stores {
                 .into_iter()
                 .chain(directories.iter().map(String::as_str))
                 .collect();
-            let queues = Files(client, replica).run(&words).await?;
+            let queues = BrokerFiles(client, replica).run(&words).await?;
             for (topic, id) in queues.iter().filter_map(|path| queue_at(path)) {
                 let count = topics.entry(topic).or_insert(1);
                 *count = id.saturating_add(1).max(*count);
@@ -112,7 +112,7 @@ impl Stores {
     }
 }
 
-impl Adapter for Stores {
+impl Adapter for RestoreAdapter {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
@@ -142,16 +142,16 @@ impl Adapter for Stores {
             }
             Query::LogEnd(broker) => self.log_end(broker).await?,
             Query::IsEmpty(broker) => Answer::IsEmpty(
-                Files(client, broker)
+                BrokerFiles(client, broker)
                     .run(&["is-empty"])
                     .await?
                     .contains("empty"),
             ),
             Query::Parts(broker) => {
-                Answer::Parts(Files(client, broker).run(&["parts", "store"]).await?)
+                Answer::Parts(BrokerFiles(client, broker).run(&["parts", "store"]).await?)
             }
             Query::Staged(master, source) => Answer::Parts(
-                Files(client, master)
+                BrokerFiles(client, master)
                     .run(&["parts", &stage(source)])
                     .await?,
             ),
@@ -181,7 +181,7 @@ impl Adapter for Stores {
                 expired,
                 topics,
             } => {
-                let activation = Activation {
+                let activation = StoreActivation {
                     client: client.clone(),
                     servers: self.servers.clone(),
                     desired: self.desired.clone(),
@@ -203,11 +203,14 @@ impl Adapter for Stores {
             {
                 Ok(())
             }
-            Command::Clear(source) => Files(client, &source.replica)
+            Command::Clear(source) => BrokerFiles(client, &source.replica)
                 .run(&["clear"])
                 .await
                 .map(drop),
-            Command::Release(master) => Files(client, &master).run(&["release"]).await.map(drop),
+            Command::Release(master) => BrokerFiles(client, &master)
+                .run(&["release"])
+                .await
+                .map(drop),
         };
         performed.map_err(CommandFault::Unanswered)
     }

@@ -7,14 +7,14 @@ use midships_client_kubernetes::{Answer, Client, Query};
 use midships_operations_rocketmq::Desired;
 
 use crate::families::rocketmq::backup::groups;
-use crate::families::rocketmq::store::files::Files;
+use crate::families::rocketmq::store::files::BrokerFiles;
 use crate::families::rocketmq::store::volume;
 use crate::output::failure::Failure;
 use crate::output::log;
 
 /// The progress of the conversion to controllers, as read from the brokers' volumes.
 #[derive(Default)]
-pub struct Survey {
+pub struct ConversionStatus {
     /// Whether any volume still has a fixed role.
     pub is_due: bool,
     /// Whether a volume could not be read.
@@ -28,13 +28,13 @@ pub struct Survey {
 }
 
 /// Reads the conversion state from each broker's volume, without waiting.
-pub async fn survey(client: &Client, desired: &Desired) -> Survey {
-    let mut survey = Survey::default();
+pub async fn survey(client: &Client, desired: &Desired) -> ConversionStatus {
+    let mut survey = ConversionStatus::default();
     for group in groups(desired) {
         let reports = join_all(
             group
                 .iter()
-                .map(|broker| Files(client, broker).run(&["volume"])),
+                .map(|broker| BrokerFiles(client, broker).run(&["volume"])),
         )
         .await;
         let volumes: Vec<_> = reports.iter().flatten().map(volume::parse).collect();
@@ -52,7 +52,7 @@ pub async fn survey(client: &Client, desired: &Desired) -> Survey {
 }
 
 /// Waits until each group has a running pod, as after an install or a start. The other operations report a group that stays down.
-pub async fn await_survey(client: &Client, desired: &Desired) -> Survey {
+pub async fn await_survey(client: &Client, desired: &Desired) -> ConversionStatus {
     let started = Instant::now();
     loop {
         let found = survey(client, desired).await;

@@ -18,10 +18,10 @@ use midships_questions_releases::commit_log::{self, CommitLog};
 
 use super::seeding::{copy, prune, seal, stage};
 use crate::engine::adapter::{Adapter, CallFault as _, deleted_files_refusal};
-use crate::engine::background::Background;
-use crate::engine::members::Members;
-use crate::families::rocketmq::adapter::Rocketmq;
-use crate::families::rocketmq::store::files::{Copied, Files, Transfers, fault};
+use crate::engine::background::BackgroundRequest;
+use crate::engine::members::MemberAdapter;
+use crate::families::rocketmq::adapter::RocketmqAdapter;
+use crate::families::rocketmq::store::files::{BrokerFiles, CopyResult, CopyRunner, fault};
 use crate::families::rocketmq::store::{queues, volume};
 use crate::output::clock::Clock;
 use crate::output::log;
@@ -32,31 +32,31 @@ const WINDOW: u64 = 64 << 20;
 /// How often a Job restarts one replica. Two restarts suffice, unless topics are being deleted meanwhile.
 const MAX_RESTARTS: usize = 5;
 
-type Reading<T> = Background<Result<T, Unanswered>>;
-type Pair = [(Broker, u64); 2];
+type BackgroundRead<T> = BackgroundRequest<Result<T, Unanswered>>;
+type ReplicaAndMaster = [(Broker, u64); 2];
 
 /// The engine adapter for seeding replicas, rewinding offsets and registering broker groups.
-pub struct Brokers {
-    servers: Rocketmq,
+pub struct ReplicaAdapter {
+    servers: RocketmqAdapter,
     desired: Desired,
     retention: Duration,
-    transfers: Transfers<Command>,
+    transfers: CopyRunner<Command>,
     /// Cached consumer offsets by pod. Reading them takes two requests per queue, so they are kept
     /// until one is changed.
-    positions: RefCell<BTreeMap<String, Reading<Vec<Position>>>>,
+    positions: RefCell<BTreeMap<String, BackgroundRead<Vec<Position>>>>,
     /// Cached comparisons. Every command clears them, because it may make them outdated.
-    comparisons: RefCell<BTreeMap<Pair, Reading<Comparison>>>,
+    comparisons: RefCell<BTreeMap<ReplicaAndMaster, BackgroundRead<Comparison>>>,
     /// The start times of the processes that were restarted, by pod.
     restarted: RefCell<BTreeMap<String, BTreeSet<u64>>>,
 }
 
-impl Brokers {
-    pub fn new(servers: Rocketmq, desired: Desired, retention: Duration) -> Self {
+impl ReplicaAdapter {
+    pub fn new(servers: RocketmqAdapter, desired: Desired, retention: Duration) -> Self {
         Self {
             servers,
             desired,
             retention,
-            transfers: Transfers::new(),
+            transfers: CopyRunner::new(),
             positions: RefCell::default(),
             comparisons: RefCell::default(),
             restarted: RefCell::default(),
@@ -113,7 +113,7 @@ impl Brokers {
 
     async fn pod(&self, client: &Client, broker: &Broker) -> Result<Pod, Unanswered> {
         let mut groups = [Group::new("", Kind::Fixed, [broker.pod.clone()])];
-        let read = Members::read_objects(client, &self.desired.full_name, &mut groups).await;
+        let read = MemberAdapter::read_objects(client, &self.desired.full_name, &mut groups).await;
         read.map_err(|error| error.unanswered())?;
         let mut pod = Pod::default();
         if let Some(member) = groups[0].member(&broker.pod) {
@@ -124,7 +124,8 @@ impl Brokers {
 
     async fn positions(&self, broker: &Broker) -> Result<Option<Vec<Position>>, Unanswered> {
         let (servers, own) = (self.servers.clone(), broker.clone());
-        let start = || Background::spawn(async move { queues::positions(&servers, &own).await });
+        let start =
+            || BackgroundRequest::spawn(async move { queues::positions(&servers, &own).await });
         let mut reading = self
             .positions
             .borrow_mut()
@@ -138,12 +139,15 @@ impl Brokers {
     async fn comparison(
         &self,
         client: &Client,
-        pair: &Pair,
+        pair: &ReplicaAndMaster,
     ) -> Result<Option<Comparison>, Unanswered> {
         let (servers, client, [(replica, _), (master, _)]) =
             (self.servers.clone(), client.clone(), pair.clone());
-        let start =
-            || Background::spawn(async move { servers.compare(&client, &replica, &master).await });
+        let start = || {
+            BackgroundRequest::spawn(
+                async move { servers.compare(&client, &replica, &master).await },
+            )
+        };
         let mut reading = self
             .comparisons
             .borrow_mut()
@@ -163,7 +167,7 @@ impl Brokers {
     }
 
     /// Fails if restarts do not make a replica equal to its master.
-    async fn count_restart(&self, replica: &Broker) -> Copied {
+    async fn count_restart(&self, replica: &Broker) -> CopyResult {
         let boot = self.log(replica).await?.boot;
         let mut restarted = self.restarted.borrow_mut();
         let boots = restarted.entry(replica.pod.clone()).or_default();
@@ -179,7 +183,7 @@ impl Brokers {
         Ok(())
     }
 
-    async fn rewind(&self, broker: &Broker, position: &Position) -> Copied {
+    async fn rewind(&self, broker: &Broker, position: &Position) -> CopyResult {
         self.positions.borrow_mut().remove(&broker.pod);
         let (group, (topic, queue)) = (position.group.clone(), position.queue.clone());
         let (old, new) = (position.offset, position.stored.start);
@@ -198,7 +202,7 @@ impl Brokers {
         Ok(())
     }
 
-    async fn forget(&self, broker: &Broker, ids: BTreeSet<i64>) -> Copied {
+    async fn forget(&self, broker: &Broker, ids: BTreeSet<i64>) -> CopyResult {
         let (leader, _) = self
             .servers
             .election(&self.desired.controllers, &broker.name)
@@ -221,7 +225,7 @@ impl Brokers {
             .map_err(|error| error.unanswered(leader))
     }
 
-    async fn hold(&self, files: Files<'_>, boot: u64) -> Copied {
+    async fn hold(&self, files: BrokerFiles<'_>, boot: u64) -> CopyResult {
         let log = self.log(files.1).await?;
         if log.boot == boot {
             files
@@ -242,7 +246,7 @@ fn unsupported(what: &impl std::fmt::Debug) -> Unanswered {
     }
 }
 
-impl Adapter for Brokers {
+impl Adapter for ReplicaAdapter {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
@@ -257,7 +261,7 @@ impl Adapter for Brokers {
     }
 
     async fn ask(&self, client: &Client, query: &Query) -> Result<Answer, Unanswered> {
-        let files = |broker| Files(client, broker);
+        let files = |broker| BrokerFiles(client, broker);
         Ok(match query {
             Query::Log(broker) => Answer::Log(self.log(broker).await?),
             Query::IsMaster(broker) => Answer::IsMaster(self.servers.is_master(broker).await?),
@@ -287,7 +291,8 @@ impl Adapter for Brokers {
     }
 
     async fn perform(&self, client: &Client, command: &Command) -> Result<(), CommandFault> {
-        let run = async |broker: Broker, verb| Files(client, &broker).run(&[verb]).await.map(drop);
+        let run =
+            async |broker: Broker, verb| BrokerFiles(client, &broker).run(&[verb]).await.map(drop);
         self.comparisons.borrow_mut().clear();
         if let Command::Seal(seed) | Command::Prune(seed, ..) = command {
             self.count_restart(&seed.replica)
@@ -322,7 +327,7 @@ impl Adapter for Brokers {
                 self.transfers.run(command, Box::pin(prune)).await
             }
             Command::Settle(broker) => run(broker, "settle").await,
-            Command::Hold(broker, boot) => self.hold(Files(client, &broker), boot).await,
+            Command::Hold(broker, boot) => self.hold(BrokerFiles(client, &broker), boot).await,
             Command::Close(broker) => {
                 let properties = [(PERMISSION_SETTING.to_owned(), READ_ONLY.to_owned())].into();
                 let request = Request::UpdateBrokerConfiguration { properties };

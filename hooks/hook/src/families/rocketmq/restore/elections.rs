@@ -7,13 +7,13 @@ use midships_client_kubernetes::{Client, Store};
 use midships_engine::step::Problem;
 use midships_operations_rocketmq::{Broker, Desired, Phase};
 
-use crate::families::rocketmq::adapter::Rocketmq;
+use crate::families::rocketmq::adapter::RocketmqAdapter;
 use crate::output::failure::Failure;
 
 /// Returns the masters that this phase restarts or removes, and the brokers that may replace them.
 pub async fn affected(
     client: &Client,
-    servers: &Rocketmq,
+    servers: &RocketmqAdapter,
     desired: &Desired,
     phase: Phase,
 ) -> Result<Vec<Broker>, Failure> {
@@ -56,7 +56,7 @@ pub async fn affected(
 /// be compared. The operations handle brokers that do not respond.
 pub async fn require_alike(
     client: &Client,
-    servers: &Rocketmq,
+    servers: &RocketmqAdapter,
     brokers: &[Broker],
     remedy: &str,
 ) -> Result<(), Failure> {

@@ -22,15 +22,15 @@ use midships_operations_rocketmq::restore_masters::{RestoreMasters, restorable};
 use midships_operations_rocketmq::steps::RocketmqStep;
 use midships_operations_rocketmq::{Broker, Desired, Phase, release};
 
-use self::adapter::Stores;
-use self::copies::Brokers;
-use super::adapter::Rocketmq;
+use self::adapter::RestoreAdapter;
+use self::copies::ReplicaAdapter;
+use super::adapter::RocketmqAdapter;
 use super::users::Users;
-use crate::engine::adapter::{Adapter, Work};
-use crate::engine::execution::Execution;
+use crate::engine::adapter::{Adapter, PhaseOperations};
+use crate::engine::execution::PhaseExecution;
 use crate::engine::session::Session;
 use crate::engine::world::RealWorld;
-use crate::families::registration::Scope;
+use crate::families::registration::OperationScope;
 use crate::input::arguments;
 use crate::kubernetes::connection::{block_on, identity, with_client};
 use crate::kubernetes::lookup::{COPIES_JOURNAL, RESTORE_JOURNAL};
@@ -41,14 +41,14 @@ use crate::output::log;
 /// Creates the operations that restore masters. It restricts `brokers.discardUnreadMessages` to the
 /// pods whose data the user has agreed to lose.
 #[derive(Clone)]
-pub struct Restores {
+pub struct RestorePlanner {
     desired: Desired,
     given_up: BTreeSet<String>,
     /// `brokers.discardGroups`.
     groups: Vec<u32>,
 }
 
-impl Restores {
+impl RestorePlanner {
     pub fn new(mut desired: Desired, given_up: Option<BTreeSet<String>>, groups: Vec<u32>) -> Self {
         desired.drain.discard_unread &= given_up.is_some();
         Self {
@@ -83,12 +83,12 @@ impl Restores {
 }
 
 /// The tasks that follow a release's other operations, in order.
-pub fn tasks(scope: Scope) -> &'static [Task] {
+pub fn tasks(scope: OperationScope) -> &'static [Task] {
     match scope {
-        Scope::Reconcile => &[Task::RepairReplicas, Task::RewindOffsets],
-        Scope::HealingRestarts | Scope::Refill => &[Task::SeedReplicas],
-        Scope::Usual => &[Task::SeedNewReplicas],
-        Scope::Rebalance => &[],
+        OperationScope::Reconcile => &[Task::RepairReplicas, Task::RewindOffsets],
+        OperationScope::HealingRestarts | OperationScope::Refill => &[Task::SeedReplicas],
+        OperationScope::Usual => &[Task::SeedNewReplicas],
+        OperationScope::Rebalance => &[],
     }
 }
 
@@ -96,15 +96,15 @@ pub fn tasks(scope: Scope) -> &'static [Task] {
 #[derive(Clone)]
 pub struct StoreOperations {
     /// The release's desired state, with the user's consent to data loss.
-    pub restores: Restores,
+    pub restores: RestorePlanner,
     pub namespace: String,
     /// The connection to the release's servers.
-    pub servers: Rocketmq,
+    pub servers: RocketmqAdapter,
     /// How long the brokers keep messages.
     pub retention: Duration,
 }
 
-type NewAdapter<F> = fn(Rocketmq, Desired, Duration) -> F;
+type AdapterConstructor<F> = fn(RocketmqAdapter, Desired, Duration) -> F;
 
 /// The operation whose plan is unfinished.
 fn open_operation<F: Adapter>(world: &mut RealWorld<F>) -> Result<Option<String>, Failure> {
@@ -137,7 +137,7 @@ where
 fn carry_out<F, O>(
     world: RealWorld<F>,
     operation: &O,
-    execution: &Execution<'_>,
+    execution: &PhaseExecution<'_>,
 ) -> Result<(), Failure>
 where
     F: Adapter,
@@ -148,11 +148,11 @@ where
     let boxed = || vec![Box::new(operation.clone()) as _];
     // Disable stall detection, because a broker that waits for its restore would count as unable to
     // start.
-    let execution = Execution {
+    let execution = PhaseExecution {
         ends_on_stall: false,
         ..*execution
     };
-    let work = Work::<O::Step> {
+    let work = PhaseOperations::<O::Step> {
         operations: boxed(),
         repairs: boxed(),
         surveys: Surveys::InTurn,
@@ -165,8 +165,8 @@ impl StoreOperations {
     /// be waiting for these operations.
     fn world<F: Adapter>(
         &self,
-        (section, adapter): (&'static str, NewAdapter<F>),
-        execution: &Execution<'_>,
+        (section, adapter): (&'static str, AdapterConstructor<F>),
+        execution: &PhaseExecution<'_>,
     ) -> Result<RealWorld<F>, Failure> {
         let desired = &self.restores.desired;
         let adapter = adapter(self.servers.clone(), desired.clone(), self.retention);
@@ -177,35 +177,39 @@ impl StoreOperations {
     fn is_needed(
         &self,
         operation: &RestoreMasters,
-        execution: &Execution<'_>,
+        execution: &PhaseExecution<'_>,
     ) -> Result<bool, Failure> {
         Ok(is_needed(
-            self.world((RESTORE_JOURNAL, Stores::new), execution)?,
+            self.world((RESTORE_JOURNAL, RestoreAdapter::new), execution)?,
             operation,
         ))
     }
 
     /// The operation of a task, if it has work.
-    fn due(&self, task: Task, execution: &Execution<'_>) -> Result<Option<CopyOperation>, Failure> {
+    fn due(
+        &self,
+        task: Task,
+        execution: &PhaseExecution<'_>,
+    ) -> Result<Option<CopyOperation>, Failure> {
         let mut desired = self.restores.desired.clone();
         desired.digest = identity(execution.clock);
         let (operation, world) = (
             CopyOperation::new(task, desired),
-            self.world((COPIES_JOURNAL, Brokers::new), execution)?,
+            self.world((COPIES_JOURNAL, ReplicaAdapter::new), execution)?,
         );
         Ok(is_needed(world, &operation).then_some(operation))
     }
 
     /// Refuses to run during an interrupted controller recovery. The brokers that it stopped start
     /// only when it resumes, so waiting for them would block it.
-    fn require_no_recovery(&self, execution: &Execution<'_>) -> Result<(), Failure> {
+    fn require_no_recovery(&self, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let recovery = CopyOperation::new(
             Task::RecoverControllers {
                 accepts_loss: false,
             },
             self.restores.desired.clone(),
         );
-        let mut world = self.world((COPIES_JOURNAL, Brokers::new), execution)?;
+        let mut world = self.world((COPIES_JOURNAL, ReplicaAdapter::new), execution)?;
         if open_operation(&mut world)?.as_deref() == Some(recovery.name()) {
             Err(Problem::new(
                 "controllers",
@@ -217,13 +221,13 @@ impl StoreOperations {
     }
 
     /// Runs a task until it has no work. Each plan covers the brokers that it can, so only the last reports the others.
-    pub fn finish(&self, task: Task, execution: &Execution<'_>) -> Result<(), Failure> {
+    pub fn finish(&self, task: Task, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         for _ in &self.restores.desired.brokers {
             let Some(operation) = self.due(task, execution)? else {
                 break;
             };
             carry_out(
-                self.world((COPIES_JOURNAL, Brokers::new), execution)?,
+                self.world((COPIES_JOURNAL, ReplicaAdapter::new), execution)?,
                 &operation,
                 execution,
             )?;
@@ -239,7 +243,7 @@ impl StoreOperations {
         &self,
         request: &Request,
         masters: &[String],
-        execution: &Execution<'_>,
+        execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
         let all = &self.restores.desired.brokers;
         let is_meant = |broker: &&Broker| {
@@ -261,7 +265,7 @@ impl StoreOperations {
         &self,
         brokers: Vec<Broker>,
         remedy: Option<&str>,
-        execution: &Execution<'_>,
+        execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
         let mut own = self.clone();
         own.restores.desired.brokers = brokers;
@@ -283,7 +287,11 @@ impl StoreOperations {
     }
 
     /// Repairs the replicas that this phase may elect.
-    fn prepare_elections(&self, phase: Phase, execution: &Execution<'_>) -> Result<(), Failure> {
+    fn prepare_elections(
+        &self,
+        phase: Phase,
+        execution: &PhaseExecution<'_>,
+    ) -> Result<(), Failure> {
         let desired = &self.restores.desired;
         let brokers = with_client(&self.namespace, async |client| {
             elections::affected(client, &self.servers, desired, phase).await
@@ -297,20 +305,20 @@ impl StoreOperations {
     fn restore(
         &self,
         operation: &RestoreMasters,
-        execution: &Execution<'_>,
+        execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
         // The restore refuses only the group whose replicas could not be merged.
         self.finish(Task::MergeReplicas, execution)
             .or_else(Failure::into_warning)?;
         carry_out(
-            self.world((RESTORE_JOURNAL, Stores::new), execution)?,
+            self.world((RESTORE_JOURNAL, RestoreAdapter::new), execution)?,
             operation,
             execution,
         )
     }
 
     /// After the apply, replaces the failing pods that have an outdated template.
-    fn renew_pods(&self, execution: &Execution<'_>) -> Result<(), Failure> {
+    fn renew_pods(&self, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         self.run(
             release::renewal(&self.restores.desired, Phase::After),
             execution,
@@ -321,7 +329,7 @@ impl StoreOperations {
     fn run(
         &self,
         operations: Vec<Box<dyn Operation<Step = RocketmqStep>>>,
-        execution: &Execution<'_>,
+        execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
         let desired = &self.restores.desired;
         let store = |client| Store::new(client, &desired.full_name);
@@ -331,7 +339,7 @@ impl StoreOperations {
             store,
             self.servers.clone(),
         )?;
-        let work = Work {
+        let work = PhaseOperations {
             operations,
             repairs: Vec::new(),
             surveys: Surveys::InTurn,
@@ -340,7 +348,7 @@ impl StoreOperations {
     }
 
     /// Restores the masters of the groups that still have fixed roles, and then converts those groups.
-    fn convert(&self, execution: &Execution<'_>) -> Result<(), Failure> {
+    fn convert(&self, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let desired = &self.restores.desired;
         let converts = execution.phase == arguments::Phase::After && !execution.is_scheduled;
         let survey = || {
@@ -374,7 +382,7 @@ impl StoreOperations {
 
     /// Before the apply, refuses to enable or disable controllers unless every broker is ready for
     /// the change.
-    fn check_mode(&self, execution: &Execution<'_>) -> Result<(), Failure> {
+    fn check_mode(&self, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let desired = &self.restores.desired;
         if with_client(&self.namespace, async |client| {
             conversion::changes_mode(client, desired).await
@@ -389,7 +397,7 @@ impl StoreOperations {
         Ok(())
     }
 
-    fn restore_masters(&self, execution: &Execution<'_>) -> Result<(), Failure> {
+    fn restore_masters(&self, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let mut restores = self.restores.clone();
         // Each run plans again, since the replicas may have changed. What is staged stays usable.
         restores.desired.digest = identity(execution.clock);
@@ -421,21 +429,21 @@ impl StoreOperations {
 }
 
 /// A session that also runs the store operations, before and after the release's other operations.
-pub struct Restoring {
+pub struct SessionWithStores {
     /// The release's other operations.
     pub session: Box<dyn Session>,
     /// The restores and seeds that run before and after the other operations.
     pub stores: StoreOperations,
     /// Which operations run.
-    pub scope: Scope,
+    pub scope: OperationScope,
     /// Present after the apply, if the brokers store users.
     pub users: Option<Users>,
 }
 
-impl Session for Restoring {
-    fn run(self: Box<Self>, execution: &Execution<'_>) -> Result<(), Failure> {
+impl Session for SessionWithStores {
+    fn run(self: Box<Self>, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let stores = &self.stores;
-        if self.scope == Scope::Reconcile {
+        if self.scope == OperationScope::Reconcile {
             stores.require_no_recovery(execution)?;
         }
         if execution.phase == arguments::Phase::Before && !execution.lacks_store {
@@ -451,7 +459,7 @@ impl Session for Restoring {
         let is_elected = stores.restores.desired.is_elected();
         let may_switch = is_elected
             && !execution.lacks_store
-            && (!execution.is_scheduled || self.scope == Scope::HealingRestarts);
+            && (!execution.is_scheduled || self.scope == OperationScope::HealingRestarts);
         if let Some(phase) = execution.phase.around_an_upgrade().filter(|_| may_switch) {
             stores.prepare_elections(phase, execution)?;
         }
@@ -494,7 +502,7 @@ impl Session for Restoring {
             }
         }
         match users {
-            Some(Err(problem)) if self.scope == Scope::Refill => {
+            Some(Err(problem)) if self.scope == OperationScope::Refill => {
                 Failure::from(problem).into_warning()
             }
             users => Ok(users.transpose().map(drop)?),

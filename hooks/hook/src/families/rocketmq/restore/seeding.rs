@@ -7,8 +7,8 @@ use midships_client_kubernetes::Client;
 use midships_client_rocketmq::Request;
 use midships_operations_rocketmq::copies::vocabulary::Seed;
 
-use crate::families::rocketmq::adapter::Rocketmq;
-use crate::families::rocketmq::store::files::{Copied, Files};
+use crate::families::rocketmq::adapter::RocketmqAdapter;
+use crate::families::rocketmq::store::files::{BrokerFiles, CopyResult};
 use crate::families::rocketmq::store::queues;
 use crate::output::clock::Clock;
 use crate::output::log;
@@ -24,13 +24,13 @@ pub fn stage(seed: &Seed) -> String {
 /// Stages parts of a running donor. An entry that it appends to a queue meanwhile may arrive torn, so such queues are cut.
 pub async fn copy(
     client: Client,
-    servers: Rocketmq,
+    servers: RocketmqAdapter,
     seed: Box<Seed>,
     parts: Vec<String>,
-) -> Copied {
-    let (files, stage) = (Files(&client, &seed.replica), stage(&seed));
+) -> CopyResult {
+    let (files, stage) = (BrokerFiles(&client, &seed.replica), stage(&seed));
     let ends = || async {
-        let paths = Files(&client, &seed.donor)
+        let paths = BrokerFiles(&client, &seed.donor)
             .edit(&["queues"], &parts)
             .await?;
         let queues = paths
@@ -51,8 +51,8 @@ pub async fn copy(
 }
 
 /// Copies the state that must be as recent as possible, and marks the seed as complete.
-pub async fn seal(client: Client, seed: Box<Seed>) -> Copied {
-    let (files, stage) = (Files(&client, &seed.replica), stage(&seed));
+pub async fn seal(client: Client, seed: Box<Seed>) -> CopyResult {
+    let (files, stage) = (BrokerFiles(&client, &seed.replica), stage(&seed));
     let name = files
         .receive(
             &seed.donor,
@@ -77,7 +77,7 @@ pub async fn seal(client: Client, seed: Box<Seed>) -> Copied {
 
 /// Waits until the replica has indexed the marker message. With controllers, that happens only
 /// after its master's next heartbeat.
-async fn await_marker(servers: &Rocketmq, seed: &Seed) -> Copied {
+async fn await_marker(servers: &RocketmqAdapter, seed: &Seed) -> CopyResult {
     let end = |broker| queues::bounds(servers, broker, [(seed.donor.name.clone(), 0)].into(), true);
     for _ in 0..16 {
         tokio::time::sleep(Duration::from_millis(500)).await;
@@ -91,12 +91,12 @@ async fn await_marker(servers: &Rocketmq, seed: &Seed) -> Copied {
 /// Restarts a replica without some queues, if it has run since `boot`.
 pub async fn prune(
     client: Client,
-    servers: Rocketmq,
+    servers: RocketmqAdapter,
     seed: Box<Seed>,
     boot: u64,
     queues: BTreeSet<String>,
     is_retry: bool,
-) -> Copied {
+) -> CopyResult {
     if servers.commit_log(&seed.replica).await?.boot != boot {
         return Ok(());
     }
@@ -116,7 +116,7 @@ pub async fn prune(
         )),
     }
     let (files, list) = (
-        Files(&client, &seed.replica),
+        BrokerFiles(&client, &seed.replica),
         queues
             .into_iter()
             .map(|queue| queue + "\n")

@@ -9,7 +9,7 @@ use midships_client_kubernetes::{Client, Error, TIMEOUT};
 use midships_engine::step::Unanswered;
 use midships_operations_rocketmq::Broker;
 
-use crate::engine::background::Background;
+use crate::engine::background::BackgroundRequest;
 
 const SCRIPT: &str = include_str!("store.sh");
 const CONTAINER: &str = "broker";
@@ -19,8 +19,8 @@ const EDIT_TIMEOUT: Duration = Duration::from_mins(10);
 /// How often a copy is started before its failure is final. The engine cannot count these, since each outlasts its command.
 const TRIES: u32 = 5;
 
-pub type Copied = Result<(), Unanswered>;
-type Lines = Result<BTreeSet<String>, Unanswered>;
+pub type CopyResult = Result<(), Unanswered>;
+type ScriptOutput = Result<BTreeSet<String>, Unanswered>;
 
 pub(super) fn script(words: &[&str], rest: &[String]) -> Vec<String> {
     let words = ["sh", "-c", SCRIPT, "store.sh"].iter().chain(words);
@@ -39,15 +39,15 @@ pub fn fault(broker: &Broker, why: impl Into<String>) -> Unanswered {
 
 /// The files on one broker's volume.
 #[derive(Clone, Copy)]
-pub struct Files<'a>(pub &'a Client, pub &'a Broker);
+pub struct BrokerFiles<'a>(pub &'a Client, pub &'a Broker);
 
-impl Files<'_> {
-    async fn exec(self, command: Vec<String>, timeout: Duration) -> Lines {
+impl BrokerFiles<'_> {
+    async fn exec(self, command: Vec<String>, timeout: Duration) -> ScriptOutput {
         self.lines(self.0.exec(&self.1.pod, CONTAINER, &command, timeout).await)
     }
 
     /// Runs a `store.sh` command with `input` on its standard input.
-    pub async fn feed(self, words: &[&str], input: &[u8]) -> Lines {
+    pub async fn feed(self, words: &[&str], input: &[u8]) -> ScriptOutput {
         self.lines(
             self.0
                 .exec_with_input(&self.1.pod, CONTAINER, &script(words, &[]), input)
@@ -55,7 +55,7 @@ impl Files<'_> {
         )
     }
 
-    fn lines(self, output: Result<Output, Error>) -> Lines {
+    fn lines(self, output: Result<Output, Error>) -> ScriptOutput {
         let output = output.map_err(|error| error.unanswered())?;
         match output.complaint() {
             Some(why) => Err(fault(self.1, why)),
@@ -64,12 +64,12 @@ impl Files<'_> {
     }
 
     /// Runs a command of the script within the engine's time limit, and returns its lines.
-    pub async fn run(self, words: &[&str]) -> Lines {
+    pub async fn run(self, words: &[&str]) -> ScriptOutput {
         self.exec(script(words, &[]), TIMEOUT).await
     }
 
     /// Runs a command that may take minutes, with the further arguments `rest`.
-    pub async fn edit(self, words: &[&str], rest: &[String]) -> Lines {
+    pub async fn edit(self, words: &[&str], rest: &[String]) -> ScriptOutput {
         self.exec(script(words, rest), EDIT_TIMEOUT).await
     }
 
@@ -102,18 +102,18 @@ impl Files<'_> {
     }
 }
 
-struct Transfer<C> {
+struct CopyTask<C> {
     command: C,
-    task: Background<Copied>,
+    task: BackgroundRequest<CopyResult>,
     failures: u32,
     /// Whether the engine has been given its result.
     is_reported: bool,
 }
 
 /// The copy that is running, or the last one if it failed.
-pub struct Transfers<C>(RefCell<Option<Transfer<C>>>);
+pub struct CopyRunner<C>(RefCell<Option<CopyTask<C>>>);
 
-impl<C: Clone + PartialEq> Transfers<C> {
+impl<C: Clone + PartialEq> CopyRunner<C> {
     pub fn new() -> Self {
         Self(RefCell::new(None))
     }
@@ -123,15 +123,15 @@ impl<C: Clone + PartialEq> Transfers<C> {
     pub async fn run(
         &self,
         command: &C,
-        start: impl Future<Output = Copied> + Send + 'static,
-    ) -> Copied {
+        start: impl Future<Output = CopyResult> + Send + 'static,
+    ) -> CopyResult {
         let mut transfer = match self.0.take() {
             // Two copies would delete each other's files, so a new one waits.
             Some(running) if !running.is_reported => running,
             Some(failed) if failed.command == *command && failed.failures >= TRIES => failed,
-            ended => Transfer {
+            ended => CopyTask {
                 command: command.clone(),
-                task: Background::spawn(start),
+                task: BackgroundRequest::spawn(start),
                 is_reported: false,
                 failures: ended
                     .filter(|it| it.command == *command)

@@ -9,8 +9,8 @@ use midships_engine::step::Unanswered;
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::copies::queue_ends::{Position, Queue};
 
-use super::files::{Copied, Files, fault};
-use crate::families::rocketmq::adapter::Rocketmq;
+use super::files::{BrokerFiles, CopyResult, fault};
+use crate::families::rocketmq::adapter::RocketmqAdapter;
 
 const AT_ONCE: usize = 8;
 /// Limits the length of an exec request, whose arguments are part of its URL.
@@ -24,7 +24,7 @@ pub fn queue_at(path: &str) -> Option<Queue> {
 
 /// The first offset of each queue, or the offset of its next message.
 pub async fn bounds(
-    servers: &Rocketmq,
+    servers: &RocketmqAdapter,
     broker: &Broker,
     queues: BTreeSet<Queue>,
     is_end: bool,
@@ -43,7 +43,10 @@ pub async fn bounds(
 }
 
 /// The committed offsets of the groups and topics that a broker has.
-pub async fn positions(servers: &Rocketmq, broker: &Broker) -> Result<Vec<Position>, Unanswered> {
+pub async fn positions(
+    servers: &RocketmqAdapter,
+    broker: &Broker,
+) -> Result<Vec<Position>, Unanswered> {
     let (
         Reply::ConsumerOffsets(offsets),
         Reply::TopicConfigurations(table),
@@ -87,11 +90,11 @@ pub async fn positions(servers: &Rocketmq, broker: &Broker) -> Result<Vec<Positi
 
 /// Commits an offset for the group of a position.
 pub async fn commit(
-    servers: &Rocketmq,
+    servers: &RocketmqAdapter,
     broker: &Broker,
     position: &Position,
     offset: u64,
-) -> Copied {
+) -> CopyResult {
     let (group, (topic, queue)) = (position.group.clone(), position.queue.clone());
     let request = Request::PutConsumerOffset {
         group,
@@ -104,10 +107,10 @@ pub async fn commit(
 
 /// Cuts each queue in a directory of the volume at the start of its range, and pads it up to the end.
 pub async fn set_ends(
-    files: Files<'_>,
+    files: BrokerFiles<'_>,
     directory: &str,
     ends: &BTreeMap<Queue, Range<u64>>,
-) -> Copied {
+) -> CopyResult {
     for arguments in end_arguments(ends) {
         files.edit(&["set-ends", directory], &arguments).await?;
     }

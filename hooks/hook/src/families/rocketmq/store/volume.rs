@@ -9,7 +9,7 @@ use std::time::Duration;
 use midships_engine::step::Problem;
 use midships_operations_rocketmq::copies::vocabulary::{Log, Volume};
 
-use super::files::{Files, script};
+use super::files::{BrokerFiles, script};
 use crate::output::log;
 
 /// The disk usage above which a broker stops indexing messages.
@@ -19,8 +19,8 @@ const FULL_PERCENT: u64 = 90;
 const PAUSES: [u64; 6] = [1, 2, 4, 8, 16, 30];
 
 /// The location of a broker store: a pod's volume or a local directory.
-pub enum Place<'a> {
-    Pod(Files<'a>),
+pub enum StoreLocation<'a> {
+    Pod(BrokerFiles<'a>),
     Directory(PathBuf),
 }
 
@@ -63,7 +63,7 @@ async fn retrying<T>(attempt: impl AsyncFn() -> Result<T, Problem>) -> Result<T,
     attempt().await
 }
 
-impl Place<'_> {
+impl StoreLocation<'_> {
     /// Runs a command that can be repeated, and repeats it if its connection or its pod fails.
     pub async fn persist(&self, words: &[&str], input: &[u8]) -> Result<BTreeSet<String>, Problem> {
         match self {
