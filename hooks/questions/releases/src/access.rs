@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::api::{DynApi, Place, Refusal, Result};
 use crate::details::component_of;
-use crate::places::Places;
+use crate::places::PodRoutes;
 
 /// The values field that names the Secret with the CA certificate.
 pub(crate) const TLS_SECRET: &str = "/tls/secretName";
@@ -24,7 +24,7 @@ pub struct Access {
     pub(crate) desired: Desired<Value>,
     pods: Vec<Pod>,
     secrets: BTreeMap<String, Secret>,
-    places: Places,
+    places: PodRoutes,
 }
 
 // The released type had both traits. The Kubernetes client in `places` only sends requests, so a panic leaves no state half-changed.
@@ -38,7 +38,7 @@ impl Access {
         desired: Desired<Value>,
         pods: Vec<Pod>,
         mut secret_names: Vec<String>,
-        places: Places,
+        places: PodRoutes,
     ) -> Result<Self> {
         let mut secrets = BTreeMap::new();
         secret_names.retain(|name| !name.is_empty());
@@ -54,7 +54,7 @@ impl Access {
         })
     }
 
-    pub(crate) fn places(&self) -> Places {
+    pub(crate) fn places(&self) -> PodRoutes {
         self.places.clone()
     }
 

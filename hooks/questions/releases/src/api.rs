@@ -22,7 +22,7 @@ pub fn path(group: &str, namespace: Option<&str>, kind: &str) -> String {
 pub fn list(path: &str, labels: &str) -> Result<Request<Vec<u8>>> {
     let parameters = kube::api::ListParams::default().labels(labels);
     let request = kube::core::Request::new(path).list(&parameters);
-    request.map_err(|error| unwritten(&error))
+    request.map_err(|error| invalid_request(&error))
 }
 
 /// Builds the request that gets one object by name.
@@ -31,11 +31,11 @@ pub fn list(path: &str, labels: &str) -> Result<Request<Vec<u8>>> {
 /// As [`list`].
 pub fn get(path: &str, name: &str) -> Result<Request<Vec<u8>>> {
     let request = kube::core::Request::new(path).get(name, &kube::api::GetParams::default());
-    request.map_err(|error| unwritten(&error))
+    request.map_err(|error| invalid_request(&error))
 }
 
 /// Reports a request that `kube` cannot build, because of an invalid name, as status 400.
-fn unwritten(error: &kube::core::request::Error) -> Refusal {
+fn invalid_request(error: &kube::core::request::Error) -> Refusal {
     let detail = error.to_string();
     Refusal {
         status: 400,

@@ -24,7 +24,7 @@ use serde_json::Value;
 
 use crate::api::{Api, DynApi, Place, Refusal, Result, path};
 use crate::operations::{self, Operations};
-use crate::partial::{Unknown, known};
+use crate::partial::{Unknown, value_or_record};
 
 /// The label that assigns an object to a release. Its value is the release's full name, which
 /// prefixes the names of all the release's objects.
@@ -238,8 +238,8 @@ fn read<'a>(api: &'a dyn DynApi, place: &'a Place) -> BoxFuture<'a, Result<Detai
             .and_then(|map| map.data.as_ref());
         let coming = input::revision(&|key| coming?.get(key).cloned());
         let mut unknown = Vec::new();
-        let sets = known("StatefulSets", sets, &mut unknown);
-        let deployments = known("Deployments", deployments, &mut unknown);
+        let sets = value_or_record("StatefulSets", sets, &mut unknown);
+        let deployments = value_or_record("Deployments", deployments, &mut unknown);
         let workloads = sets.zip(deployments).map(|(sets, deployments)| {
             let sets = sets.iter().map(of_set);
             sets.chain(deployments.iter().map(of_deployment)).collect()
@@ -254,7 +254,7 @@ fn read<'a>(api: &'a dyn DynApi, place: &'a Place) -> BoxFuture<'a, Result<Detai
                 // The release has no transfer journal: it has no brokers, or uses an older chart
                 // version.
                 Err(refusal) if refusal.status == 404 => None,
-                found => known("topic transfers", found, &mut unknown),
+                found => value_or_record("topic transfers", found, &mut unknown),
             };
         }
         Ok(Details {
@@ -269,12 +269,14 @@ fn read<'a>(api: &'a dyn DynApi, place: &'a Place) -> BoxFuture<'a, Result<Detai
             values,
             published: applied.published,
             workloads,
-            pods: known("pods", pods, &mut unknown).map(|pods| pods.iter().map(of_pod).collect()),
-            volumes: known("PVCs", claims, &mut unknown)
+            pods: value_or_record("pods", pods, &mut unknown)
+                .map(|pods| pods.iter().map(of_pod).collect()),
+            volumes: value_or_record("PVCs", claims, &mut unknown)
                 .map(|claims| claims.iter().map(of_claim).collect()),
-            jobs: known("Jobs", jobs, &mut unknown).map(|jobs| jobs.iter().map(of_job).collect()),
+            jobs: value_or_record("Jobs", jobs, &mut unknown)
+                .map(|jobs| jobs.iter().map(of_job).collect()),
             operations: has_operations
-                .then(|| known("journal", operations, &mut unknown))
+                .then(|| value_or_record("journal", operations, &mut unknown))
                 .flatten(),
             transfers,
             unknown,

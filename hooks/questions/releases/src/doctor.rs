@@ -59,7 +59,7 @@ use midships_answers::Problem;
 
 use self::catalog::Kind;
 pub use self::catalog::Severity;
-use self::examiner::Servers;
+use self::examiner::ServerQueryContext;
 pub use self::finding::{Diagnosis, Finding};
 use self::finding::{Remedy, SERVERS};
 use self::observation::Observation;
@@ -112,10 +112,10 @@ pub async fn examine_probed(
 /// # Errors
 /// When the release cannot be read, or its servers cannot be queried.
 pub async fn topology(api: &impl Api, place: &Place) -> Result<Report> {
-    judged_topology(api, place).await
+    diagnosed_topology(api, place).await
 }
 
-fn judged_topology<'a>(
+fn diagnosed_topology<'a>(
     api: &'a dyn DynApi,
     place: &'a Place,
 ) -> LocalBoxFuture<'a, Result<Report>> {
@@ -137,7 +137,7 @@ fn judged_topology<'a>(
         // the query's own problems in that case too.
         let keeps_details =
             !problems.is_empty() || !found.has_queried_servers || found.has(Kind::OperationRunning);
-        Ok(report.judged(problems, keeps_details))
+        Ok(report.with_findings(problems, keeps_details))
     })
 }
 
@@ -170,7 +170,7 @@ pub(crate) fn diagnose<'a>(
                 .filter(|_| depth == Depth::Everything);
             let servers = Box::pin(examine_servers(api, place, &seen, depth, &mut found));
             let (servers, disks) = futures::join!(servers, Box::pin(disks::measure(client, &seen)));
-            found.has_queried_servers = found.known(SERVERS, servers).is_some();
+            found.has_queried_servers = found.value_or_record(SERVERS, servers).is_some();
             disks::examine(&seen, disks, &mut found);
         }
         Ok(found.ranked())
@@ -238,7 +238,7 @@ async fn examine_servers(
     };
     let is_thorough = depth == Depth::Everything;
     (examiner.servers)(
-        Servers {
+        ServerQueryContext {
             api,
             seen,
             access: &access,

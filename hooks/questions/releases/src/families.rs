@@ -13,7 +13,7 @@ use crate::access::Access;
 use crate::api::{Api, DynApi, Place, Refusal, Result};
 use crate::details::component_of;
 use crate::family::Family;
-use crate::places::Places;
+use crate::places::PodRoutes;
 
 /// Every supported product family.
 pub const FAMILIES: &[Family] = &[rocketmq::FAMILY, redis::FAMILY, rabbitmq::FAMILY];
@@ -90,7 +90,7 @@ pub(crate) async fn reach(
         // Without permission to list Services, servers are still reached by their pod names.
         services = place.objects(api).await.unwrap_or_default();
     }
-    let mut places = Places::of(&pods, &services);
+    let mut places = PodRoutes::of(&pods, &services);
     places.choose_route(api, &desired, &pods, entrance).await?;
     let secrets = (family.secrets)(&desired);
     Ok((

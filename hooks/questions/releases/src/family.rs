@@ -13,7 +13,7 @@ use crate::api::{Place, Refusal, Result};
 pub type Query = for<'a> fn(&'a Access) -> LocalBoxFuture<'a, Result<Report>>;
 
 /// Each component, its number of StatefulSets, and the number of pods in each.
-pub(crate) type Workloads = Vec<(&'static str, u64, u64)>;
+pub(crate) type WorkloadSizes = Vec<(&'static str, u64, u64)>;
 
 /// One entry of the family registry.
 #[derive(Debug)]
@@ -33,7 +33,7 @@ pub struct Family {
     /// Another release whose pods queries need too.
     pub(crate) neighbor: fn(&Desired<Value>) -> Option<Place>,
     /// The workloads of a chart with these values.
-    pub(crate) workloads: fn(&str, &Value) -> Workloads,
+    pub(crate) workloads: fn(&str, &Value) -> WorkloadSizes,
     /// The product and its version in the values.
     pub(crate) version: fn(&Value) -> String,
     /// Returns why the version in the values should no longer be used, if it is unmaintained.
@@ -91,7 +91,7 @@ impl Report {
 
     /// Replaces the query's own problems with `findings`. With `keeps_details`, the query's
     /// problems are kept after the findings.
-    pub(crate) fn judged(mut self, mut findings: Vec<Problem>, keeps_details: bool) -> Self {
+    pub(crate) fn with_findings(mut self, mut findings: Vec<Problem>, keeps_details: bool) -> Self {
         let table = self
             .text
             .strip_suffix(&with_problems(String::new(), &self.problems));

@@ -25,7 +25,7 @@ use crate::api::{Api, DynApi, Place, labelled, resources};
 use crate::backup_jobs::BackupAction;
 use crate::details::{CLUSTER, JobState, OF_HOOKS, state_of};
 use crate::families;
-use crate::partial::{Unknown, known};
+use crate::partial::{Unknown, value_or_record};
 use crate::releases::Release;
 
 /// The maximum number of concurrent requests.
@@ -63,7 +63,7 @@ pub struct Inventory {
 }
 
 /// Objects by their namespace and release.
-type ByRelease<T> = BTreeMap<(String, String), Vec<T>>;
+type ObjectsByRelease<T> = BTreeMap<(String, String), Vec<T>>;
 
 /// Lists the objects of some releases: with one request if the caller may list in all namespaces, otherwise by namespace.
 pub(crate) async fn objects_of<T: DeserializeOwned + Resource<DynamicType = ()>>(
@@ -71,7 +71,7 @@ pub(crate) async fn objects_of<T: DeserializeOwned + Resource<DynamicType = ()>>
     labels: &str,
     releases: &[&Release],
     unknown: &mut Vec<Unknown>,
-) -> ByRelease<T> {
+) -> ObjectsByRelease<T> {
     let read = |namespace| resources::<T>(api, namespace).list(labels);
     let namespaces: BTreeSet<_> = releases.iter().map(|it| it.namespace.as_str()).collect();
     let mut lists = Vec::new();
@@ -83,10 +83,10 @@ pub(crate) async fn objects_of<T: DeserializeOwned + Resource<DynamicType = ()>>
         let reads = stream::iter(namespaces).map(|namespace| read(Some(namespace)));
         lists = reads.buffered(AT_ONCE).collect().await;
     }
-    let mut found = ByRelease::new();
+    let mut found = ObjectsByRelease::new();
     let objects = lists
         .into_iter()
-        .filter_map(|list| known(&T::plural(&()), list, unknown));
+        .filter_map(|list| value_or_record(&T::plural(&()), list, unknown));
     for object in objects.flatten() {
         let release = labelled(object.meta(), CLUSTER).map(str::to_owned);
         if let Some(key) = object.namespace().zip(release) {
@@ -97,7 +97,7 @@ pub(crate) async fn objects_of<T: DeserializeOwned + Resource<DynamicType = ()>>
 }
 
 /// The objects of one release.
-pub(crate) fn own<'a, T>(objects: &'a ByRelease<T>, release: &Release) -> &'a [T] {
+pub(crate) fn own<'a, T>(objects: &'a ObjectsByRelease<T>, release: &Release) -> &'a [T] {
     let key = (release.namespace.clone(), release.full_name.clone());
     objects.get(&key).map_or(&[], Vec::as_slice)
 }
@@ -123,7 +123,7 @@ pub(crate) async fn with_values<'a>(
             mut desired,
             rendering,
             ..
-        } = known(&release.full_name, applied, unknown)?;
+        } = value_or_record(&release.full_name, applied, unknown)?;
         if release.chart == midships_model::redis_cluster::CHART {
             desired.values["replication"] = serde_json::json!(rendering.values.replication);
         }

@@ -126,7 +126,7 @@ pub(crate) async fn read(api: &dyn DynApi, place: &Place) -> Result<Operations> 
     let holder = lease
         .ok()
         .and_then(|lease| lease.data?.get("holder").cloned());
-    Ok(told(&stored(journal?), holder))
+    Ok(parse_journal(&stored(journal?), holder))
 }
 
 pub(crate) fn stored(map: ConfigMap) -> Stored {
@@ -137,7 +137,7 @@ pub(crate) fn stored(map: ConfigMap) -> Stored {
 }
 
 /// Parses a stored journal. A parse error is returned in the field `unreadable`.
-pub(crate) fn told(stored: &Stored, holder: Option<String>) -> Operations {
+pub(crate) fn parse_journal(stored: &Stored, holder: Option<String>) -> Operations {
     match Journal::verify(stored) {
         Ok(journal) => Operations {
             open: journal.open().map(|open| plan(open, journal.note())),

@@ -15,7 +15,11 @@ pub struct Unknown {
 }
 
 /// Returns the successful result, or records in `unknown` why `part` could not be read.
-pub(crate) fn known<T>(part: &str, answer: Result<T>, unknown: &mut Vec<Unknown>) -> Option<T> {
+pub(crate) fn value_or_record<T>(
+    part: &str,
+    answer: Result<T>,
+    unknown: &mut Vec<Unknown>,
+) -> Option<T> {
     match answer {
         Ok(answer) => Some(answer),
         Err(problem) => {

@@ -32,21 +32,21 @@ const DIRECT: Duration = Duration::from_millis(700);
 const PROBED: usize = 3;
 
 /// A pod name and a port.
-type Target = (String, u16);
+type PodPort = (String, u16);
 
 /// The pods that queries may contact, and the route to each: direct or by port-forwarding.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Places {
+pub(crate) struct PodRoutes {
     /// The namespace and the IP of each pod.
     pods: BTreeMap<String, (String, IpAddr)>,
     /// The pod behind each load balancer address. A node port has no host, because every node serves it.
-    exposed: BTreeMap<(Option<String>, u16), Target>,
+    exposed: BTreeMap<(Option<String>, u16), PodPort>,
     /// Present if connections go through the API server.
     tunnel: Option<Client>,
-    forwards: Arc<Mutex<BTreeMap<Target, Forward>>>,
+    forwards: Arc<Mutex<BTreeMap<PodPort, Forward>>>,
 }
 
-impl Places {
+impl PodRoutes {
     /// The pods that have an IP, and the external addresses of the Services that select exactly one of them.
     pub(crate) fn of(pods: &[Pod], services: &[Service]) -> Self {
         let located = pods.iter().filter_map(|pod| {
@@ -145,7 +145,7 @@ impl Places {
 
     /// Returns the pod and port behind `host:port`. The host can be a pod IP, an external address,
     /// or a DNS name that starts with the name of a pod or of a single-pod StatefulSet.
-    fn target(&self, address: &str) -> Option<Target> {
+    fn target(&self, address: &str) -> Option<PodPort> {
         let (host, port) = address.rsplit_once(':')?;
         let (host, port) = (host.trim_matches(['[', ']']), port.parse().ok()?);
         let exposed =
@@ -216,7 +216,7 @@ async fn accepts_connections(addresses: &[SocketAddr]) -> bool {
 }
 
 /// The external addresses of a Service, if it selects exactly one pod.
-fn exposed(service: &Service, pods: &[Pod]) -> Option<BTreeMap<(Option<String>, u16), Target>> {
+fn exposed(service: &Service, pods: &[Pod]) -> Option<BTreeMap<(Option<String>, u16), PodPort>> {
     let spec = service.spec.as_ref()?;
     let selector = spec.selector.as_ref()?;
     let mut selected = pods.iter().filter(|pod| {
@@ -281,7 +281,7 @@ mod tests {
 
     #[test]
     fn addresses_lead_to_pods_of_the_release_only() {
-        let places = Places::of(&pods(), &[]);
+        let places = PodRoutes::of(&pods(), &[]);
         for (address, expected) in [
             ("10.0.0.7:6379", "10.0.0.7:6379"),
             ("shop-server-0:6379", "10.0.0.7:6379"),
@@ -322,7 +322,7 @@ mod tests {
             service(json!({"pod": "shop-server-0"}), 30001, "192.0.2.1"),
             service(json!({"all": "yes"}), 30002, "192.0.2.2")
         ]);
-        let places = Places::of(
+        let places = PodRoutes::of(
             &pods(),
             &serde_json::from_value::<Vec<Service>>(services).unwrap(),
         );

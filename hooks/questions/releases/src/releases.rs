@@ -24,7 +24,7 @@ use crate::families::is_operation_chart;
 pub use crate::health::Health;
 use crate::operations::{self, Operations};
 pub use crate::partial::Unknown;
-use crate::partial::known;
+use crate::partial::value_or_record;
 use crate::scheduled::is_scheduled_job;
 
 /// The `Accept` header for the columns that `kubectl get` prints. A row has a few hundred bytes,
@@ -63,7 +63,7 @@ pub struct Releases {
 
 /// A Kubernetes object of which only the name, namespace, labels and annotations are deserialized.
 #[derive(Deserialize)]
-struct Bare {
+struct MetadataOnlyObject {
     #[serde(deserialize_with = "names_and_labels")]
     metadata: ObjectMeta,
 }
@@ -71,13 +71,13 @@ struct Bare {
 /// Skips `managedFields`, which is most of a list and costly to build.
 fn names_and_labels<'de, D: serde::Deserializer<'de>>(input: D) -> Result<ObjectMeta, D::Error> {
     #[derive(Deserialize)]
-    struct Wanted {
+    struct PartialMetadata {
         name: Option<String>,
         namespace: Option<String>,
         labels: Option<BTreeMap<String, String>>,
         annotations: Option<BTreeMap<String, String>>,
     }
-    let wanted = Wanted::deserialize(input)?;
+    let wanted = PartialMetadata::deserialize(input)?;
     Ok(ObjectMeta {
         name: wanted.name,
         namespace: wanted.namespace,
@@ -103,11 +103,11 @@ struct Column {
 #[derive(Deserialize)]
 struct Row {
     cells: Vec<Value>,
-    object: Bare,
+    object: MetadataOnlyObject,
 }
 
 /// A namespace and the full name of a release in it.
-type Key = (String, String);
+type ReleaseKey = (String, String);
 
 /// Lists the releases of one namespace, or of all namespaces.
 ///
@@ -134,14 +134,14 @@ fn list<'a>(api: &'a dyn DynApi, namespace: Option<&'a str>) -> BoxFuture<'a, Re
         let maps = maps?;
         let mut unknown = Vec::new();
         let tables = [
-            known("StatefulSets", sets, &mut unknown),
-            known("Deployments", deployments, &mut unknown),
+            value_or_record("StatefulSets", sets, &mut unknown),
+            value_or_record("Deployments", deployments, &mut unknown),
         ];
         let pods = tables
             .iter()
             .all(Option::is_some)
-            .then(|| counted(tables.into_iter().flatten()));
-        let jobs = known("Jobs", jobs, &mut unknown).map(|jobs| worst(&jobs));
+            .then(|| ready_counts(tables.into_iter().flatten()));
+        let jobs = value_or_record("Jobs", jobs, &mut unknown).map(|jobs| job_findings(&jobs));
         let degraded: BTreeSet<_> = maps
             .iter()
             .map(|map| &map.metadata)
@@ -238,19 +238,19 @@ pub async fn full_names(api: &impl Api, namespace: &str) -> Result<BTreeSet<Stri
 }
 
 /// The metadata of the hook's `ConfigMap`s.
-async fn hook_maps(api: &dyn DynApi, namespace: Option<&str>) -> Result<Vec<Bare>> {
+async fn hook_maps(api: &dyn DynApi, namespace: Option<&str>) -> Result<Vec<MetadataOnlyObject>> {
     #[derive(Deserialize)]
-    struct List {
-        items: Option<Vec<Bare>>,
+    struct ConfigMapList {
+        items: Option<Vec<MetadataOnlyObject>>,
     }
     let maps = resources::<ConfigMap>(api, namespace).about("ConfigMaps");
-    let list: List = maps.list_as(OF_HOOKS, AS_METADATA).await?;
+    let list: ConfigMapList = maps.list_as(OF_HOOKS, AS_METADATA).await?;
     Ok(list.items.unwrap_or_default())
 }
 
 /// The pods of each release, from the column `READY` with cells such as `2/3`.
-fn counted(tables: impl Iterator<Item = Table>) -> BTreeMap<Key, Ready> {
-    let mut counts: BTreeMap<Key, Ready> = BTreeMap::new();
+fn ready_counts(tables: impl Iterator<Item = Table>) -> BTreeMap<ReleaseKey, Ready> {
+    let mut counts: BTreeMap<ReleaseKey, Ready> = BTreeMap::new();
     for table in tables {
         let Some(column) = table
             .column_definitions
@@ -283,8 +283,8 @@ fn counted(tables: impl Iterator<Item = Table>) -> BTreeMap<Key, Ready> {
 
 /// Returns the finding that each release's Jobs imply. A running Job takes precedence over a failed
 /// one.
-fn worst(jobs: &[Job]) -> BTreeMap<Key, Kind> {
-    let mut by_release: BTreeMap<Key, Vec<&Job>> = BTreeMap::new();
+fn job_findings(jobs: &[Job]) -> BTreeMap<ReleaseKey, Kind> {
+    let mut by_release: BTreeMap<ReleaseKey, Vec<&Job>> = BTreeMap::new();
     for job in jobs.iter().filter(|job| !job_name(job).ends_with(PLAN)) {
         let full_name = labelled(&job.metadata, CLUSTER).map(str::to_owned);
         if let Some(key) = job.metadata.namespace.clone().zip(full_name)
@@ -405,7 +405,7 @@ mod tests {
             table(json!([row("a", "1/1"), row("b", "2/3")])),
             table(Value::Null),
         ];
-        let counts = counted(tables.into_iter());
+        let counts = ready_counts(tables.into_iter());
         let key = ("shop".to_owned(), "carts".to_owned());
         assert_eq!(
             counts,
@@ -485,7 +485,7 @@ mod tests {
                 })
             });
             let jobs: Vec<Job> = serde_json::from_value(jobs.collect()).unwrap();
-            worst(&jobs).into_values().next()
+            job_findings(&jobs).into_values().next()
         };
         assert_eq!(health(&[("after-29974070", "Running")]), None);
         for (next, expected) in [
@@ -524,13 +524,13 @@ mod tests {
             [job("a", failed.clone()), job("b", json!({"active": 1}))],
             [job("b", json!({"active": 1})), job("a", failed.clone())],
         ] {
-            assert_eq!(worst(&jobs).get(&key), Some(&Kind::OperationRunning));
+            assert_eq!(job_findings(&jobs).get(&key), Some(&Kind::OperationRunning));
         }
         let one = [job("a", failed.clone())];
-        assert_eq!(worst(&one).get(&key), Some(&Kind::OperationFailed));
+        assert_eq!(job_findings(&one).get(&key), Some(&Kind::OperationFailed));
         // Nothing would have been done.
-        assert!(worst(&[job("a-plan", failed)]).is_empty());
+        assert!(job_findings(&[job("a-plan", failed)]).is_empty());
         let complete = json!({"conditions": [{"type": "Complete", "status": "True"}]});
-        assert!(worst(&[job("a", complete)]).is_empty());
+        assert!(job_findings(&[job("a", complete)]).is_empty());
     }
 }

@@ -21,7 +21,7 @@ const BUDGET: Duration = Duration::from_secs(3);
 /// Which releases have their servers queried.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Check {
+pub enum ServerCheck {
     /// No servers are queried.
     Never,
     /// Servers are queried only if the release list is short, and with a short timeout.
@@ -29,6 +29,9 @@ pub enum Check {
     /// The servers of every release are queried.
     Always,
 }
+
+/// The former name of [`ServerCheck`].
+pub use self::ServerCheck as Check;
 
 /// What a release's health is based on.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
@@ -141,14 +144,18 @@ impl Summary {
 
 /// Adds the cause of each release's state, and queries the servers as `check` selects. The future
 /// is not `Send`.
-pub async fn summarize(api: &impl Api, listed: Releases, check: Check) -> Summaries {
+pub async fn summarize(api: &impl Api, listed: Releases, check: ServerCheck) -> Summaries {
     complete(api, listed, check).await
 }
 
-fn complete(api: &dyn DynApi, listed: Releases, check: Check) -> LocalBoxFuture<'_, Summaries> {
+fn complete(
+    api: &dyn DynApi,
+    listed: Releases,
+    check: ServerCheck,
+) -> LocalBoxFuture<'_, Summaries> {
     Box::pin(async move {
-        let is_checked = check == Check::Always
-            || (check == Check::IfFast && listed.releases.len() <= SHORT_LIST);
+        let is_checked = check == ServerCheck::Always
+            || (check == ServerCheck::IfFast && listed.releases.len() <= SHORT_LIST);
         let summaries = listed.releases.into_iter().map(async |release| {
             let place = Place {
                 namespace: release.namespace.clone(),
@@ -170,7 +177,7 @@ fn complete(api: &dyn DynApi, listed: Releases, check: Check) -> LocalBoxFuture<
             }
             let mut diagnosis = None;
             if is_checked && families::of_chart(&release.chart).is_some() {
-                let limit = if check == Check::IfFast {
+                let limit = if check == ServerCheck::IfFast {
                     BUDGET
                 } else {
                     Duration::from_mins(1)

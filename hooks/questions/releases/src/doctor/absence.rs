@@ -11,14 +11,14 @@ use super::catalog::Kind;
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
-use super::start_wait::{Absence, CONSENT, SCRIPT};
+use super::start_wait::{CONSENT, PeerWait, SCRIPT};
 
 const ADVICE: &str = "Bring the missing pods back with their volumes, and the start continues by itself. If they are gone for good, this \
                       command starts WITHOUT the data that only they have.";
 
 /// Adds the finding for a pod that waits for its peers. The command loses data, so it is not marked
 /// as a fix that a tool may run automatically.
-pub(super) fn report(absence: &Absence, seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
+pub(super) fn report(absence: &PeerWait, seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
     let (name, pods) = (
         pod.name_any(),
         absence

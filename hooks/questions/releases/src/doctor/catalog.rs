@@ -18,7 +18,7 @@ pub enum Severity {
 
 /// How a finding relates to other findings, which affects its severity and rank.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) enum Nature {
+pub(crate) enum FindingRelation {
     /// The fault makes servers unavailable. It becomes critical if there is also an outage.
     Cause,
     /// An object or server differs from the values. Drift is the likely cause of any critical
@@ -33,10 +33,10 @@ pub(crate) enum Nature {
 }
 
 /// The ID, default severity and titles that all findings of one kind share.
-pub(crate) struct Definition {
+pub(crate) struct FindingDefinition {
     pub id: &'static str,
     pub severity: Severity,
-    pub nature: Nature,
+    pub nature: FindingRelation,
     pub title: &'static str,
     pub title_zh: &'static str,
 }
@@ -51,10 +51,10 @@ macro_rules! kinds {
             #[cfg(test)]
             pub const ALL: &[Self] = &[$(Self::$kind),*];
 
-            pub const fn definition(self) -> Definition {
+            pub const fn definition(self) -> FindingDefinition {
                 match self {
-                    $(Self::$kind => Definition {
-                        id: $id, severity: Severity::$severity, nature: Nature::$nature, title: $title, title_zh: $zh,
+                    $(Self::$kind => FindingDefinition {
+                        id: $id, severity: Severity::$severity, nature: FindingRelation::$nature, title: $title, title_zh: $zh,
                     }),*
                 }
             }

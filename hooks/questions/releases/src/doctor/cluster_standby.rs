@@ -35,7 +35,7 @@ pub(super) fn age_seconds(status: &Status) -> Option<u64> {
     Some(u64::try_from(status.updated - status.applied?).unwrap_or(0) / 1_000_000)
 }
 
-fn shown(time: Option<i64>) -> String {
+fn format_time(time: Option<i64>) -> String {
     let time = time.and_then(|time| Timestamp::from_microsecond(time).ok());
     time.map_or("an unknown time".to_owned(), |time| format!("{time:.0}"))
 }
@@ -62,7 +62,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
         let last = record(seen).status.and_then(|it| it.applied);
         let evidence = format!(
             "the feeder does not report; it last confirmed the writes up to {}",
-            shown(last)
+            format_time(last)
         );
         found.add(
             Kind::StandbyDisconnected,
@@ -78,7 +78,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     let mut evidence = match age {
         Some(age) => format!(
             "this standby has the writes up to {}, and is {age} s behind",
-            shown(status.applied)
+            format_time(status.applied)
         ),
         None if status.awaits_promotion => {
             "this site is demoted, and waits for the promotion of the other one".to_owned()

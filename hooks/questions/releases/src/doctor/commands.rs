@@ -11,7 +11,7 @@ use midships_model::model::release_reference;
 use super::difference::differences;
 use super::finding::Remedy;
 use super::observation::Observation;
-use super::rendered::Object;
+use super::rendered::RenderedObject;
 
 /// Quotes a word for a POSIX shell if it needs that.
 pub(super) fn quote(word: &str) -> String {
@@ -235,7 +235,7 @@ impl Observation {
     pub fn upgrade(&self, flags: &str) -> Option<String> {
         let (chart, version) = (&self.desired.chart, quote(&self.desired.chart_version));
         (self.is_from_helm() && self.helm.chart == *chart).then(|| {
-            let is_edited = |it: &Object| !it.live.is_null() && !differences(&it.wanted, &it.live, true).is_empty();
+            let is_edited = |it: &RenderedObject| !it.live.is_null() && !differences(&it.wanted, &it.live, true).is_empty();
             let force = if self.objects.iter().any(is_edited) { self.force() } else { "" };
             let rest = format!(
                 "$CHARTS/{chart} --version {version} --reset-then-reuse-values{flags}{force} --timeout 30m"

@@ -99,7 +99,7 @@ impl fmt::Display for Difference {
 /// A field manager, with the fields that it owns at the cursor's position. An empty set means that
 /// it owns everything below that position.
 #[derive(Clone, Copy)]
-struct Claim<'a> {
+struct FieldOwner<'a> {
     manager: &'a str,
     is_trusted: bool,
     fields: &'a Map<String, Value>,
@@ -107,17 +107,17 @@ struct Claim<'a> {
 
 /// A position in both the rendered and the live object, with the field managers that own it.
 #[derive(Clone)]
-struct Cursor<'a> {
+struct FieldCursor<'a> {
     pointer: String,
     path: String,
-    claims: Vec<Claim<'a>>,
+    claims: Vec<FieldOwner<'a>>,
 }
 
-impl<'a> Cursor<'a> {
+impl<'a> FieldCursor<'a> {
     fn descend(&self, pointer: &str, path: &str, is_child: impl Fn(&str) -> bool) -> Self {
         let explicit = self.claims.iter().filter_map(|claim| {
             let (_, fields) = claim.fields.iter().find(|(key, _)| is_child(key))?;
-            Some(Claim {
+            Some(FieldOwner {
                 fields: fields.as_object()?,
                 ..*claim
             })
@@ -163,7 +163,7 @@ impl<'a> Cursor<'a> {
         self.claims.iter().any(|claim| claim.is_trusted)
     }
 
-    fn stranger(&self) -> Option<&'a str> {
+    fn untrusted_manager(&self) -> Option<&'a str> {
         let mut strangers = self.claims.iter().filter(|claim| !claim.is_trusted);
         strangers.next().map(|claim| claim.manager)
     }
@@ -183,7 +183,7 @@ impl<'a> Cursor<'a> {
             .any(|part| self.pointer.contains(part));
         !is_free
             && self
-                .stranger()
+                .untrusted_manager()
                 .is_some_and(|manager| is_exact || manager.starts_with("kubectl"))
     }
 
@@ -223,7 +223,7 @@ impl<'a> Cursor<'a> {
                 path: self.path.clone(),
                 wanted: wanted.clone(),
                 live: live.clone(),
-                manager: self.stranger().map(str::to_owned),
+                manager: self.untrusted_manager().map(str::to_owned),
             }),
         }
     }
@@ -275,14 +275,14 @@ pub(super) fn differences(wanted: &Value, live: &Value, is_from_helm: bool) -> V
     let claims = entries.into_iter().flatten().filter_map(|entry| {
         let (manager, fields) = (entry["manager"].as_str()?, &entry["fieldsV1"]);
         let has_applied = !fields["f:metadata"]["f:labels"]["f:midships/cluster"].is_null();
-        Some(Claim {
+        Some(FieldOwner {
             manager,
             is_trusted: (has_applied && !(is_from_helm && manager.starts_with("kubectl")))
                 || CONTROLLERS.iter().any(|name| manager.starts_with(name)),
             fields: fields.as_object().filter(|fields| !fields.is_empty())?,
         })
     });
-    let root = Cursor {
+    let root = FieldCursor {
         pointer: String::new(),
         path: String::new(),
         claims: claims.collect(),

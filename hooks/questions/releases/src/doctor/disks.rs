@@ -45,10 +45,10 @@ pub(super) struct Disk {
 }
 
 /// A pod's name, and the result of measuring its data volume.
-pub(super) type Usage = (String, Result<Disk>);
+pub(super) type PodDiskUsage = (String, Result<Disk>);
 
 /// Reads the volume of each running server and Sentinel.
-pub(super) async fn measure(client: Option<Client>, seen: &Observation) -> Vec<Usage> {
+pub(super) async fn measure(client: Option<Client>, seen: &Observation) -> Vec<PodDiskUsage> {
     let Some(client) = client else {
         return Vec::new();
     };
@@ -114,7 +114,7 @@ pub(super) fn broker_limit(seen: &Observation) -> u32 {
     text.parse().unwrap_or(BROKER_FULL).min(BROKER_FULL)
 }
 
-pub(super) fn examine(seen: &Observation, usages: Vec<Usage>, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, usages: Vec<PodDiskUsage>, found: &mut Diagnosis) {
     let mut failure = None;
     for (pod, usage) in usages {
         match usage {
@@ -130,7 +130,7 @@ pub(super) fn examine(seen: &Observation, usages: Vec<Usage>, found: &mut Diagno
             Err(refusal) => failure = failure.or(Some(refusal)),
         }
     }
-    found.known("disk space", failure.map_or(Ok(()), Err));
+    found.value_or_record("disk space", failure.map_or(Ok(()), Err));
 }
 
 fn usage_now(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis) {

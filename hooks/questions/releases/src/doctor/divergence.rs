@@ -25,7 +25,7 @@ const INDEXING: Duration = Duration::from_secs(1);
 
 /// How a replica differs from its master.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Difference {
+pub(super) enum CommitLogDifference {
     /// The logs match, but the master's log ends this many bytes before the replica's.
     Ahead(u64),
     /// The replica cannot index this many bytes.
@@ -36,7 +36,7 @@ pub(super) enum Difference {
 }
 
 /// The replica's pod name, the master's pod name, and the result of comparing their commit logs.
-pub(super) type Pair = (String, String, Result<Option<Difference>>);
+pub(super) type ReplicaComparison = (String, String, Result<Option<CommitLogDifference>>);
 
 /// Compares each replica with its master. Without a `client` to run commands in pods, only the
 /// offsets that the brokers report are compared.
@@ -45,7 +45,7 @@ pub(super) async fn query(
     access: &Access,
     clusters: &Clusters,
     client: Option<&Client>,
-) -> Result<Vec<Pair>> {
+) -> Result<Vec<ReplicaComparison>> {
     // With controllers, a replica truncates any data that its master lacks, so it cannot diverge.
     if seen.desired.values["controllers"]["enabled"] == true {
         return Ok(Vec::new());
@@ -87,7 +87,7 @@ async fn compare(
     client: Option<&Client>,
     replica: (&str, &BrokerState),
     master: (&str, &BrokerState),
-) -> Result<Option<Difference>> {
+) -> Result<Option<CommitLogDifference>> {
     let report = async |broker: &BrokerState| match pods
         .call(&broker.address, &Request::RuntimeInformation)
         .await
@@ -107,7 +107,7 @@ async fn compare(
             .await
             .filter(|later| later.is_stuck_since(&copy, &original))
         {
-            return Ok(Some(Difference::Unindexed(later.unindexed)));
+            return Ok(Some(CommitLogDifference::Unindexed(later.unindexed)));
         }
     }
     let differs = match client {
@@ -125,16 +125,20 @@ async fn compare(
     let now = seen.now.as_millisecond().unsigned_abs();
     let start = copy.retained_start(long_stop::retention(&seen.desired.values), now);
     match differs {
-        Ok(true) => Ok(Some(Difference::Content)),
-        _ if copy.end > original.end => Ok(Some(Difference::Ahead(copy.end - original.end))),
-        _ if start > original.start => Ok(Some(Difference::Partial(start - original.start))),
+        Ok(true) => Ok(Some(CommitLogDifference::Content)),
+        _ if copy.end > original.end => {
+            Ok(Some(CommitLogDifference::Ahead(copy.end - original.end)))
+        }
+        _ if start > original.start => {
+            Ok(Some(CommitLogDifference::Partial(start - original.start)))
+        }
         differs => differs.map(|_| None),
     }
 }
 
-pub(super) fn examine(seen: &Observation, pairs: Vec<Pair>, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, pairs: Vec<ReplicaComparison>, found: &mut Diagnosis) {
     for (replica, master, difference) in pairs {
-        let Some(difference) = found.known("commit logs", difference).flatten() else {
+        let Some(difference) = found.value_or_record("commit logs", difference).flatten() else {
             continue;
         };
         let replace = Remedy::fix(
@@ -142,7 +146,7 @@ pub(super) fn examine(seen: &Observation, pairs: Vec<Pair>, found: &mut Diagnosi
             seen.cli("rebuild", &format!("{replica} --accept-data-loss")),
         );
         let (evidence, remedy) = match difference {
-            Difference::Partial(bytes) => {
+            CommitLogDifference::Partial(bytes) => {
                 found.add(
                     Kind::ReplicaPartial,
                     format!("pod {replica} lacks the oldest {} MiB of messages, which only its master {master} may have", bytes >> 20),
@@ -150,7 +154,7 @@ pub(super) fn examine(seen: &Observation, pairs: Vec<Pair>, found: &mut Diagnosi
                 );
                 continue;
             }
-            Difference::Ahead(bytes) => (
+            CommitLogDifference::Ahead(bytes) => (
                 format!(
                     "pod {replica} has {bytes} bytes of messages that its master {master} has lost"
                 ),
@@ -159,13 +163,13 @@ pub(super) fn examine(seen: &Observation, pairs: Vec<Pair>, found: &mut Diagnosi
                     seen.cli("rebuild", &master),
                 ),
             ),
-            Difference::Unindexed(bytes) => (
+            CommitLogDifference::Unindexed(bytes) => (
                 format!(
                     "pod {replica} cannot serve the last {bytes} bytes from its master {master}"
                 ),
                 replace,
             ),
-            Difference::Content => (
+            CommitLogDifference::Content => (
                 format!("the commit log of pod {replica} differs from that of its master {master}"),
                 replace,
             ),

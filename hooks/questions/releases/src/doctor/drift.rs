@@ -7,7 +7,7 @@ use super::commands::quote;
 use super::difference::{Difference, differences};
 use super::finding::{Diagnosis, Remedy, UNDO};
 use super::observation::Observation;
-use super::rendered::Object;
+use super::rendered::RenderedObject;
 use super::services;
 
 /// The longest JSON patch, in bytes, that is still suggested as a command to paste.
@@ -46,7 +46,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
 }
 
 /// The differences that no other finding reports.
-fn changes(seen: &Observation, object: &Object, is_from_helm: bool) -> Vec<Difference> {
+fn changes(seen: &Observation, object: &RenderedObject, is_from_helm: bool) -> Vec<Difference> {
     let mut changes = differences(&object.wanted, &object.live, is_from_helm);
     changes.retain(
         |change| match (object.kind.as_str(), change.pointer.as_str()) {
@@ -62,7 +62,7 @@ fn changes(seen: &Observation, object: &Object, is_from_helm: bool) -> Vec<Diffe
     changes
 }
 
-fn undo(seen: &Observation, changed: &[(&Object, Vec<Difference>)]) -> Remedy {
+fn undo(seen: &Observation, changed: &[(&RenderedObject, Vec<Difference>)]) -> Remedy {
     let all = || changed.iter().flat_map(|(_, changes)| changes);
     // Only the hooks can remove a server safely.
     let needs_hooks = changed.iter().any(|(object, changes)| {
@@ -91,7 +91,7 @@ fn undo(seen: &Observation, changed: &[(&Object, Vec<Difference>)]) -> Remedy {
 /// One `kubectl patch` for each object that has selected changes and a known manifest.
 fn patches(
     seen: &Observation,
-    changed: &[(&Object, Vec<Difference>)],
+    changed: &[(&RenderedObject, Vec<Difference>)],
     select: fn(&Difference) -> bool,
 ) -> impl Iterator<Item = String> {
     let known = changed

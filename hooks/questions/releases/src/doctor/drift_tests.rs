@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 use super::catalog::Severity;
 use super::finding::Diagnosis;
 use super::fixtures::{healthy, ids, sentinel, typed};
-use super::observation::{Helm, Observation};
-use super::redis_inspection::{Inspection, Write};
-use super::rendered::Object;
+use super::observation::{HelmHistory, Observation};
+use super::redis_inspection::{ServerInspection, WriteOutcome};
+use super::rendered::RenderedObject;
 use super::{drift, mounts, rabbitmq_drift, rabbitmq_flow, redis, redis_drift, rollout, secrets};
 
 fn judged(examine: impl FnOnce(&mut Diagnosis)) -> Diagnosis {
@@ -33,7 +33,7 @@ fn with_service(selector: &Value) -> Observation {
     seen.endpoints = typed(
         json!([{"metadata": {"labels": {"kubernetes.io/service-name": "r"}}, "endpoints": endpoints}]),
     );
-    seen.objects.push(Object {
+    seen.objects.push(RenderedObject {
         kind: "Service".to_owned(),
         name: "r".to_owned(),
         wanted: json!({"spec": {"selector": rendered}}),
@@ -59,7 +59,7 @@ fn a_changed_service_is_named_before_its_outage_with_a_command_for_each_tool() {
             .command
             .starts_with("helm rollback r 2 --no-hooks --force-conflicts -n shop && ")
     );
-    seen.helm = Helm::default();
+    seen.helm = HelmHistory::default();
     let command = judged(|found| drift::examine(&seen, found))
         .findings
         .remove(0)
@@ -91,7 +91,7 @@ fn helm_commands_take_back_a_field_that_was_changed_by_hand() {
 #[test]
 fn a_deleted_object_leads_to_a_sync_under_argo_cd() {
     let mut seen = with_service(&Value::Null);
-    (seen.helm, seen.objects[0].live) = (Helm::default(), Value::Null);
+    (seen.helm, seen.objects[0].live) = (HelmHistory::default(), Value::Null);
     seen.maps[0].metadata.annotations =
         typed(json!({"argocd.argoproj.io/tracking-id": "shop:/ConfigMap:shop/r"}));
     let found = judged(|found| drift::examine(&seen, found));
@@ -159,13 +159,13 @@ fn an_install_that_cannot_run_a_job_names_that_job() {
     );
 }
 
-fn with_server(inspection: Result<Inspection, CallError>) -> Diagnosis {
+fn with_server(inspection: Result<ServerInspection, CallError>) -> Diagnosis {
     let seen = healthy(
         "redis",
         json!(midships_model::redis::Values::default()),
         &[("server", "server", 1)],
     );
-    let reports = redis::Reports {
+    let reports = redis::ServerReports {
         topology: Topology {
             kind: None,
             servers: Vec::new(),
@@ -180,7 +180,7 @@ fn with_server(inspection: Result<Inspection, CallError>) -> Diagnosis {
         redis::examine(&seen, &reports, found);
         redis_drift::examine(
             &seen,
-            &redis_drift::Wanted::of(&seen).unwrap(),
+            &redis_drift::WantedSettings::of(&seen).unwrap(),
             &reports,
             found,
         );
@@ -197,33 +197,33 @@ fn redis_settings_and_refused_writes_have_their_own_commands() {
         (
             "appendonly",
             "no",
-            Write::Fine,
+            WriteOutcome::Fine,
             &["server-drift"][..],
             "reconcile r",
         ),
         (
             "hz",
             "10",
-            Write::Paused,
+            WriteOutcome::Paused,
             &["writes-paused"],
             "redis unpause",
         ),
         (
             "min-replicas-to-write",
             "1",
-            Write::Refused(refusal("NOREPLICAS")),
+            WriteOutcome::Refused(refusal("NOREPLICAS")),
             &["server-drift", "writes-rejected"],
             "CONFIG SET min-replicas-to-write 0",
         ),
         (
             "min-replicas-to-write",
             "900002",
-            Write::Refused(refusal("NOREPLICAS")),
+            WriteOutcome::Refused(refusal("NOREPLICAS")),
             &["server-drift", "writes-rejected"],
             "CONFIG SET min-replicas-to-write 2",
         ),
     ] {
-        let found = with_server(Ok(Inspection {
+        let found = with_server(Ok(ServerInspection {
             information: Information::of("role:master"),
             settings: [(name.to_owned(), value.to_owned())].into(),
             users: None,
@@ -250,7 +250,7 @@ fn a_rabbitmq_definition_is_compared_without_showing_its_uri() {
     use midships_client_rabbitmq::definitions::Id;
     let id = Id::Shovel("/".to_owned(), "courier".to_owned());
     let told = |live: Option<Value>| {
-        let survey = rabbitmq_drift::Survey {
+        let survey = rabbitmq_drift::DefinitionsSnapshot {
             declared: [(
                 id.clone(),
                 json!({"value": {"src-queue": "a"}, "matches_secret": true}),
@@ -331,7 +331,7 @@ fn queues_are_judged_by_what_they_are_for() {
         ),
     ] {
         let queue = json!({"vhost": "/", "name": name, "consumers": consumers, "messages_ready": 5, "arguments": arguments, "message_stats": statistics});
-        let flow = rabbitmq_flow::Flow {
+        let flow = rabbitmq_flow::FlowStatistics {
             queues: vec![source.clone(), queue.clone()],
             ..<_>::default()
         };

@@ -6,7 +6,7 @@ use futures::future::LocalBoxFuture;
 
 use super::finding::Diagnosis;
 use super::observation::Observation;
-use super::sites::links::Links;
+use super::sites::links::LinkDiscovery;
 use crate::access::Access;
 use crate::api::{DynApi, Refusal, Result};
 use crate::family::Family;
@@ -19,17 +19,18 @@ const SERVER_TIMEOUT: Duration = Duration::from_secs(16);
 pub(super) const SETTINGS: &str = "server settings";
 
 /// The checks of one product family that need to query its servers.
-pub(super) struct Examiner {
+pub(super) struct FamilyExaminer {
     pub family: &'static Family,
     /// Queries the servers, and adds the findings about them.
-    pub servers: for<'a> fn(Servers<'a>, &'a mut Diagnosis) -> LocalBoxFuture<'a, Result<()>>,
+    pub servers:
+        for<'a> fn(ServerQueryContext<'a>, &'a mut Diagnosis) -> LocalBoxFuture<'a, Result<()>>,
     /// How the family discovers links to other sites.
-    pub links: Links,
+    pub links: LinkDiscovery,
 }
 
 /// The inputs for querying the servers of a release.
 #[derive(Clone, Copy)]
-pub(super) struct Servers<'a> {
+pub(super) struct ServerQueryContext<'a> {
     pub api: &'a dyn DynApi,
     pub seen: &'a Observation,
     pub access: &'a Access,
@@ -37,11 +38,11 @@ pub(super) struct Servers<'a> {
     pub is_thorough: bool,
 }
 
-pub(super) async fn bounded<T>(query: impl Future<Output = Result<T>>) -> Result<T> {
-    within(SERVER_TIMEOUT, query).await
+pub(super) async fn with_server_timeout<T>(query: impl Future<Output = Result<T>>) -> Result<T> {
+    with_timeout(SERVER_TIMEOUT, query).await
 }
 
-pub(super) async fn within<T>(
+pub(super) async fn with_timeout<T>(
     limit: Duration,
     query: impl Future<Output = Result<T>>,
 ) -> Result<T> {

@@ -5,12 +5,12 @@ mod rabbitmq;
 mod redis;
 mod rocketmq;
 
-use super::examiner::Examiner;
+use super::examiner::FamilyExaminer;
 
-const EXAMINERS: &[Examiner] = &[rocketmq::EXAMINER, redis::EXAMINER, rabbitmq::EXAMINER];
+const EXAMINERS: &[FamilyExaminer] = &[rocketmq::EXAMINER, redis::EXAMINER, rabbitmq::EXAMINER];
 
 /// The examiner of a chart that installs servers.
-pub(super) fn of_chart(chart: &str) -> Option<&'static Examiner> {
+pub(super) fn of_chart(chart: &str) -> Option<&'static FamilyExaminer> {
     EXAMINERS
         .iter()
         .find(|it| it.family.charts.contains(&chart))

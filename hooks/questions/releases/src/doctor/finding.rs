@@ -6,9 +6,9 @@ use midships_answers::{Problem, Told};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::catalog::{Kind, Nature, Severity};
+use super::catalog::{FindingRelation, Kind, Severity};
 use crate::api::Result;
-use crate::partial::{Unknown, known};
+use crate::partial::{Unknown, value_or_record};
 
 /// The most pieces of evidence in one finding. A large release often has the same fault on every server.
 const MAX_EVIDENCE: usize = 5;
@@ -47,7 +47,7 @@ impl Finding {
     /// Whether the finding concerns the servers' roles or availability, which `topology` shows.
     pub(crate) fn is_about_servers(&self) -> bool {
         self.severity == Severity::Critical
-            || self.kind.definition().nature == Nature::Cause
+            || self.kind.definition().nature == FindingRelation::Cause
             || matches!(
                 self.kind,
                 Kind::TopologyProblem
@@ -67,7 +67,7 @@ impl Finding {
     /// Whether the finding describes pending work, such as a restart.
     #[must_use]
     pub fn is_pending(&self) -> bool {
-        self.kind.definition().nature == Nature::Pending
+        self.kind.definition().nature == FindingRelation::Pending
     }
 }
 
@@ -217,8 +217,8 @@ impl Diagnosis {
     }
 
     /// Returns the successful result, or records that the check `part` could not be made.
-    pub(super) fn known<T>(&mut self, part: &str, answer: Result<T>) -> Option<T> {
-        known(part, answer, &mut self.unknown)
+    pub(super) fn value_or_record<T>(&mut self, part: &str, answer: Result<T>) -> Option<T> {
+        value_or_record(part, answer, &mut self.unknown)
     }
 
     /// Whether there is a finding of this kind.
@@ -231,7 +231,7 @@ impl Diagnosis {
     pub(super) fn has_cause(&self) -> bool {
         self.findings.iter().any(|finding| {
             finding.severity == Severity::Critical
-                || finding.kind.definition().nature == Nature::Cause
+                || finding.kind.definition().nature == FindingRelation::Cause
         })
     }
 
@@ -240,12 +240,13 @@ impl Diagnosis {
         let has_outage = self
             .findings
             .iter()
-            .any(|finding| finding.kind.definition().nature == Nature::Outage);
+            .any(|finding| finding.kind.definition().nature == FindingRelation::Outage);
         let mut severities = self.findings.iter().map(|finding| finding.severity);
         let has_critical = severities.any(|severity| severity == Severity::Critical);
         for finding in &mut self.findings {
             let nature = finding.kind.definition().nature;
-            if (has_outage && nature == Nature::Cause) || (has_critical && nature == Nature::Drift)
+            if (has_outage && nature == FindingRelation::Cause)
+                || (has_critical && nature == FindingRelation::Drift)
             {
                 finding.severity = Severity::Critical;
             }

@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::finding::Diagnosis;
-use super::observation::{Helm, Observation};
+use super::observation::{HelmHistory, Observation};
 
 pub(super) fn typed<T: DeserializeOwned>(value: Value) -> T {
     serde_json::from_value(value).unwrap()
@@ -53,10 +53,10 @@ pub(super) fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) 
         deployments: Vec::new(),
         jobs: Vec::new(),
         cron_jobs: Vec::new(),
-        helm: Helm {
+        helm: HelmHistory {
             revisions: vec![(1, "superseded".to_owned()), (2, "deployed".to_owned())],
             chart: chart.to_owned(),
-            ..Helm::default()
+            ..HelmHistory::default()
         },
         tls: None,
         nodes: Vec::new(),

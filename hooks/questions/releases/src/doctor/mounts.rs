@@ -9,7 +9,7 @@ use crate::access::{items, text};
 
 /// A key of a Secret that a pod needs.
 #[derive(Debug)]
-pub(super) struct Mount {
+pub(super) struct SecretMount {
     pub secret: String,
     /// Empty if the pod mounts the whole Secret.
     pub key: String,
@@ -19,12 +19,12 @@ pub(super) struct Mount {
 }
 
 /// Returns the non-optional Secret keys that a pod's volumes and environment variables refer to.
-pub(super) fn of(pod: &Pod) -> Vec<Mount> {
+pub(super) fn of(pod: &Pod) -> Vec<SecretMount> {
     let (spec, mut mounts) = (json!(pod.spec), Vec::new());
     let main = &json!(pod.spec.as_ref().and_then(main_container));
     let mut add = |source: &Value, key: &str, file| {
         if source["optional"] != true {
-            mounts.push(Mount {
+            mounts.push(SecretMount {
                 secret: format!("{}{}", text(source, "/secretName"), text(source, "/name")),
                 key: key.to_owned(),
                 pod: pod.name_any(),

@@ -21,9 +21,9 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::finding::Diagnosis;
-use super::mounts::{self, Mount};
-use super::rendered::{self, Object};
-use super::unready::{self, Unready};
+use super::mounts::{self, SecretMount};
+use super::rendered::{self, RenderedObject};
+use super::unready::{self, UnreadyReasons};
 use crate::access::{Access, TLS_SECRET, items, text};
 use crate::api::{DynApi, Place, Refusal, Result, labelled, resources};
 use crate::details::{component_of, has_condition};
@@ -39,7 +39,7 @@ const MAX_USERS: usize = 32;
 
 /// Helm's record of a release.
 #[derive(Debug, Default)]
-pub(super) struct Helm {
+pub(super) struct HelmHistory {
     /// The number and status of each revision, oldest first.
     pub revisions: Vec<(u64, String)>,
     /// Helm's description of the newest revision.
@@ -79,19 +79,19 @@ pub(super) struct Observation {
     pub deployments: Vec<Deployment>,
     pub jobs: Vec<Job>,
     pub cron_jobs: Vec<CronJob>,
-    pub helm: Helm,
+    pub helm: HelmHistory,
     pub tls: Option<Secret>,
     /// The cluster's nodes. They are read only if a pod is missing or not ready.
     pub nodes: Vec<Node>,
     pub stranded: Vec<Stranded>,
     pub blockers: Vec<diagnosis::Finding>,
-    pub unready: BTreeMap<String, Unready>,
+    pub unready: BTreeMap<String, UnreadyReasons>,
     /// Whether the values ask for the connection Secret.
     pub has_connection: bool,
     /// The rendered objects with their live state. Empty until [`Self::read_rendered`] has run.
-    pub objects: Vec<Object>,
+    pub objects: Vec<RenderedObject>,
     pub endpoints: Option<Vec<EndpointSlice>>,
-    pub mounts: Vec<Mount>,
+    pub mounts: Vec<SecretMount>,
     /// The referenced Secrets by name, with `None` for a Secret that does not exist.
     pub secrets: BTreeMap<String, Option<Secret>>,
 }
@@ -133,7 +133,7 @@ impl Observation {
         maps.extend(
             [journal, lease, list]
                 .into_iter()
-                .filter_map(|map| found.known("journal", map).flatten()),
+                .filter_map(|map| found.value_or_record("journal", map).flatten()),
         );
         let client = api.client(&place.namespace);
         let tls = async {
@@ -161,13 +161,19 @@ impl Observation {
             maps,
             pods,
             hook_pods,
-            sets: found.known("StatefulSets", sets),
-            claims: found.known("PVCs", claims).unwrap_or_default(),
-            deployments: found.known("Deployments", deployments).unwrap_or_default(),
-            jobs: found.known("Jobs", jobs).unwrap_or_default(),
-            cron_jobs: found.known("backups", cron_jobs).unwrap_or_default(),
-            helm: found.known("Helm release", helm).unwrap_or_default(),
-            tls: found.known("certificate", tls).flatten(),
+            sets: found.value_or_record("StatefulSets", sets),
+            claims: found.value_or_record("PVCs", claims).unwrap_or_default(),
+            deployments: found
+                .value_or_record("Deployments", deployments)
+                .unwrap_or_default(),
+            jobs: found.value_or_record("Jobs", jobs).unwrap_or_default(),
+            cron_jobs: found
+                .value_or_record("backups", cron_jobs)
+                .unwrap_or_default(),
+            helm: found
+                .value_or_record("Helm release", helm)
+                .unwrap_or_default(),
+            tls: found.value_or_record("certificate", tls).flatten(),
             nodes: Vec::new(),
             stranded: Vec::new(),
             blockers: Vec::new(),
@@ -182,7 +188,7 @@ impl Observation {
             Box::pin(seen.read_reasons(api, &client)).await;
             seen.stranded = Box::pin(client.stranded(&seen.pods, &seen.claims))
                 .await
-                .unwrap_or_else(|_| seen.suspects());
+                .unwrap_or_else(|_| seen.stranded_by_scheduler());
         }
         Ok(seen)
     }
@@ -196,7 +202,7 @@ impl Observation {
                 "there is neither a readable Helm revision nor the list of objects of chart version 0.4.0",
             )),
         };
-        let manifests = match found.known("drift", manifests) {
+        let manifests = match found.value_or_record("drift", manifests) {
             Some(manifests) => manifests,
             // Without rendered manifests, the live Services are enough to check client
             // connectivity.
@@ -232,11 +238,11 @@ impl Observation {
         );
         for (kind, objects) in kinds {
             self.objects
-                .extend(found.known(&kind, objects).into_iter().flatten());
+                .extend(found.value_or_record(&kind, objects).into_iter().flatten());
         }
-        self.endpoints = found.known("endpoints", endpoints);
+        self.endpoints = found.value_or_record("endpoints", endpoints);
         self.secrets = found
-            .known("Secrets", secrets.into_iter().collect())
+            .value_or_record("Secrets", secrets.into_iter().collect())
             .unwrap_or_default();
     }
 
@@ -367,7 +373,7 @@ impl Observation {
     }
 
     /// The stranded pods according to the scheduler, for a caller who may not read PVs or Nodes.
-    pub fn suspects(&self) -> Vec<Stranded> {
+    pub fn stranded_by_scheduler(&self) -> Vec<Stranded> {
         let is_about_node = self.blockers.iter().any(|blocker| {
             blocker.reason == "Unschedulable"
                 && blocker.is_about_volume_node()
@@ -481,13 +487,17 @@ pub(super) fn set_of(pod: &Pod) -> &str {
     name.rsplit_once('-').map_or(name, |(set, _)| set)
 }
 
-async fn helm(client: Option<&Client>, release: &str, rendered: Option<u64>) -> Result<Helm> {
+async fn helm(
+    client: Option<&Client>,
+    release: &str,
+    rendered: Option<u64>,
+) -> Result<HelmHistory> {
     let Some(client) = client else {
-        return Ok(Helm::default());
+        return Ok(HelmHistory::default());
     };
     let revisions = client.revisions(release).await?;
     let Some((number, _)) = revisions.last() else {
-        return Ok(Helm::default());
+        return Ok(HelmHistory::default());
     };
     let newest = client.revision(release, *number).await?;
     // A revision that failed before its apply has changed no object. A rollback repeats the manifest of an older one.
@@ -499,7 +509,7 @@ async fn helm(client: Option<&Client>, release: &str, rendered: Option<u64>) -> 
         Some((number, _)) => Some(client.revision(release, *number).await?),
         None => None,
     };
-    Ok(Helm {
+    Ok(HelmHistory {
         revisions,
         chart: newest.chart().unwrap_or_default().to_owned(),
         is_server_side: applied.as_ref().is_some_and(Revision::is_server_side),

@@ -30,7 +30,7 @@ const LIMITS: [(&str, &str, &str); 2] = [
 
 /// The declared definitions, and the live definitions and limits that one node reported.
 #[derive(Debug, Default)]
-pub(super) struct Survey {
+pub(super) struct DefinitionsSnapshot {
     pub declared: Definitions,
     /// The live state of the declared definitions that exist.
     pub live: Definitions,
@@ -42,7 +42,7 @@ pub(super) struct Survey {
     pub topic_permissions: Vec<Value>,
 }
 
-pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey> {
+pub(super) async fn query(seen: &Observation, access: &Access) -> Result<DefinitionsSnapshot> {
     let (client, nodes) = ready_nodes(seen, access)?;
     let address = nodes
         .values()
@@ -63,7 +63,7 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey>
         client.get(address, &["topic-permissions"], &[]),
     )
     .map_err(|error| Refusal::unusable(error.to_string()))?;
-    Ok(Survey {
+    Ok(DefinitionsSnapshot {
         declared,
         live,
         nodes,
@@ -73,7 +73,7 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey>
     })
 }
 
-pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, survey: &DefinitionsSnapshot, found: &mut Diagnosis) {
     for (id, wanted) in &survey.declared {
         definition(seen, id, wanted, survey.live.get(id), found);
     }
@@ -126,7 +126,7 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
 }
 
 /// The undeclared policies and topic permissions that make a declared queue or user useless, each with the command that removes it.
-fn additions(survey: &Survey) -> Vec<(String, String)> {
+fn additions(survey: &DefinitionsSnapshot) -> Vec<(String, String)> {
     let policies = survey.policies.iter().filter_map(|policy| {
         let [vhost, name, pattern, target] =
             ["/vhost", "/name", "/pattern", "/apply-to"].map(|field| text(policy, field));
@@ -299,7 +299,7 @@ mod tests {
         ];
         let policy = |name, pattern, definition| json!({"vhost": "shop", "name": name, "pattern": pattern, "apply-to": "queues", "definition": definition});
         let permission = |user, read| json!({"vhost": "shop", "user": user, "exchange": "events", "write": "^$", "read": read});
-        let survey = Survey {
+        let survey = DefinitionsSnapshot {
             declared: declared.map(|id| (id, Value::Null)).into(),
             policies: vec![
                 policy("drops", ".*", json!({"message-ttl": 0})),
@@ -312,7 +312,7 @@ mod tests {
                 permission("shop", ".*"),
                 permission("other", "^$"),
             ],
-            ..Survey::default()
+            ..DefinitionsSnapshot::default()
         };
         let commands: Vec<_> = additions(&survey)
             .into_iter()

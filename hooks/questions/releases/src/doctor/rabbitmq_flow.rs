@@ -31,24 +31,24 @@ const LAST_MINUTE: [(&str, &str); 4] = [
 ];
 
 /// A queue's virtual host and name.
-type Name = (String, String);
+type QueueId = (String, String);
 
 /// The queue, rate and shovel statistics from the management API.
 #[derive(Debug, Default)]
-pub(super) struct Flow {
+pub(super) struct FlowStatistics {
     /// All queues except streams, which keep their messages after delivery.
     pub queues: Vec<Value>,
     /// The queues whose consumers have held messages for a minute and acknowledged none.
-    pub stuck: BTreeSet<Name>,
+    pub stuck: BTreeSet<QueueId>,
     /// The queues that are bound to a dead-letter exchange.
-    pub behind_dead_letter_exchanges: BTreeSet<Name>,
+    pub behind_dead_letter_exchanges: BTreeSet<QueueId>,
     /// The cluster's message rates over the last minute.
     pub rates: Value,
     /// The state of each shovel; null without the plugin `rabbitmq_shovel_management`.
     pub shovels: Value,
 }
 
-fn name(queue: &Value) -> Name {
+fn name(queue: &Value) -> QueueId {
     (
         text(queue, "/vhost").to_owned(),
         text(queue, "/name").to_owned(),
@@ -72,7 +72,7 @@ fn setting<'a>(queue: &'a Value, key: &str) -> &'a Value {
         .unwrap_or(&queue["effective_policy_definition"][key])
 }
 
-pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Flow> {
+pub(super) async fn query(seen: &Observation, access: &Access) -> Result<FlowStatistics> {
     let (client, nodes) = ready_nodes(seen, access)?;
     let address = nodes
         .values()
@@ -113,7 +113,7 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Flow> {
         join_all(checks),
         dead_letter_bindings(&client, address, &queues)
     );
-    Ok(Flow {
+    Ok(FlowStatistics {
         stuck: stuck.into_iter().flatten().collect(),
         behind_dead_letter_exchanges: bound,
         queues,
@@ -130,7 +130,11 @@ fn is_stuck(history: &Value) -> bool {
     acknowledged <= 0.0 && samples.peek().is_some() && samples.all(|it| count(it, "sample") > 0)
 }
 
-async fn dead_letter_bindings(client: &Client, address: &str, queues: &[Value]) -> BTreeSet<Name> {
+async fn dead_letter_bindings(
+    client: &Client,
+    address: &str,
+    queues: &[Value],
+) -> BTreeSet<QueueId> {
     if !queues.iter().any(is_unattended) {
         return BTreeSet::new();
     }
@@ -156,10 +160,10 @@ async fn dead_letter_bindings(client: &Client, address: &str, queues: &[Value]) 
         });
     let bindings = join_all(lists).await.into_iter().flatten();
     bindings
-        .map(|it| {
+        .map(|binding| {
             (
-                text(&it, "/vhost").to_owned(),
-                text(&it, "/destination").to_owned(),
+                text(&binding, "/vhost").to_owned(),
+                text(&binding, "/destination").to_owned(),
             )
         })
         .collect()
@@ -169,7 +173,7 @@ fn is_unattended(queue: &Value) -> bool {
     count(queue, "messages_ready") > 0 && queue["consumers"] == 0
 }
 
-pub(super) fn examine(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) {
     let inspect = |advice| Remedy::inspect(advice, seen.cli("rabbitmq queues", ""));
     let limit = seen.threshold("backlogMessages", Thresholds::default().backlog_messages);
     let has_consumers = flow
@@ -288,7 +292,7 @@ fn overflow(queue: &Value) -> Option<(Severity, &'static str)> {
     }
 }
 
-fn unroutable(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
+fn unroutable(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) {
     let samples =
         items(&flow.rates["drop_unroutable_details"]["samples"]).map(|it| count(it, "sample"));
     let samples: Vec<_> = samples.collect();
@@ -309,14 +313,14 @@ fn unroutable(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
     }
 }
 
-fn shovels(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
+fn shovels(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) {
     if flow.shovels.is_null()
         && items(&seen.desired.values["topology"]["shovels"])
             .next()
             .is_some()
     {
         let why = "their state needs rabbitmq_shovel_management in plugins";
-        found.known::<()>("shovels", Err(Refusal::absent(why)));
+        found.value_or_record::<()>("shovels", Err(Refusal::absent(why)));
     }
     for shovel in
         items(&flow.shovels).filter(|it| !["running", "flow"].contains(&text(it, "/state")))

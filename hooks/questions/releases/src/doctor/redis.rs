@@ -13,7 +13,7 @@ use midships_questions_redis::{Query, Servers, Topology};
 use super::catalog::{Kind, Severity};
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
-use super::redis_inspection::{self, Inspection, Write};
+use super::redis_inspection::{self, ServerInspection, WriteOutcome};
 use super::{absence, cluster_standby};
 use crate::access::Access;
 use crate::api::Result;
@@ -25,10 +25,10 @@ restore the server that owned the slots, or give up their keys with shards.disca
 
 /// The responses of the Redis servers and Sentinels. Addresses of the release's pods are replaced
 /// by pod names.
-pub(super) struct Reports {
+pub(super) struct ServerReports {
     pub topology: Topology,
     /// The state of each server, by pod name.
-    pub servers: BTreeMap<String, std::result::Result<Inspection, CallError>>,
+    pub servers: BTreeMap<String, std::result::Result<ServerInspection, CallError>>,
     /// The Sentinels' error message, if none of them could authorize a failover.
     pub without_quorum: Option<String>,
 }
@@ -38,7 +38,7 @@ pub(super) async fn query(
     seen: &Observation,
     access: &Access,
     settings: &[String],
-) -> Result<Reports> {
+) -> Result<ServerReports> {
     let ((pods, scope), places) = (connect(access)?, access.places());
     let servers = stream::iter(&scope.servers).map(async |address| {
         let pod = address.rsplit_once(':').unwrap_or_default().0.to_owned();
@@ -70,7 +70,7 @@ pub(super) async fn query(
         .first()
         .and_then(|verdict| verdict.as_ref().err())
         .filter(|_| verdicts.iter().all(std::result::Result::is_err));
-    Ok(Reports {
+    Ok(ServerReports {
         topology,
         servers,
         without_quorum: refusal.map(ToString::to_string),
@@ -81,10 +81,10 @@ pub(super) fn is_standby(seen: &Observation) -> bool {
     seen.text("/replication/role") == "Standby" || cluster_standby::is_standby(seen)
 }
 
-pub(super) fn examine(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
     for (pod, inspection) in &reports.servers {
         match inspection {
-            Ok(Inspection { information, .. }) => {
+            Ok(ServerInspection { information, .. }) => {
                 connections(seen, pod, information, found);
                 memory(seen, pod, information, found);
                 writes(seen, pod, information, found);
@@ -147,10 +147,10 @@ pub(super) fn examine(seen: &Observation, reports: &Reports, found: &mut Diagnos
     }
 }
 
-fn write(seen: &Observation, pod: &str, write: &Write, found: &mut Diagnosis) {
+fn write(seen: &Observation, pod: &str, write: &WriteOutcome, found: &mut Diagnosis) {
     match write {
-        Write::Fine => {}
-        Write::Paused => found.add_fix(
+        WriteOutcome::Fine => {}
+        WriteOutcome::Paused => found.add_fix(
             Kind::WritesPaused,
             format!("a write to master {pod} waits, as after CLIENT PAUSE"),
             Remedy::fix(
@@ -158,7 +158,7 @@ fn write(seen: &Observation, pod: &str, write: &Write, found: &mut Diagnosis) {
                 seen.cli("redis unpause", "--yes"),
             ),
         ),
-        Write::Refused(refusal) => {
+        WriteOutcome::Refused(refusal) => {
             let causes: &[_] = match refusal.code.as_str() {
                 "OOM" => &[Kind::MemoryFull],
                 "MISCONF" => &[Kind::PersistenceFailing],
@@ -366,7 +366,7 @@ fn replica(seen: &Observation, server: &Server, found: &mut Diagnosis) {
     }
 }
 
-fn masters(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
+fn masters(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
     let answers = reports
         .servers
         .iter()

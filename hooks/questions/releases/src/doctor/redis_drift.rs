@@ -15,8 +15,8 @@ use super::catalog::Kind;
 use super::cluster_standby;
 use super::finding::{Diagnosis, Remedy, UNDO};
 use super::observation::Observation;
-use super::redis::{Reports, is_standby};
-use super::redis_inspection::Inspection;
+use super::redis::{ServerReports, is_standby};
+use super::redis_inspection::ServerInspection;
 use crate::access::{items, text};
 use crate::api::Result;
 use crate::memory_limits::LoweredLimit;
@@ -28,7 +28,7 @@ const PRIORITY: &str = "replica-priority";
 const FENCE: u64 = 900_000;
 
 /// The settings that servers should have.
-pub(super) struct Wanted {
+pub(super) struct WantedSettings {
     desired: Desired,
     /// The settings that `reconcile` restores.
     enforced: BTreeMap<String, String>,
@@ -36,7 +36,7 @@ pub(super) struct Wanted {
     others: BTreeMap<String, String>,
 }
 
-impl Wanted {
+impl WantedSettings {
     pub fn of(seen: &Observation) -> Result<Self> {
         let mut desired = match seen.desired.chart.as_str() {
             redis::CHART => Desired::of_single(&seen.typed()?, None),
@@ -87,7 +87,12 @@ impl Wanted {
 }
 
 /// Finds the settings that keep a server from being ready.
-fn unready(seen: &Observation, wanted: &Wanted, reports: &Reports, found: &mut Diagnosis) {
+fn unready(
+    seen: &Observation,
+    wanted: &WantedSettings,
+    reports: &ServerReports,
+    found: &mut Diagnosis,
+) {
     for (pod, inspection) in &reports.servers {
         let is_leaving = data_claim(pod, &seen.claims)
             .is_some_and(|it| it.metadata.deletion_timestamp.is_some());
@@ -113,8 +118,8 @@ fn unready(seen: &Observation, wanted: &Wanted, reports: &Reports, found: &mut D
 
 pub(super) fn examine(
     seen: &Observation,
-    wanted: &Wanted,
-    reports: &Reports,
+    wanted: &WantedSettings,
+    reports: &ServerReports,
     found: &mut Diagnosis,
 ) {
     for (pod, inspection) in reports
@@ -160,7 +165,12 @@ fn command(seen: &Observation, pod: &str, words: &[&str]) -> Remedy {
 }
 
 /// Reports a server whose writes a takeover has stopped. Returns `true` for such a server.
-fn fence(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Diagnosis) -> bool {
+fn fence(
+    seen: &Observation,
+    pod: &str,
+    inspection: &ServerInspection,
+    found: &mut Diagnosis,
+) -> bool {
     let live = inspection.settings.get(MIN_REPLICAS);
     let original = live.and_then(|live| live.parse::<u64>().ok()?.checked_sub(FENCE));
     let Some(original) = original.filter(|original| *original < 10_000) else {
@@ -177,7 +187,7 @@ fn fence(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Dia
 
 /// Reports a standalone server that was made a replica. Sentinel and Redis Cluster correct a wrong
 /// role themselves.
-fn role(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Diagnosis) {
+fn role(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &mut Diagnosis) {
     if let Some(master) = inspection.information.text("master_host")
         && seen.desired.chart == redis::CHART
         && !is_standby(seen)
@@ -193,7 +203,7 @@ fn role(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Diag
     }
 }
 
-fn users(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Diagnosis) {
+fn users(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &mut Diagnosis) {
     let Some(live) = &inspection.users else {
         return;
     };
@@ -227,7 +237,7 @@ fn users(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Dia
             );
             continue;
         };
-        if let Some(lack) = lack(rules, own) {
+        if let Some(lack) = lost_permissions(rules, own) {
             // `resetkeys` and `-@all` keep the user's passwords.
             let words = ["ACL", "SETUSER", name, "on", "resetkeys", "-@all"];
             let words: Vec<_> = words.into_iter().chain(rules.split_whitespace()).collect();
@@ -269,7 +279,7 @@ fn password(seen: &Observation, pod: &str, user: &Value, live: &str, found: &mut
 
 /// Describes the declared permissions that a live ACL user has lost. Servers rewrite command rules,
 /// so only clear cases are reported.
-fn lack(declared: &str, live: &str) -> Option<String> {
+fn lost_permissions(declared: &str, live: &str) -> Option<String> {
     let [declared, live] =
         [declared, live].map(|rules| rules.split_whitespace().collect::<Vec<_>>());
     let has_any = |rules: &[&str], start| rules.iter().any(|rule| rule.starts_with(start));
@@ -302,7 +312,7 @@ fn lack(declared: &str, live: &str) -> Option<String> {
     }
 }
 
-fn quorum(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
+fn quorum(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
     let majority = seen.number("/sentinels/count").unwrap_or(0) / 2 + 1;
     let wanted = seen
         .number("/sentinels/quorum")
@@ -361,7 +371,7 @@ mod tests {
             ),
         ] {
             assert_eq!(
-                super::lack(declared, live).as_deref(),
+                super::lost_permissions(declared, live).as_deref(),
                 expected,
                 "{declared}: {live}"
             );
@@ -379,8 +389,8 @@ mod user_tests {
     #[test]
     fn a_lost_category_counts_beside_declared_restrictions() {
         let declared = "~* +@all -@dangerous";
-        assert_eq!(lack(declared, "on ~* +@all -@dangerous"), None);
-        assert!(lack(declared, "on ~* +@all -@dangerous -@write").is_some());
+        assert_eq!(lost_permissions(declared, "on ~* +@all -@dangerous"), None);
+        assert!(lost_permissions(declared, "on ~* +@all -@dangerous -@write").is_some());
     }
 
     #[test]

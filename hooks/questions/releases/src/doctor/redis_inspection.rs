@@ -17,18 +17,18 @@ const PATIENCE: Duration = Duration::from_secs(1);
 
 /// The state that one Redis server reported, and the result of a test write.
 #[derive(Debug, Default)]
-pub(super) struct Inspection {
+pub(super) struct ServerInspection {
     pub information: Information,
     /// The requested configuration parameters that the server supports.
     pub settings: BTreeMap<String, String>,
     /// The rules of each ACL user; `None` before version 6.
     pub users: Option<BTreeMap<String, String>>,
-    pub write: Write,
+    pub write: WriteOutcome,
 }
 
 /// The result of a test write.
 #[derive(Debug, Default)]
-pub(super) enum Write {
+pub(super) enum WriteOutcome {
     /// The write is accepted, or the server is not meant to accept writes.
     #[default]
     Fine,
@@ -41,7 +41,7 @@ pub(super) async fn query(
     pods: &RedisPods,
     address: &str,
     settings: &[String],
-) -> Result<Inspection, CallError> {
+) -> Result<ServerInspection, CallError> {
     let mut commands = Pipeline::new();
     for words in [&["INFO"][..], &["CLUSTER", "NODES"], &["ACL", "LIST"]] {
         add(&mut commands, words);
@@ -74,9 +74,9 @@ pub(super) async fn query(
         let key = own_key(nodes.as_ref()).filter(|_| information.text("role") == Some("master"));
         let write = match key {
             Some(key) => try_write(pods, address, connection, &key).await?,
-            None => Write::Fine,
+            None => WriteOutcome::Fine,
         };
-        Ok(Inspection {
+        Ok(ServerInspection {
             information,
             settings,
             users,
@@ -115,7 +115,7 @@ async fn try_write(
     address: &str,
     connection: &Connection,
     key: &str,
-) -> Result<Write, CallError> {
+) -> Result<WriteOutcome, CallError> {
     let mut commands = Pipeline::new();
     for words in [
         &["MULTI"][..],
@@ -133,13 +133,13 @@ async fn try_write(
         pods.ask(address, &[Query::Keys]).await?;
         match timeout(PATIENCE / 4, pending).await {
             Ok(answers) => answers?,
-            Err(_) => return Ok(Write::Paused),
+            Err(_) => return Ok(WriteOutcome::Paused),
         }
     };
     Ok(match answers.into_iter().nth(1) {
         Some(Err(refusal)) if !["MOVED", "ASK", "TRYAGAIN"].contains(&refusal.code.as_str()) => {
-            Write::Refused(refusal)
+            WriteOutcome::Refused(refusal)
         }
-        _ => Write::Fine,
+        _ => WriteOutcome::Fine,
     })
 }

@@ -28,7 +28,7 @@ const SKIPPED: [&str; 6] = [
 
 /// An object of the release, as rendered and as it exists in the cluster.
 #[derive(Debug)]
-pub(super) struct Object {
+pub(super) struct RenderedObject {
     pub kind: String,
     pub name: String,
     /// The rendered manifest, or null if only the object's name is known.
@@ -85,7 +85,7 @@ pub(super) async fn read(
     api: &dyn DynApi,
     place: &Place,
     manifests: Vec<Value>,
-) -> Vec<(String, Result<Vec<Object>>)> {
+) -> Vec<(String, Result<Vec<RenderedObject>>)> {
     let mut kinds: BTreeMap<_, Vec<Value>> = BTreeMap::new();
     for manifest in manifests {
         let namespace = text(&manifest, "/metadata/namespace");
@@ -107,7 +107,7 @@ async fn read_kind(
     place: &Place,
     (kind, version): (&str, &str),
     manifests: Vec<Value>,
-) -> Result<Vec<Object>> {
+) -> Result<Vec<RenderedObject>> {
     let root = if version.contains('/') { "apis" } else { "api" };
     let path = path(
         &format!("/{root}/{version}"),
@@ -140,7 +140,7 @@ async fn read_kind(
         } else {
             manifest
         };
-        objects.push(Object {
+        objects.push(RenderedObject {
             kind: kind.to_owned(),
             name,
             wanted,

@@ -222,10 +222,10 @@ pub(super) async fn query_consumers(
     };
     let suspects = async || {
         let mut queues = Offsets::ask(&pods, &scope).await.queues;
-        queues.retain(|it| {
-            it.queue.lag > 0
-                && connected.contains(&it.group)
-                && it.consumed.as_ref().is_none_or(is_old)
+        queues.retain(|progress| {
+            progress.queue.lag > 0
+                && connected.contains(&progress.group)
+                && progress.consumed.as_ref().is_none_or(is_old)
         });
         queues
     };
@@ -238,13 +238,13 @@ pub(super) async fn query_consumers(
     // A quiet topic looks the same until its consumer has committed the newest message.
     if !first.is_empty() {
         tokio::time::sleep(COMMIT_INTERVAL).await;
-        let position = |it: &QueueOffset| {
+        let position = |progress: &QueueOffset| {
             (
-                it.group.clone(),
-                it.topic.clone(),
-                it.queue.broker.clone(),
-                it.queue.queue,
-                it.queue.consumer_offset,
+                progress.group.clone(),
+                progress.topic.clone(),
+                progress.queue.broker.clone(),
+                progress.queue.queue,
+                progress.queue.consumer_offset,
             )
         };
         let first: BTreeSet<_> = first.iter().map(position).collect();

@@ -11,7 +11,7 @@ use midships_operations_rocketmq::view::{
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy, UNDO};
 use super::observation::Observation;
-use super::rocketmq_survey::Survey;
+use super::rocketmq_survey::ClusterSnapshot;
 use crate::inventory::certificates;
 
 /// A broker that was stopped for long starts with a longer retention, so that unread messages survive.
@@ -27,7 +27,7 @@ const ASSIGNED: [&str; 5] = [
 /// The time in which the kubelet updates a mounted Secret, and a server reloads it.
 const RELOAD: SignedDuration = SignedDuration::from_mins(5);
 
-pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     for broker in survey
         .desired
         .brokers
@@ -51,7 +51,7 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
 
 fn settings(
     seen: &Observation,
-    survey: &Survey,
+    survey: &ClusterSnapshot,
     broker: &Broker,
     live: BrokerSettings<'_>,
     found: &mut Diagnosis,
@@ -135,7 +135,7 @@ fn is_same(key: &str, wanted: &str, live: &str) -> bool {
     }
 }
 
-fn stale_certificates(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+fn stale_certificates(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let chain = seen
         .tls
         .as_ref()

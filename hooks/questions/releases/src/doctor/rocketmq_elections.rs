@@ -4,12 +4,12 @@ use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use super::rocketmq::no_master;
-use super::rocketmq_survey::Survey;
+use super::rocketmq_survey::ClusterSnapshot;
 
 /// Returns the remedy that registers a broker group with the controllers. Unlike
 /// `recover-controllers`, `reconcile` repairs the replicas of a fixed master before they can be
 /// elected.
-fn registration(seen: &Observation, survey: &Survey) -> Remedy {
+fn registration(seen: &Observation, survey: &ClusterSnapshot) -> Remedy {
     let has_fixed_role = survey.desired.brokers.iter().any(|broker| {
         let settings = survey.view().settings(&broker.address);
         let mode = settings
@@ -25,7 +25,7 @@ fn registration(seen: &Observation, survey: &Survey) -> Remedy {
 }
 
 /// Reports groups that the controllers have forgotten, and names the brokers that a group without a master waits for.
-pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let desired = &survey.desired;
     for broker in &desired.brokers {
         let (group, pod) = (&broker.name, &broker.pod);
@@ -93,7 +93,7 @@ mod tests {
         });
         let mut observed = Seen::new(0, BTreeMap::new());
         observed.answers.extend(answers);
-        let survey = Survey {
+        let survey = ClusterSnapshot {
             answers: observed,
             desired,
             certificates: BTreeMap::new(),
@@ -133,7 +133,7 @@ mod tests {
             let mut answers = Seen::new(0, BTreeMap::new());
             let query = settings_query(&desired.brokers[1]);
             answers.answers.insert(query, Ok(Answer::Rocketmq(answer)));
-            let survey = Survey {
+            let survey = ClusterSnapshot {
                 answers,
                 desired,
                 certificates: BTreeMap::new(),

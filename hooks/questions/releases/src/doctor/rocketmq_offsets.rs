@@ -10,11 +10,11 @@ use crate::api::Result;
 use crate::families::rocketmq::{cluster_name, connect};
 
 /// Identifies a consumer offset by consumer group, topic, broker group and queue ID.
-type Place = (String, String, String, u32);
+type OffsetKey = (String, String, String, u32);
 /// A consumer offset that is too high: its key, the committed offset and the end of the queue.
-pub(super) type Overrun = (Place, i64, i64);
+pub(super) type OffsetOverrun = (OffsetKey, i64, i64);
 
-fn overruns(progress: Progress) -> Vec<Overrun> {
+fn overruns(progress: Progress) -> Vec<OffsetOverrun> {
     let mut found = Vec::new();
     for group in progress.groups {
         for topic in group.topics {
@@ -34,7 +34,7 @@ fn overruns(progress: Progress) -> Vec<Overrun> {
     found
 }
 
-pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Vec<Overrun>> {
+pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Vec<OffsetOverrun>> {
     let (pods, scope) = connect(access)?;
     let scope = Scope {
         cluster: Some(cluster_name(&seen.desired).to_owned()),
@@ -50,7 +50,7 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Vec<Ove
     Ok(second)
 }
 
-pub(super) fn examine(seen: &Observation, overruns: &[Overrun], found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, overruns: &[OffsetOverrun], found: &mut Diagnosis) {
     for ((group, topic, broker, queue), offset, end) in overruns {
         found.add(
             Kind::OffsetBeyondEnd,

@@ -7,29 +7,29 @@ use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
-use super::rocketmq_survey::Survey;
+use super::rocketmq_survey::ClusterSnapshot;
 use super::start_failure::SALVAGE;
 use crate::access::Access;
 use crate::api::Result;
 use crate::families::rocketmq::connect;
-use crate::replicas::{self, Losses, Peer};
+use crate::replicas::{self, BrokerLosses, Peer};
 
 pub(super) const SUBJECT: &str = "queues and replicas";
 
 /// The result of comparing the master of one broker group with its volume and its replicas.
-pub(super) struct Copies {
+pub(super) struct GroupComparison {
     master: String,
     address: String,
-    lost: Result<Losses>,
+    lost: Result<BrokerLosses>,
     replicas: Vec<(String, Comparison)>,
 }
 
 pub(super) async fn query(
     access: &Access,
     client: Option<&Client>,
-    survey: &Survey,
+    survey: &ClusterSnapshot,
     master: &Broker,
-) -> Result<Copies> {
+) -> Result<GroupComparison> {
     let (pods, _) = connect(access)?;
     let (servers, route) = pods.route(&master.address)?;
     let (original, mut compared) = (Peer::new(servers, &route, &master.pod), Vec::new());
@@ -55,9 +55,9 @@ pub(super) async fn query(
     }
     let lost = match client {
         Some(client) => replicas::losses(client, original).await,
-        None => Ok(Losses::default()),
+        None => Ok(BrokerLosses::default()),
     };
-    Ok(Copies {
+    Ok(GroupComparison {
         master: master.pod.clone(),
         address: master.address.clone(),
         lost,
@@ -68,7 +68,7 @@ pub(super) async fn query(
 fn lost_topics(
     seen: &Observation,
     (master, address): (&str, &str),
-    lost: &Losses,
+    lost: &BrokerLosses,
     found: &mut Diagnosis,
 ) {
     for topic in &lost.topics {
@@ -100,12 +100,12 @@ fn lost_topics(
 /// commit logs differ, which has its own finding and repair.
 pub(super) fn examine(
     seen: &Observation,
-    Copies {
+    GroupComparison {
         master,
         address,
         lost,
         replicas,
-    }: Copies,
+    }: GroupComparison,
     explained: &[String],
     found: &mut Diagnosis,
 ) {
@@ -156,7 +156,7 @@ pub(super) fn examine(
             remedy,
         );
     }
-    let lost = found.known(SUBJECT, lost).unwrap_or_default();
+    let lost = found.value_or_record(SUBJECT, lost).unwrap_or_default();
     lost_topics(seen, (&master, &address), &lost, found);
     for topic in lost.queues.iter().filter(|_| !has_intact_copy) {
         found.add(

@@ -14,14 +14,14 @@ use super::catalog::{Kind, Severity};
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
-use super::rocketmq_survey::Survey;
+use super::rocketmq_survey::ClusterSnapshot;
 
 const READ: u32 = 4;
 const WRITE: u32 = TopicConfiguration::WRITE;
 /// How long a dead letter counts as recent. The alert `DeadLetters` uses the same window.
 const DEAD_LETTER_MILLISECONDS: i64 = 15 * 60 * 1000;
 
-pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for master in survey.masters() {
         groups.entry(&master.name).or_default().push(&master.pod);
@@ -57,7 +57,7 @@ fn usable(permission: u32, read_queues: u32, write_queues: u32) -> u32 {
     permission & ((READ * read_queues.min(1)) | (WRITE * write_queues.min(1)))
 }
 
-fn lack(bits: u32) -> &'static str {
+fn missing_access(bits: u32) -> &'static str {
     if bits & WRITE == 0 {
         "readable"
     } else {
@@ -66,7 +66,7 @@ fn lack(bits: u32) -> &'static str {
 }
 
 /// Finds the topics that are not writable on any master, or not readable on some master.
-fn topics(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+fn topics(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let view = survey.view();
     let mut copies: BTreeMap<&str, Vec<(&Broker, &TopicConfiguration)>> = BTreeMap::new();
     for master in survey.masters() {
@@ -113,7 +113,7 @@ fn topics(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
             }
             let evidence = format!(
                 "topic {name} is not {} on master {} (perm={})",
-                lack(missing),
+                missing_access(missing),
                 master.pod,
                 topic.permission
             );
@@ -188,7 +188,7 @@ fn update(
 }
 
 /// Finds the name servers whose routes lack a permission that the master grants.
-fn routes(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+fn routes(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let view = survey.view();
     for server in &survey.desired.name_servers {
         let pod = server.split('.').next().unwrap_or_default();
@@ -207,8 +207,8 @@ fn routes(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
                 continue;
             };
             let routed = route.and_then(|route| route.queues.get(&master.name));
-            let offered = routed.map_or(0, |it| {
-                usable(it.permission, it.read_queues, it.write_queues)
+            let offered = routed.map_or(0, |queues| {
+                usable(queues.permission, queues.read_queues, queues.write_queues)
             });
             let open = view
                 .settings(&master.address)
@@ -235,7 +235,7 @@ fn routes(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
             };
             let evidence = format!(
                 "name server {pod} has no {} route of topic {topic} to {}",
-                lack(missing),
+                missing_access(missing),
                 master.pod
             );
             found.add_as(
@@ -247,7 +247,12 @@ fn routes(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
     }
 }
 
-fn paused_groups(seen: &Observation, survey: &Survey, master: &Broker, found: &mut Diagnosis) {
+fn paused_groups(
+    seen: &Observation,
+    survey: &ClusterSnapshot,
+    master: &Broker,
+    found: &mut Diagnosis,
+) {
     let groups = survey
         .view()
         .subscription_groups(&master.address)
@@ -314,7 +319,7 @@ fn resume(seen: &Observation, master: &Broker, group: &SubscriptionGroup) -> Rem
     )
 }
 
-fn store(seen: &Observation, survey: &Survey, master: &Broker, found: &mut Diagnosis) {
+fn store(seen: &Observation, survey: &ClusterSnapshot, master: &Broker, found: &mut Diagnosis) {
     let (view, pod) = (survey.view(), &master.pod);
     let unflushed = view
         .runtime(&master.address)
@@ -342,8 +347,8 @@ fn store(seen: &Observation, survey: &Survey, master: &Broker, found: &mut Diagn
     let recent: BTreeSet<_> = topics
         .filter(|topic| {
             view.topic_statistics(&master.address, topic)
-                .is_ok_and(|it| {
-                    it.queues.iter().any(|queue| {
+                .is_ok_and(|statistics| {
+                    statistics.queues.iter().any(|queue| {
                         seen.now.as_millisecond() - queue.updated < DEAD_LETTER_MILLISECONDS
                     })
                 })

@@ -27,14 +27,14 @@ const AT_ONCE: usize = 16;
 const MAX_TOPICS: usize = 32;
 
 /// The desired state of a RocketMQ release, and the responses of its name servers and brokers.
-pub(super) struct Survey {
+pub(super) struct ClusterSnapshot {
     pub desired: Desired,
     pub answers: Seen<Query, Answer>,
     /// The certificates of the controllers and proxies, by pod.
     pub certificates: BTreeMap<String, CertificateDer<'static>>,
 }
 
-impl Survey {
+impl ClusterSnapshot {
     pub fn view(&self) -> View<'_> {
         View::new(&self.answers)
     }
@@ -63,11 +63,11 @@ impl Survey {
         }
         for server in &self.desired.name_servers {
             let topics = self.desired.declared.topics.iter().take(MAX_TOPICS);
-            queries.extend(topics.map(|it| {
+            queries.extend(topics.map(|topic| {
                 Query::rocketmq(
                     server,
                     Request::TopicRoute {
-                        topic: it.name.clone(),
+                        topic: topic.name.clone(),
                     },
                 )
             }));
@@ -95,9 +95,9 @@ impl Survey {
     }
 }
 
-pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey> {
+pub(super) async fn query(seen: &Observation, access: &Access) -> Result<ClusterSnapshot> {
     let (pods, _) = connect(access)?;
-    let mut survey = Survey {
+    let mut survey = ClusterSnapshot {
         desired: Desired::named(&seen.typed()?, seen.naming, None),
         answers: Seen::new(0, BTreeMap::new()),
         certificates: BTreeMap::new(),

@@ -32,7 +32,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
     };
     let journal = seen
         .map("journal")
-        .map(|map| operations::told(&operations::stored(map.clone()), None))
+        .map(|map| operations::parse_journal(&operations::stored(map.clone()), None))
         .unwrap_or_default();
     let implied = job_finding(full_name, &jobs);
     for job in jobs.iter().filter(|job| lacks_pod(seen, job)) {
@@ -176,7 +176,7 @@ fn action(seen: &Observation, found: &mut Diagnosis) {
         .into_iter()
         .filter_map(|(key, text)| Some((key.strip_prefix(ACTION_JOURNAL)?.to_owned(), text)));
     stored.data = section.collect();
-    let Some(open) = operations::told(&stored, None).open else {
+    let Some(open) = operations::parse_journal(&stored, None).open else {
         return;
     };
     if let Some((goal, pod)) = open

@@ -9,13 +9,13 @@ use midships_model::input::INIT_PASSWORD;
 use super::catalog::Kind;
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
-use super::mounts::Mount;
+use super::mounts::SecretMount;
 use super::observation::Observation;
 
 pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     for (name, secret) in &seen.secrets {
         let data = secret.as_ref().and_then(|secret| secret.data.as_ref());
-        let mut missing: BTreeMap<&str, &Mount> = BTreeMap::new();
+        let mut missing: BTreeMap<&str, &SecretMount> = BTreeMap::new();
         for mount in seen.mounts.iter().filter(|mount| mount.secret == *name) {
             let has_key =
                 mount.key.is_empty() || data.is_some_and(|data| data.contains_key(&mount.key));
@@ -92,7 +92,7 @@ fn restore(
     seen: &Observation,
     name: &str,
     exists: bool,
-    missing: &BTreeMap<&str, &Mount>,
+    missing: &BTreeMap<&str, &SecretMount>,
 ) -> Remedy {
     let copies = missing.values().map(|mount| {
         let (container, path) = mount.file.as_ref().filter(|_| seen.is_ready(&mount.pod))?;

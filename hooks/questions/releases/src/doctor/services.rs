@@ -7,12 +7,12 @@ use super::catalog::Kind;
 use super::difference::Difference;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
-use super::rendered::Object;
+use super::rendered::RenderedObject;
 use crate::access::items;
 use crate::api::labelled;
 
 /// Whether an object is a Service that clients or servers connect to.
-pub(super) fn is_for_clients(object: &Object) -> bool {
+pub(super) fn is_for_clients(object: &RenderedObject) -> bool {
     object.kind == "Service"
         && ![
             "-metrics",
@@ -45,7 +45,7 @@ pub(super) fn examine(seen: &Observation, undo: Option<&Remedy>, found: &mut Dia
         .objects
         .iter()
         .filter(|it| is_for_clients(it) && !it.live.is_null());
-    for Object { name, live, .. } in services {
+    for RenderedObject { name, live, .. } in services {
         let mut own = slices
             .iter()
             .filter(|slice| labelled(&slice.metadata, "kubernetes.io/service-name") == Some(name));
@@ -76,7 +76,7 @@ fn has_ready_endpoint(slice: &EndpointSlice) -> bool {
 }
 
 /// Describes how the changes to a Service or NetworkPolicy block clients, if they do.
-pub(super) fn obstacle(object: &Object, changes: &[Difference]) -> Option<String> {
+pub(super) fn obstacle(object: &RenderedObject, changes: &[Difference]) -> Option<String> {
     let name = &object.name;
     if object.kind == "NetworkPolicy" {
         let port = closed_port(&object.wanted["spec"], &object.live["spec"])?;

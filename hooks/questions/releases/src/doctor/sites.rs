@@ -26,7 +26,7 @@ pub use self::switchover::{Step, Switchover};
 pub fn connect(sites: &[Site]) -> Vec<Group> {
     let groups = graph::groups(sites).into_iter();
     let judged = groups.map(|(members, mut group)| {
-        pairs::judge(&members, &mut group);
+        pairs::add_findings(&members, &mut group);
         group
     });
     judged.collect()

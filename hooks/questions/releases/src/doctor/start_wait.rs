@@ -7,12 +7,12 @@ const ENDED: &str = "no longer waiting for other pods";
 
 /// The peers that a start script waits for, and the reason that it logged.
 #[derive(Debug, Eq, PartialEq)]
-pub(super) struct Absence {
+pub(super) struct PeerWait {
     pub pods: Vec<String>,
     pub reason: String,
 }
 
-impl Absence {
+impl PeerWait {
     /// Parses log lines, oldest first. Returns `None` unless the pod is still waiting for peers.
     pub fn of_log<'a>(lines: impl DoubleEndedIterator<Item = &'a str>) -> Option<Self> {
         let mut current = lines.rev().take_while(|line| !line.ends_with(ENDED));
@@ -32,7 +32,7 @@ mod tests {
     use super::*;
 
     /// What the chart's functions log.
-    fn read(commands: &str) -> Option<Absence> {
+    fn read(commands: &str) -> Option<PeerWait> {
         let script = include_str!("../../../../../charts/redis-sentinel/scripts/absence.sh")
             .replace("/tmp/", "$directory/");
         let setup = r#"directory="$(mktemp -d)"; trap 'rm -r "$directory"' EXIT"#;
@@ -40,13 +40,13 @@ mod tests {
             .args(["-c", &format!("{setup}\n{script}\n{commands}")])
             .output()
             .unwrap();
-        Absence::of_log(String::from_utf8(output.stdout).unwrap().lines())
+        PeerWait::of_log(String::from_utf8(output.stdout).unwrap().lines())
     }
 
     #[test]
     fn the_last_wait_of_a_start_script_counts_until_it_ends() {
         let waits = "is_given_up a-0 first; is_given_up 'a-0 a-1' 'they are late'; echo other";
-        let expected = Absence {
+        let expected = PeerWait {
             pods: vec!["a-0".to_owned(), "a-1".to_owned()],
             reason: "they are late".to_owned(),
         };

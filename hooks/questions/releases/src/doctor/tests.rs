@@ -12,10 +12,10 @@ use serde_json::json;
 
 use super::catalog::Kind;
 use super::fixtures::{healthy, ids, sentinel, typed};
-use super::observation::{Helm, Observation};
-use super::redis_inspection::Inspection;
+use super::observation::{HelmHistory, Observation};
+use super::redis_inspection::ServerInspection;
 use super::start_failure::Cause;
-use super::unready::Unready;
+use super::unready::UnreadyReasons;
 use super::*;
 use crate::api::Refusal;
 
@@ -32,7 +32,7 @@ fn set_conditions(seen: &mut Observation, pod: usize, containers: &str) {
 }
 
 fn with_master(seen: &Observation, information: &str) -> Diagnosis {
-    let reports = redis::Reports {
+    let reports = redis::ServerReports {
         topology: Topology {
             kind: None,
             servers: Vec::new(),
@@ -42,11 +42,11 @@ fn with_master(seen: &Observation, information: &str) -> Diagnosis {
         },
         servers: [(
             "server-0".to_owned(),
-            Ok(Inspection {
+            Ok(ServerInspection {
                 information: Information::of(
                     &format!("role:master {information}").replace(' ', "\r\n"),
                 ),
-                ..Inspection::default()
+                ..ServerInspection::default()
             }),
         )]
         .into(),
@@ -75,7 +75,7 @@ fn a_healthy_release_has_no_problem_even_with_a_notice() {
 #[test]
 fn a_release_whose_servers_were_not_reached_is_not_called_healthy() {
     let found = judged(&sentinel(), |found| {
-        found.known::<()>(SERVERS, Err(Refusal::unusable("forbidden")));
+        found.value_or_record::<()>(SERVERS, Err(Refusal::unusable("forbidden")));
     });
     assert_eq!(found.problems().len(), 1);
     assert!(found.text().contains("the servers were not checked"));
@@ -142,8 +142,8 @@ fn a_helm_upgrade_is_suggested_only_for_a_release_of_the_chart_itself() {
         "{command}"
     );
     for helm in [
-        Helm::default(),
-        Helm {
+        HelmHistory::default(),
+        HelmHistory {
             chart: "shop".to_owned(),
             ..sentinel().helm
         },
@@ -450,7 +450,7 @@ fn a_lost_node_leads_to_the_taint_and_then_to_one_rebuild_for_all_its_pods() {
             reason: "Unschedulable".to_owned(),
             message: message.to_owned(),
         }];
-        seen.stranded = seen.suspects();
+        seen.stranded = seen.stranded_by_scheduler();
         judged(&seen, |_| {})
     };
     let found = judged_with(
@@ -534,14 +534,14 @@ fn a_crash_remains_a_finding_for_an_hour() {
 fn damaged_data_leads_to_a_rebuild_or_to_the_repair_of_the_only_copy() {
     let damaged = |mut seen: Observation, file: &str| {
         set_conditions(&mut seen, 0, "False");
-        let unready = Unready {
+        let unready = UnreadyReasons {
             failure: Some((
                 Cause::Data,
                 format!(
                     "{file} is corrupt at byte 9 of 99, and valid writes follow. The file is unchanged."
                 ),
             )),
-            ..Unready::default()
+            ..UnreadyReasons::default()
         };
         seen.unready
             .insert(seen.pods[0].metadata.name.clone().unwrap(), unready);
@@ -574,9 +574,9 @@ fn only_damaged_data_leads_to_giving_up_anything_of_the_only_copy() {
         let failure = Some((cause, "/data/a.aof".to_owned()));
         seen.unready.insert(
             pod,
-            Unready {
+            UnreadyReasons {
                 failure,
-                ..Unready::default()
+                ..UnreadyReasons::default()
             },
         );
         let finding = judged(&seen, |_| ()).findings.remove(0);

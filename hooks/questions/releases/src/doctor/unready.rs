@@ -10,7 +10,7 @@ use midships_client_kubernetes::fields::data_mount;
 use midships_client_kubernetes::logs::ContainerLog;
 
 use super::start_failure::{self, Cause};
-use super::start_wait::Absence;
+use super::start_wait::PeerWait;
 use crate::details::{component_of, running_containers};
 
 const PROBE_TIMEOUT: Duration = Duration::from_secs(6);
@@ -23,7 +23,7 @@ const LOST_VOLUME: [&str; 3] = [
 
 /// Why a pod that has started is not ready.
 #[derive(Debug, Default)]
-pub(super) struct Unready {
+pub(super) struct UnreadyReasons {
     /// The output of the pod's failing probe.
     pub probe: Option<String>,
     /// Whether the pod waits for a hook to replace its lost data.
@@ -33,7 +33,7 @@ pub(super) struct Unready {
     /// Why the pod cannot use its volume, and the log line that shows the cause.
     pub failure: Option<(Cause, String)>,
     /// The peers that the pod's start script waits for.
-    pub absence: Option<Absence>,
+    pub absence: Option<PeerWait>,
 }
 
 /// The lines of a container's last two logs, without their timestamps.
@@ -51,7 +51,7 @@ async fn log_lines(client: &Client, pod: &Pod, container: &str) -> Vec<String> {
 }
 
 /// Why the main container, or the agent of a RabbitMQ node, cannot use the data volume, and which peers it waits for.
-async fn obstacles(client: &Client, pod: &Pod) -> (Option<(Cause, String)>, Option<Absence>) {
+async fn obstacles(client: &Client, pod: &Pod) -> (Option<(Cause, String)>, Option<PeerWait>) {
     let Some((main, _)) = data_mount(pod) else {
         return (None, None);
     };
@@ -59,7 +59,7 @@ async fn obstacles(client: &Client, pod: &Pod) -> (Option<(Cause, String)>, Opti
     let lines = || logs.iter().map(|lines| lines.iter().map(String::as_str));
     (
         lines().filter_map(start_failure::of_log).min(),
-        lines().find_map(Absence::of_log),
+        lines().find_map(PeerWait::of_log),
     )
 }
 
@@ -67,9 +67,9 @@ async fn obstacles(client: &Client, pod: &Pod) -> (Option<(Cause, String)>, Opti
 async fn present_reason(client: &Client, pod: &Pod) -> Option<String> {
     let mut statuses = pod.status.as_ref()?.container_statuses.iter().flatten();
     let name = &statuses
-        .find(|it| {
-            !it.ready
-                && it
+        .find(|status| {
+            !status.ready
+                && status
                     .state
                     .as_ref()
                     .is_some_and(|state| state.running.is_some())
@@ -94,7 +94,7 @@ async fn present_reason(client: &Client, pod: &Pod) -> Option<String> {
     (output.failure.is_some() && !reason.trim().is_empty()).then_some(reason)
 }
 
-pub(super) async fn read(client: &Client, pod: &Pod) -> Unready {
+pub(super) async fn read(client: &Client, pod: &Pod) -> UnreadyReasons {
     let (name, containers) = (pod.name_any(), running_containers(pod));
     let logs = join_all(
         containers
@@ -117,7 +117,7 @@ pub(super) async fn read(client: &Client, pod: &Pod) -> Unready {
         component_of(&pod.metadata).as_deref() == Some("broker")
             && client.log_mentions(&name, "broker", &[phrase]).await
     };
-    Unready {
+    UnreadyReasons {
         failure,
         absence,
         is_held: broker_logs("waiting to be registered with the controllers").await

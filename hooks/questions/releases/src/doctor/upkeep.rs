@@ -217,12 +217,12 @@ fn certificates(seen: &Observation, found: &mut Diagnosis) {
             remedy.clone(),
         );
     }
-    authority(seen, secret, found);
+    examine_ca(seen, secret, found);
 }
 
 /// Finds a CA that will break TLS even if the certificate is renewed in time. A renewed CA reaches
 /// the Secret only with the next certificate renewal.
-fn authority(seen: &Observation, secret: &Secret, found: &mut Diagnosis) {
+fn examine_ca(seen: &Observation, secret: &Secret, found: &mut Diagnosis) {
     let [(_, Some(own)), (_, Some(authority))] = validities(secret) else {
         return;
     };

@@ -15,8 +15,8 @@ use serde_json::Value;
 
 use crate::access::{Access, TLS_SECRET, count, text};
 use crate::api::{Refusal, Result};
-use crate::family::{Family, Report, Workloads};
-use crate::places::Places;
+use crate::family::{Family, Report, WorkloadSizes};
+use crate::places::PodRoutes;
 
 /// The maximum number of bytes to read from one Redis or Valkey connection. Any user who may create
 /// pods could have a pod respond in place of a server.
@@ -57,7 +57,7 @@ pub(crate) const FAMILY: Family = Family {
     restart_refusal: midships_actions::restart::refusal,
 };
 
-fn workloads(chart: &str, values: &Value) -> Workloads {
+fn workloads(chart: &str, values: &Value) -> WorkloadSizes {
     let count = |pointer| count(values, pointer);
     match chart {
         redis_sentinel::CHART => vec![
@@ -77,7 +77,7 @@ fn workloads(chart: &str, values: &Value) -> Workloads {
 pub struct RedisPods {
     network: of_redis::Network,
     client: redis::Client,
-    places: Places,
+    places: PodRoutes,
 }
 
 impl RedisPods {

@@ -14,8 +14,8 @@ use serde_json::Value;
 
 use crate::access::{Access, TLS_SECRET, count, text};
 use crate::api::{Place, Refusal, Result};
-use crate::family::{Family, Report, Workloads};
-use crate::places::Places;
+use crate::family::{Family, Report, WorkloadSizes};
+use crate::places::PodRoutes;
 
 const ACL_SECRET: &str = "/accessControl/secretName";
 
@@ -47,7 +47,7 @@ pub(crate) const FAMILY: Family = Family {
     restart_refusal: midships_actions::restart::refusal,
 };
 
-fn workloads(_: &str, values: &Value) -> Workloads {
+fn workloads(_: &str, values: &Value) -> WorkloadSizes {
     let count = |pointer| count(values, pointer);
     let name_servers = u64::from(values["nameServers"]["source"] == "Own");
     let controllers = u64::from(values["controllers"]["enabled"] == true);
@@ -75,7 +75,7 @@ fn end_of_support(values: &Value) -> Option<String> {
 #[derive(Debug)]
 pub struct RocketmqPods {
     client: rocketmq::Client,
-    places: Places,
+    places: PodRoutes,
     groups: usize,
 }
 
@@ -101,8 +101,8 @@ impl RocketmqPods {
     async fn routed<T>(
         &self,
         address: &str,
-        call: impl AsyncFnOnce(&str) -> Called<T>,
-    ) -> Called<T> {
+        call: impl AsyncFnOnce(&str) -> CallResult<T>,
+    ) -> CallResult<T> {
         use rocketmq::CallError as E;
         let unreachable = |source| E::Unreachable {
             address: address.to_owned(),
@@ -126,10 +126,14 @@ impl RocketmqPods {
     }
 }
 
-type Called<T> = std::result::Result<T, rocketmq::CallError>;
+type CallResult<T> = std::result::Result<T, rocketmq::CallError>;
 
 impl of_rocketmq::Servers for RocketmqPods {
-    async fn call(&self, address: &str, request: &rocketmq::Request) -> Called<rocketmq::Answer> {
+    async fn call(
+        &self,
+        address: &str,
+        request: &rocketmq::Request,
+    ) -> CallResult<rocketmq::Answer> {
         self.routed(address, async |place| {
             self.client.call(place, request).await
         })
@@ -146,7 +150,7 @@ impl Brokers for RocketmqPods {
         &'a self,
         address: &'a str,
         request: &'a rocketmq::Request,
-    ) -> LocalBoxFuture<'a, Called<rocketmq::Answer>> {
+    ) -> LocalBoxFuture<'a, CallResult<rocketmq::Answer>> {
         Box::pin(of_rocketmq::Servers::call(self, address, request))
     }
 
@@ -154,7 +158,7 @@ impl Brokers for RocketmqPods {
         &'a self,
         address: &'a str,
         request: &'a rocketmq::MessageRequest,
-    ) -> LocalBoxFuture<'a, Called<rocketmq::MessageReply>> {
+    ) -> LocalBoxFuture<'a, CallResult<rocketmq::MessageReply>> {
         Box::pin(self.routed(address, async |place| {
             self.client.call_for_messages(place, request).await
         }))

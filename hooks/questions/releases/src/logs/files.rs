@@ -13,7 +13,7 @@ use midships_client_kubernetes::fields::main_container;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::redactor::{Position, Redactor};
+use super::redactor::{MaskingState, Redactor};
 use crate::api::{Api, Refusal, Result, path};
 use crate::details::running_containers;
 
@@ -131,12 +131,12 @@ impl<'a> Directory<'a> {
             }
             None => self.run(api, &["cat", &file]).await?,
         };
-        let mut decoder = Decoder {
+        let mut decoder = LogDecoder {
             redactor,
             gzip: is_compressed.then(|| MultiGzDecoder::new(Vec::new())),
             // Rotation and `tail` can both cut a record, so mask lines until the first record
             // starts.
-            position: Position::InData,
+            position: MaskingState::InData,
             line: Vec::new(),
         };
         let pieces = output.map_ok(Some).chain(stream::iter([Ok(None)]));
@@ -211,15 +211,15 @@ impl<'a> Directory<'a> {
 }
 
 /// Turns the pieces of a file into whole, redacted lines.
-struct Decoder {
+struct LogDecoder {
     redactor: Redactor,
     gzip: Option<MultiGzDecoder<Vec<u8>>>,
-    position: Position,
+    position: MaskingState,
     /// The line whose end has not arrived yet.
     line: Vec<u8>,
 }
 
-impl Decoder {
+impl LogDecoder {
     /// Takes the next piece, or `None` at the end of the file.
     fn take(&mut self, piece: Option<&[u8]>) -> Result<String> {
         let mut bytes = match (&mut self.gzip, piece) {
@@ -270,10 +270,10 @@ mod tests {
         redactor.add_secret(b"hunter2");
         for (bytes, is_compressed) in [(file.into(), false), (encoder.finish().unwrap(), true)] {
             for length in 1..=bytes.len() {
-                let mut decoder = Decoder {
+                let mut decoder = LogDecoder {
                     redactor: redactor.clone(),
                     gzip: is_compressed.then(|| MultiGzDecoder::new(Vec::new())),
-                    position: Position::InData,
+                    position: MaskingState::InData,
                     line: Vec::new(),
                 };
                 let pieces = bytes.chunks(length).map(Some).chain([None]);

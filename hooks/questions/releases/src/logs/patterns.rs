@@ -13,14 +13,14 @@ macro_rules! credential_name {
 }
 
 /// A pattern whose group `x` is masked.
-pub(super) struct Rule {
+pub(super) struct MaskingRule {
     pub(super) regex: Regex,
-    pub(super) scope: Scope,
+    pub(super) scope: RuleScope,
 }
 
 /// Where a rule applies.
 #[derive(Clone, Copy, Eq, PartialEq)]
-pub(super) enum Scope {
+pub(super) enum RuleScope {
     /// Any line.
     Line,
     /// Any line. The data can contain line breaks, so the following lines are masked up to the next record.
@@ -30,68 +30,77 @@ pub(super) enum Scope {
 }
 
 /// The masking rules. Capture group `x` is masked, and a match of group `keep` is left unchanged.
-const RULES: &[(Scope, &str)] = &[
+const RULES: &[(RuleScope, &str)] = &[
     // Redis crash reports: the current command, its key, and raw memory.
-    (Scope::Record, r"argv\[[1-9]\d*\](?::| =) (?<x>.*)"),
-    (Scope::Record, r"Object raw string content: (?<x>.*)"),
-    (Scope::Line, r"\([0-9a-f]{8,16}\) -> (?<x>[0-9a-f]+)"),
-    (Scope::Line, r"\b[A-Z][A-Z0-9 ]{1,2}:(?<x>[0-9a-f]{16})\b"),
+    (RuleScope::Record, r"argv\[[1-9]\d*\](?::| =) (?<x>.*)"),
+    (RuleScope::Record, r"Object raw string content: (?<x>.*)"),
+    (RuleScope::Line, r"\([0-9a-f]{8,16}\) -> (?<x>[0-9a-f]+)"),
+    (
+        RuleScope::Line,
+        r"\b[A-Z][A-Z0-9 ]{1,2}:(?<x>[0-9a-f]{16})\b",
+    ),
     // Redis protocol and replication errors quote commands. Redis and the hook quote key names.
     (
-        Scope::Record,
+        RuleScope::Record,
         r"(?:during protocol error:|with args beginning with:|Latest backlog is:|is sending an error to its \w+:|empty key:|key found in RDB:) (?<x>.*)",
     ),
-    (Scope::Record, r"\b[Kk]ey:? (?<x>'.*)"),
-    (Scope::Line, r#"\b[Kk]ey:? (?<x>".*)"#),
-    (Scope::Line, r"to keep both copies, for example (?<x>.*)"),
+    (RuleScope::Record, r"\b[Kk]ey:? (?<x>'.*)"),
+    (RuleScope::Line, r#"\b[Kk]ey:? (?<x>".*)"#),
+    (
+        RuleScope::Line,
+        r"to keep both copies, for example (?<x>.*)",
+    ),
     // RocketMQ prints whole requests and messages, as Java objects or as Protocol Buffers text.
     (
-        Scope::Record,
+        RuleScope::Record,
         r"(?<keep>db\d+:keys=)|\b(?:extFields=|properties=|body=|keys=|KEYS=|body is |string2Properties error |, data:)(?<x>.*)",
     ),
-    (Scope::Line, r#"\b(?:body|keys|value): (?<x>".*)"#),
+    (RuleScope::Line, r#"\b(?:body|keys|value): (?<x>".*)"#),
     // Erlang terms hold payloads as binaries or strings. Long byte lists wrap over many lines.
     (
-        Scope::Line,
+        RuleScope::Line,
         r#"<<(?<x>(?:"(?:[^"\\]|\\.)*(?:"|\\?$)|[^>"])+)"#,
     ),
-    (Scope::Line, r"(?<x>(?:\d{1,3}, ?){7,}\d*|[\d,.]+>>)"),
+    (RuleScope::Line, r"(?<x>(?:\d{1,3}, ?){7,}\d*|[\d,.]+>>)"),
     (
-        Scope::Erlang,
+        RuleScope::Erlang,
         r#"(?<keep>\{file,"[\w/.-]+\.erl")|(?:[\[{,>]|[=*]) *"(?<x>(?:[^"\\]|\\.)*)"#,
     ),
-    (Scope::Erlang, r"> +\[?(?<x>\d[\d,]*)\]*[},]*$"),
+    (RuleScope::Erlang, r"> +\[?(?<x>\d[\d,]*)\]*[},]*$"),
     // With RabbitMQ's JSON formatter, the quotes of those strings are escaped.
-    (Scope::Line, r#""msg":"[^"]*\\"(?<x>.*)"#),
+    (RuleScope::Line, r#""msg":"[^"]*\\"(?<x>.*)"#),
     // Redis directives.
     (
-        Scope::Line,
+        RuleScope::Line,
         r"\b(?:requirepass|masterauth|primaryauth|auth-pass|sentinel-pass|key-file-pass|rename-command \w+) (?<x>.*)",
     ),
     (
-        Scope::Line,
+        RuleScope::Line,
         r"(?i:\b(?:set)?user) \S+ (?:\S+ )*?[>#<](?<x>\S.*)",
     ),
     // `NAME=VALUE` and its relatives. An unquoted value can contain anything, so it ends with the line.
-    (Scope::Line, ASSIGNMENT),
+    (RuleScope::Line, ASSIGNMENT),
     (
-        Scope::Line,
+        RuleScope::Line,
         concat!(r"(?:\{\w*|key: \w*)", credential_name!(), r",(?<x>.*)"),
     ),
     (
-        Scope::Line,
+        RuleScope::Line,
         concat!(r"--[\w.-]*", credential_name!(), r" (?<x>.*)"),
     ),
     // URLs: user information, the query, and the paths of chat webhooks.
-    (Scope::Line, r"://(?<x>\S*)@"),
-    (Scope::Line, r#"://[^\s"'?]*\?(?<x>[^\s"']+)"#),
+    (RuleScope::Line, r"://(?<x>\S*)@"),
+    (RuleScope::Line, r#"://[^\s"'?]*\?(?<x>[^\s"']+)"#),
     (
-        Scope::Line,
+        RuleScope::Line,
         r#"://[^\s"']*/(?:hook|hooks\.slack\.com/services|webhookb2)/(?<x>[^\s"']+)"#,
     ),
-    (Scope::Line, r"\b(?:Bearer|Basic) (?<x>[\w.+/=~-]{12,})"),
-    (Scope::Line, r"(?<x>eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*)"),
-    (Scope::Record, r"-----BEGIN [A-Z ]*PRIVATE KEY-----(?<x>.*)"),
+    (RuleScope::Line, r"\b(?:Bearer|Basic) (?<x>[\w.+/=~-]{12,})"),
+    (RuleScope::Line, r"(?<x>eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*)"),
+    (
+        RuleScope::Record,
+        r"-----BEGIN [A-Z ]*PRIVATE KEY-----(?<x>.*)",
+    ),
 ];
 
 /// Matches an assignment to a credential. Messages about a Secret are exempt: they begin with the
@@ -107,7 +116,7 @@ const RECORD: &str = r#"^(?:\d+:[A-Z] \d\d [A-Z][a-z]{2} |(?:\{"time":")?\d{4}-\
 
 /// The compiled patterns.
 pub(super) struct Patterns {
-    pub(super) rules: Vec<Rule>,
+    pub(super) rules: Vec<MaskingRule>,
     /// The timestamp that the API server puts before each line.
     pub(super) timestamp: Regex,
     pub(super) record: Regex,
@@ -127,7 +136,7 @@ fn compile() -> Result<Patterns, regex::Error> {
     let regex = |pattern| RegexBuilder::new(pattern).unicode(false).build();
     let rules = RULES
         .iter()
-        .map(|&(scope, pattern)| regex(pattern).map(|regex| Rule { regex, scope }));
+        .map(|&(scope, pattern)| regex(pattern).map(|regex| MaskingRule { regex, scope }));
     Ok(Patterns {
         rules: rules.collect::<Result<_, _>>()?,
         timestamp: regex(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}(?:Z|[+-]\d\d:\d\d) ")?,

@@ -6,7 +6,7 @@ use base64::prelude::{BASE64_STANDARD_NO_PAD, Engine};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use regex::bytes::Regex;
 
-use super::patterns::{PATTERNS, Patterns, Scope};
+use super::patterns::{PATTERNS, Patterns, RuleScope};
 
 /// The text that replaces a masked value.
 pub(super) const MASK: &str = "[masked]";
@@ -34,7 +34,7 @@ impl std::fmt::Debug for Redactor {
 
 /// The state that carries over from one log line to the next.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Position {
+pub(super) enum MaskingState {
     /// The next line is not part of masked data.
     Outside,
     /// The next line may continue masked data that contains line breaks.
@@ -79,9 +79,9 @@ impl Redactor {
             .split_once("BUG REPORT END")
             .is_some_and(|(before, _)| !before.contains("BUG REPORT START"));
         let mut position = if starts_in_crash_report {
-            Position::InData
+            MaskingState::InData
         } else {
-            Position::Outside
+            MaskingState::Outside
         };
         let lines: Vec<_> = text
             .split('\n')
@@ -91,7 +91,7 @@ impl Redactor {
     }
 
     /// Redacts one line, given without its line break.
-    pub(super) fn line(&self, line: &str, position: &mut Position) -> String {
+    pub(super) fn line(&self, line: &str, position: &mut MaskingState) -> String {
         let Some(patterns) = PATTERNS.as_ref() else {
             return MASK.to_owned();
         };
@@ -100,9 +100,9 @@ impl Redactor {
             .find(line.as_bytes())
             .map_or(0, |found| found.end());
         let (timestamp, line) = line.trim_end_matches('\r').split_at(start);
-        if *position == Position::InData && !line.is_empty() {
+        if *position == MaskingState::InData && !line.is_empty() {
             if patterns.record.is_match(line.as_bytes()) {
-                *position = Position::Outside;
+                *position = MaskingState::Outside;
             } else if !patterns.frame.is_match(line.as_bytes()) {
                 return format!("{timestamp}{MASK}");
             }
@@ -126,13 +126,13 @@ impl Redactor {
     }
 }
 
-fn apply_rules(patterns: &Patterns, mut line: Vec<u8>, position: &mut Position) -> Vec<u8> {
+fn apply_rules(patterns: &Patterns, mut line: Vec<u8>, position: &mut MaskingState) -> Vec<u8> {
     let is_erlang = patterns.erlang.is_match(&line);
     for rule in &patterns.rules {
-        if (is_erlang || rule.scope != Scope::Erlang) && rule.regex.is_match(&line) {
+        if (is_erlang || rule.scope != RuleScope::Erlang) && rule.regex.is_match(&line) {
             let masked = mask(&rule.regex, &line);
-            if rule.scope == Scope::Record && masked != line {
-                *position = Position::InData;
+            if rule.scope == RuleScope::Record && masked != line {
+                *position = MaskingState::InData;
             }
             line = masked;
         }

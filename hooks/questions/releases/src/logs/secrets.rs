@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::patterns::is_credential;
 use super::redactor::Redactor;
 use crate::api::{Api, DynApi, Place};
-use crate::partial::{Unknown, known};
+use crate::partial::{Unknown, value_or_record};
 
 /// Keys of Secrets whose values are not secret, and are needed to read a log.
 const PUBLIC_KEYS: [&str; 6] = ["username", "host", "port", "type", "ca.crt", "tls.crt"];
@@ -32,8 +32,9 @@ fn read<'a>(api: &'a dyn DynApi, place: &'a Place) -> BoxFuture<'a, (Redactor, V
         let (applied, pods) = futures::join!(place.applied(api), place.objects::<Pod>(api));
         let mut unknown = Vec::new();
         let sources = json!([
-            known("Secrets named in the values", applied, &mut unknown).map(|it| it.desired.values),
-            known("Secrets of the pods", pods, &mut unknown),
+            value_or_record("Secrets named in the values", applied, &mut unknown)
+                .map(|it| it.desired.values),
+            value_or_record("Secrets of the pods", pods, &mut unknown),
         ]);
         let (mut redactor, mut names) = (Redactor::default(), BTreeSet::new());
         collect(&sources, &mut names, &mut redactor);
@@ -46,7 +47,7 @@ fn read<'a>(api: &'a dyn DynApi, place: &'a Place) -> BoxFuture<'a, (Redactor, V
             if secret.as_ref().is_err_and(|refusal| refusal.status == 404) {
                 continue;
             }
-            let secret = known(&format!("Secret {name}"), secret, &mut unknown);
+            let secret = value_or_record(&format!("Secret {name}"), secret, &mut unknown);
             for (key, value) in secret.and_then(|secret| secret.data).unwrap_or_default() {
                 if is_secret_key(&key) {
                     redactor.add_secret(&value.0);

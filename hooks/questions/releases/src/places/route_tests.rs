@@ -15,7 +15,7 @@ use serde_json::{Value, from_value, json};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
-use super::Places;
+use super::PodRoutes;
 use crate::api::{Api, Result};
 
 type Authority = CertifiedIssuer<'static, KeyPair>;
@@ -99,7 +99,7 @@ impl Cluster {
             "templates": {}, "values": {"tls": {"secretName": secret}},
         }))
         .unwrap();
-        let mut places = Places::of(&pods, &[]);
+        let mut places = PodRoutes::of(&pods, &[]);
         places
             .choose_route(self, &desired, &pods, (component, self.pod_port))
             .await?;

@@ -16,7 +16,7 @@ const MAX_USERS: usize = 200;
 
 /// The consume queues and related state that `listing.sh` found on a broker's volume.
 #[derive(Debug, Default)]
-pub(super) struct Listing {
+pub(super) struct VolumeListing {
     /// The IDs of each topic's queues that have a file.
     topics: BTreeMap<String, Vec<u32>>,
     /// The topics whose directories last changed by the removal of a queue.
@@ -29,7 +29,7 @@ pub(super) struct Listing {
     pub imported: BTreeSet<String>,
 }
 
-impl Listing {
+impl VolumeListing {
     pub async fn read(
         client: &Client,
         pod: &str,
@@ -115,10 +115,10 @@ mod tests {
             .args(["-c", &format!("{store}\n{SCRIPT}"), "sh", "60"])
             .output()
             .unwrap();
-        let listing = Listing::parse(std::str::from_utf8(&output.stdout).unwrap());
+        let listing = VolumeListing::parse(std::str::from_utf8(&output.stdout).unwrap());
         assert_eq!(listing.retained_start, Some(16));
         assert_eq!(
-            listing.beyond(&Listing::default()),
+            listing.beyond(&VolumeListing::default()),
             [("cut", 0), ("whole", 0), ("whole", 1)]
         );
         assert_eq!(

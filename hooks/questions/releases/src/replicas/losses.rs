@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use midships_client_kubernetes::Client;
 use midships_client_rocketmq::system::is_system_topic;
 
-use super::listing::Listing;
+use super::listing::VolumeListing;
 use super::peer::Peer;
 use super::queues;
 use super::tables::Tables;
@@ -22,7 +22,7 @@ pub(crate) struct LostTopic {
 
 /// The data that a broker has in only one of its topic table and its volume.
 #[derive(Debug, Default)]
-pub(crate) struct Losses {
+pub(crate) struct BrokerLosses {
     /// The topics that have lost a consume queue. The broker serves a deleted file until it restarts.
     pub queues: Vec<String>,
     pub topics: Vec<LostTopic>,
@@ -44,7 +44,7 @@ async fn unread(broker: Peer<'_>, tables: &Tables, topic: &str, id: u32) -> Resu
 async fn lost_topics(
     broker: Peer<'_>,
     tables: &Tables,
-    listing: &Listing,
+    listing: &VolumeListing,
 ) -> Result<Vec<LostTopic>> {
     let mut lost = Vec::new();
     for (name, ids) in listing.topics() {
@@ -71,11 +71,11 @@ async fn lost_topics(
     Ok(lost)
 }
 
-pub(crate) async fn losses(client: &Client, broker: Peer<'_>) -> Result<Losses> {
+pub(crate) async fn losses(client: &Client, broker: Peer<'_>) -> Result<BrokerLosses> {
     let tables = Tables::read(broker).await?;
     let mut topics: Vec<_> = tables.queues.keys().cloned().collect();
     let queues = queues::read(broker, &topics, &tables).await?;
-    let listing = Listing::read(client, broker.pod, &tables, &BTreeSet::new()).await?;
+    let listing = VolumeListing::read(client, broker.pod, &tables, &BTreeSet::new()).await?;
     topics.retain(|topic| {
         let mut absent = (0..)
             .zip(queues.get(topic).into_iter().flatten())
@@ -83,7 +83,7 @@ pub(crate) async fn losses(client: &Client, broker: Peer<'_>) -> Result<Losses> 
         !listing.is_database
             && absent.any(|(_, ends)| ends.end > 0 || listing.is_thinned(topic, &tables))
     });
-    Ok(Losses {
+    Ok(BrokerLosses {
         queues: topics,
         topics: lost_topics(broker, &tables, &listing).await?,
     })

@@ -20,10 +20,10 @@ use midships_client_rocketmq::system::is_system_topic;
 use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
 use tokio::time::sleep;
 
-use self::listing::Listing;
-pub(crate) use self::losses::{Losses, losses};
+use self::listing::VolumeListing;
+pub(crate) use self::losses::{BrokerLosses, losses};
 pub use self::peer::Peer;
-use self::queues::{Deviation, Ends, Queues};
+use self::queues::{QueueDeviation, QueueEnds, QueuesByTopic};
 pub use self::tables::Tables;
 #[doc(hidden)]
 pub use self::totals::totals;
@@ -39,15 +39,15 @@ const CONFIRMATION: Duration = Duration::from_secs(7);
 const FIRST_FETCH: u64 = 90_000;
 
 /// A queue that differs, with its ends on the master and on the replica.
-struct Suspect {
+struct DifferingQueue {
     topic: String,
     id: u32,
-    deviation: Deviation,
-    ends: [Ends; 2],
+    deviation: QueueDeviation,
+    ends: [QueueEnds; 2],
 }
 
 /// A replica and its master, with the master's metadata.
-struct Pair<'a> {
+struct ReplicaPair<'a> {
     replica: Peer<'a>,
     master: Peer<'a>,
     tables: Tables,
@@ -55,14 +55,14 @@ struct Pair<'a> {
 
 /// The result of reading the queues of both brokers.
 #[derive(Default)]
-struct Survey {
-    queues: Queues,
-    suspects: Vec<Suspect>,
+struct QueueSurvey {
+    queues: QueuesByTopic,
+    suspects: Vec<DifferingQueue>,
     has_caught_up: bool,
     horizons: Option<[i64; 2]>,
 }
 
-fn oldest<'a>(queues: impl IntoIterator<Item = &'a Ends>) -> i64 {
+fn oldest<'a>(queues: impl IntoIterator<Item = &'a QueueEnds>) -> i64 {
     queues
         .into_iter()
         .filter_map(|it| it.first)
@@ -70,10 +70,15 @@ fn oldest<'a>(queues: impl IntoIterator<Item = &'a Ends>) -> i64 {
         .unwrap_or(i64::MAX)
 }
 
-impl Pair<'_> {
+impl ReplicaPair<'_> {
     /// Reads the replica's queues between two reads of the master's, so that concurrent writes do
     /// not show up as differences.
-    async fn survey(&self, topics: &[String], pause: Duration, survey: &mut Survey) -> Result<()> {
+    async fn survey(
+        &self,
+        topics: &[String],
+        pause: Duration,
+        survey: &mut QueueSurvey,
+    ) -> Result<()> {
         let before = queues::read(self.master, topics, &self.tables).await?;
         let source = self.master.log().await?;
         let mut log = self.replica.log().await?;
@@ -94,7 +99,7 @@ impl Pair<'_> {
             .collect();
         sleep(pause.min(INDEXING)).await;
         let after = queues::read(self.master, &changed, &self.tables).await?;
-        let horizon = |is_shorter, queues: &Queues| {
+        let horizon = |is_shorter, queues: &QueuesByTopic| {
             if is_shorter {
                 oldest(queues.values().flatten())
             } else {
@@ -112,14 +117,14 @@ impl Pair<'_> {
             for (id, ((own, copy), after)) in (0..).zip(own.zip(copy).zip(after)) {
                 survey
                     .suspects
-                    .extend(
-                        queues::judge([own, copy, after], horizons).map(|deviation| Suspect {
+                    .extend(queues::find_deviation([own, copy, after], horizons).map(
+                        |deviation| DifferingQueue {
                             topic: topic.clone(),
                             id,
                             deviation,
                             ends: [own, copy],
-                        }),
-                    );
+                        },
+                    ));
             }
         }
         survey.queues.extend(before);
@@ -128,12 +133,17 @@ impl Pair<'_> {
 
     /// Distinguishes a queue that the master has lost from a queue of a topic that was deleted and
     /// recreated.
-    fn classify(&self, suspect: &Suspect, survey: &Survey, has_lost: bool) -> &'static [Mismatch] {
+    fn classify(
+        &self,
+        suspect: &DifferingQueue,
+        survey: &QueueSurvey,
+        has_lost: bool,
+    ) -> &'static [Mismatch] {
         let (topic, [own, copy]) = (&suspect.topic, suspect.ends);
         let first = match (suspect.deviation, copy.first.or(copy.last)) {
-            (Deviation::Short, _) if !survey.has_caught_up => return &[Mismatch::Unproven],
-            (Deviation::Fuller, _) => return &[Mismatch::Surplus],
-            (Deviation::Older, Some(first)) => first,
+            (QueueDeviation::Short, _) if !survey.has_caught_up => return &[Mismatch::Unproven],
+            (QueueDeviation::Fuller, _) => return &[Mismatch::Surplus],
+            (QueueDeviation::Older, Some(first)) => first,
             _ => return &[Mismatch::Stale],
         };
         // A deletion resets all queues of a topic, and since 5.2 it removes the offsets too.
@@ -153,8 +163,8 @@ impl Pair<'_> {
     async fn compare_volumes(
         &self,
         client: &Client,
-        [earlier, copy]: [&Listing; 2],
-        survey: &Survey,
+        [earlier, copy]: [&VolumeListing; 2],
+        survey: &QueueSurvey,
         found: &mut Comparison,
     ) -> Result<()> {
         for (topic, id) in earlier
@@ -172,7 +182,8 @@ impl Pair<'_> {
             return Ok(());
         }
         sleep(INDEXING).await;
-        let later = Listing::read(client, self.master.pod, &self.tables, &BTreeSet::new()).await?;
+        let later =
+            VolumeListing::read(client, self.master.pod, &self.tables, &BTreeSet::new()).await?;
         for (topic, id) in copy.beyond(&later) {
             let ends = survey
                 .queues
@@ -203,9 +214,9 @@ async fn list(
     peer: Peer<'_>,
     tables: &Tables,
     users: &BTreeSet<String>,
-) -> Result<Listing> {
+) -> Result<VolumeListing> {
     let client = client.ok_or_else(|| Refusal::unusable("commands cannot run in pods"))?;
-    Listing::read(client, peer.pod, tables, users).await
+    VolumeListing::read(client, peer.pod, tables, users).await
 }
 
 /// Compares the tables, and the first and last message of each queue. Without `pods/exec`, it compares only the brokers' responses.
@@ -224,12 +235,12 @@ pub async fn compare(
     let earlier = list(client, master, &tables, &BTreeSet::new()).await;
     let mut topics: Vec<_> = tables.queues.keys().cloned().collect();
     let (pair, mut survey) = (
-        Pair {
+        ReplicaPair {
             replica,
             master,
             tables,
         },
-        Survey::default(),
+        QueueSurvey::default(),
     );
     // A difference counts only if a second, slower reading confirms it.
     for pause in [
@@ -252,7 +263,7 @@ pub async fn compare(
     };
     let (log, source) = (replica.log().await?, master.log().await?);
     for suspect in &survey.suspects {
-        let Suspect {
+        let DifferingQueue {
             topic,
             id,
             ends: [own, copy],

@@ -14,7 +14,7 @@ pub(super) const AT_ONCE: usize = 8;
 
 /// The start and end offsets of a queue, with the store times of its first and last message.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub(super) struct Ends {
+pub(super) struct QueueEnds {
     pub start: i64,
     pub end: i64,
     /// When the message at `start` was stored, if the broker has it.
@@ -24,10 +24,10 @@ pub(super) struct Ends {
 }
 
 /// The queues of each topic, by ID.
-pub(super) type Queues = BTreeMap<String, Vec<Ends>>;
+pub(super) type QueuesByTopic = BTreeMap<String, Vec<QueueEnds>>;
 
 /// The queues that a broker reports for a topic, by ID.
-pub(super) async fn statistics(peer: Peer<'_>, topic: &str) -> Result<BTreeMap<u32, Ends>> {
+pub(super) async fn statistics(peer: Peer<'_>, topic: &str) -> Result<BTreeMap<u32, QueueEnds>> {
     let request = Request::TopicStatistics {
         topic: topic.to_owned(),
     };
@@ -43,24 +43,24 @@ pub(super) async fn statistics(peer: Peer<'_>, topic: &str) -> Result<BTreeMap<u
         Err(CallError::Declined { code: NO_TOPIC, .. }) => Vec::new(),
         Err(error) => return Err(peer.failure(&error)),
     };
-    let queues = reported.into_iter().map(|it| {
-        let ends = Ends {
-            start: it.minimum_offset,
-            end: it.maximum_offset,
+    let queues = reported.into_iter().map(|queue| {
+        let ends = QueueEnds {
+            start: queue.minimum_offset,
+            end: queue.maximum_offset,
             first: None,
-            last: Some(it.updated).filter(|time| *time > 0),
+            last: Some(queue.updated).filter(|time| *time > 0),
         };
-        (it.queue, ends)
+        (queue.queue, ends)
     });
     Ok(queues.collect())
 }
 
-async fn read_topic(peer: Peer<'_>, topic: &str, master: &Tables) -> Result<Vec<Ends>> {
+async fn read_topic(peer: Peer<'_>, topic: &str, master: &Tables) -> Result<Vec<QueueEnds>> {
     let reported = statistics(peer, topic).await?;
     // A broker forwards the requests for one queue of a static topic to other brokers.
     let (is_local, mut queues) = (!master.static_topics.contains_key(topic), Vec::new());
     for queue in 0..master.queues.get(topic).copied().unwrap_or(0) {
-        let mut ends = Ends::default();
+        let mut ends = QueueEnds::default();
         if let Some(it) = reported.get(&queue) {
             ends = *it;
         } else if is_local {
@@ -78,8 +78,12 @@ async fn read_topic(peer: Peer<'_>, topic: &str, master: &Tables) -> Result<Vec<
 }
 
 /// Reads as many queues of each topic as the `master` has.
-pub(super) async fn read(peer: Peer<'_>, topics: &[String], master: &Tables) -> Result<Queues> {
-    let mut queues = Queues::new();
+pub(super) async fn read(
+    peer: Peer<'_>,
+    topics: &[String],
+    master: &Tables,
+) -> Result<QueuesByTopic> {
+    let mut queues = QueuesByTopic::new();
     for some in topics.chunks(AT_ONCE) {
         let readings: Vec<_> = some
             .iter()
@@ -92,7 +96,7 @@ pub(super) async fn read(peer: Peer<'_>, topics: &[String], master: &Tables) -> 
 
 /// How a replica's queue differs.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Deviation {
+pub(super) enum QueueDeviation {
     /// The replica's queue ends before the master's.
     Short,
     /// The replica's queue starts later than the master's, and expiry does not explain that.
@@ -106,7 +110,10 @@ pub(super) enum Deviation {
 
 /// Compares a replica's queue with readings of the master's from `before` and `after` it. `horizons` are the times up to which messages
 /// may have expired only on the master, and only on the replica.
-pub(super) fn judge([before, replica, after]: [Ends; 3], horizons: [i64; 2]) -> Option<Deviation> {
+pub(super) fn find_deviation(
+    [before, replica, after]: [QueueEnds; 3],
+    horizons: [i64; 2],
+) -> Option<QueueDeviation> {
     let firsts = before.first.zip(replica.first);
     let has_same_head =
         firsts.is_some() && (before.start, before.first) == (replica.start, replica.first);
@@ -116,20 +123,24 @@ pub(super) fn judge([before, replica, after]: [Ends; 3], horizons: [i64; 2]) -> 
             .zip(replica.last)
             .is_some_and(|(own, copy)| own != copy);
     // A broker moves the start of a queue a few seconds after an expiry. Until then, only the last message can be read.
-    let lacks_first = |one: Ends, other: Ends, horizon| {
+    let lacks_first = |one: QueueEnds, other: QueueEnds, horizon| {
         other.first.is_some_and(|time| time > horizon)
             && (other.start < one.start
                 || (one.first.or(one.last).is_none() && other.start < one.end))
     };
     match firsts {
-        Some((own, copy)) if before.start == replica.start && own < copy => Some(Deviation::Fuller),
-        Some((own, copy)) if before.start == replica.start && own > copy => Some(Deviation::Older),
-        _ if replica.end > after.end && has_same_head => Some(Deviation::Fuller),
+        Some((own, copy)) if before.start == replica.start && own < copy => {
+            Some(QueueDeviation::Fuller)
+        }
+        Some((own, copy)) if before.start == replica.start && own > copy => {
+            Some(QueueDeviation::Older)
+        }
+        _ if replica.end > after.end && has_same_head => Some(QueueDeviation::Fuller),
         // The master has appended the first message of a recreated topic to the expired ones.
-        _ if lacks_first(before, replica, horizons[0]) => Some(Deviation::Fuller),
-        _ if replica.end > after.end || has_other_last => Some(Deviation::Older),
-        _ if replica.end < before.end => Some(Deviation::Short),
-        _ if lacks_first(replica, before, horizons[1]) => Some(Deviation::Headless),
+        _ if lacks_first(before, replica, horizons[0]) => Some(QueueDeviation::Fuller),
+        _ if replica.end > after.end || has_other_last => Some(QueueDeviation::Older),
+        _ if replica.end < before.end => Some(QueueDeviation::Short),
+        _ if lacks_first(replica, before, horizons[1]) => Some(QueueDeviation::Headless),
         _ => None,
     }
 }
@@ -139,14 +150,14 @@ mod tests {
     use super::*;
 
     /// The ends of a queue with these store times, of which those up to `expired` are gone.
-    fn ends(times: &[i64], expired: i64) -> Ends {
+    fn ends(times: &[i64], expired: i64) -> QueueEnds {
         let retained: Vec<_> = times
             .iter()
             .copied()
             .filter(|time| *time > expired)
             .collect();
         let end = i64::try_from(times.len()).unwrap();
-        Ends {
+        QueueEnds {
             start: end - i64::try_from(retained.len()).unwrap(),
             end,
             first: retained.first().copied(),
@@ -167,7 +178,7 @@ mod tests {
                     ends(&times[..length + growth], copy),
                     ends(&times[..length + 2], own),
                 ];
-                assert_eq!(judge(readings, [own, copy]), None, "{readings:?}");
+                assert_eq!(find_deviation(readings, [own, copy]), None, "{readings:?}");
             }
         }
     }
@@ -181,14 +192,14 @@ mod tests {
             wrong.extend(right.get(wrong.len()..).unwrap_or_default());
             for expired in 0..20 {
                 let (right, wrong) = (ends(&right, expired), ends(&wrong, expired));
-                let found = judge([right, wrong, right], [0, 0]);
+                let found = find_deviation([right, wrong, right], [0, 0]);
                 assert_eq!(found.is_some(), right != wrong, "{right:?} {wrong:?}");
-                assert_ne!(found, Some(Deviation::Fuller), "{right:?} {wrong:?}");
+                assert_ne!(found, Some(QueueDeviation::Fuller), "{right:?} {wrong:?}");
                 // After a failover, the wrong queue must not replace real messages.
                 if right != wrong && right.first.is_some() {
                     assert_eq!(
-                        judge([wrong, right, wrong], [0, 0]),
-                        Some(Deviation::Fuller),
+                        find_deviation([wrong, right, wrong], [0, 0]),
+                        Some(QueueDeviation::Fuller),
                         "{right:?} {wrong:?}"
                     );
                 }

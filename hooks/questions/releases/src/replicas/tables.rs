@@ -22,7 +22,7 @@ const ACCOUNT_TABLES: [(&str, i32, &str, &str); 2] = [
 const REQUEST_MODES: i32 = 402;
 
 /// A digest of each entry, which keeps 10,000 topics small and passwords out of reports.
-type Table = BTreeMap<String, u64>;
+type DigestTable = BTreeMap<String, u64>;
 
 fn digest(value: impl Hash) -> u64 {
     BuildHasherDefault::<DefaultHasher>::default().hash_one(value)
@@ -33,7 +33,7 @@ fn digest_of(value: &Value) -> u64 {
 }
 
 /// The names whose entries differ, or exist in only one table.
-fn differing<'a>(one: &'a Table, other: &'a Table) -> BTreeSet<&'a String> {
+fn differing<'a>(one: &'a DigestTable, other: &'a DigestTable) -> BTreeSet<&'a String> {
     let names = one.keys().chain(other.keys());
     names
         .filter(|name| one.get(*name) != other.get(*name) && !is_temporary(name))
@@ -57,13 +57,13 @@ pub struct Tables {
     pub(super) settings: BTreeMap<String, String>,
     /// The number of queues of each topic.
     pub(super) queues: BTreeMap<String, u32>,
-    pub(super) static_topics: Table,
+    pub(super) static_topics: DigestTable,
     pub(super) offsets: ConsumerOffsets,
-    pub(super) topics: Table,
-    groups: Table,
+    pub(super) topics: DigestTable,
+    groups: DigestTable,
     request_modes: u64,
     has_forbidden_reads: bool,
-    accounts: BTreeMap<&'static str, Table>,
+    accounts: BTreeMap<&'static str, DigestTable>,
 }
 
 impl Tables {
@@ -141,8 +141,9 @@ impl Tables {
                     .into_iter()
                     .filter(|(name, _)| !is_temporary(name))
                 {
-                    if !is_system_topic(&name, |it| {
-                        self.has("brokerName", it) || self.has("brokerClusterName", it)
+                    if !is_system_topic(&name, |candidate| {
+                        self.has("brokerName", candidate)
+                            || self.has("brokerClusterName", candidate)
                     }) {
                         self.topics
                             .insert(name.clone(), digest_of(&topic.to_value()));
@@ -267,7 +268,11 @@ impl Tables {
     pub(super) fn extra_users(&self, replica: &Self) -> BTreeSet<String> {
         let mut names = BTreeSet::new();
         for (what, own) in &self.accounts {
-            let copies = replica.accounts.get(what).into_iter().flat_map(Table::keys);
+            let copies = replica
+                .accounts
+                .get(what)
+                .into_iter()
+                .flat_map(DigestTable::keys);
             names.extend(copies.filter(|name| !own.contains_key(*name)).cloned());
         }
         names
@@ -366,7 +371,7 @@ mod tests {
     type Change = fn(&mut Tables);
 
     fn tables(change: Change) -> Tables {
-        let one = |name: &str| Table::from([(name.to_owned(), 1)]);
+        let one = |name: &str| DigestTable::from([(name.to_owned(), 1)]);
         let mut tables = Tables {
             queues: [("t".to_owned(), 1)].into(),
             topics: one("t"),

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use crate::api::{Refusal, Result};
 use crate::doctor::catalog::Kind;
-use crate::doctor::examiner::{Examiner, SETTINGS, Servers, bounded, within};
+use crate::doctor::examiner::{
+    FamilyExaminer, SETTINGS, ServerQueryContext, with_server_timeout, with_timeout,
+};
 use crate::doctor::finding::Diagnosis;
 use crate::doctor::{
     divergence, rocketmq, rocketmq_drift, rocketmq_elections, rocketmq_offsets, rocketmq_replicas,
@@ -15,14 +17,14 @@ use crate::families;
 /// Comparing RocketMQ brokers takes a request for each queue.
 const COMPARISON_TIMEOUT: Duration = Duration::from_secs(45);
 
-pub(super) const EXAMINER: Examiner = Examiner {
+pub(super) const EXAMINER: FamilyExaminer = FamilyExaminer {
     family: &families::rocketmq::FAMILY,
     servers: |servers, found| Box::pin(examine(servers, found)),
     links: sites::rocketmq::LINKS,
 };
 
-async fn examine(servers: Servers<'_>, found: &mut Diagnosis) -> Result<()> {
-    let Servers {
+async fn examine(servers: ServerQueryContext<'_>, found: &mut Diagnosis) -> Result<()> {
+    let ServerQueryContext {
         api,
         seen,
         access,
@@ -30,32 +32,35 @@ async fn examine(servers: Servers<'_>, found: &mut Diagnosis) -> Result<()> {
     } = servers;
     let consumers = async {
         if is_thorough {
-            bounded(rocketmq::query_consumers(seen, access)).await
+            with_server_timeout(rocketmq::query_consumers(seen, access)).await
         } else {
             Ok(<_>::default())
         }
     };
     let brokers = async {
-        let clusters = bounded(rocketmq::query(access)).await?;
+        let clusters = with_server_timeout(rocketmq::query(access)).await?;
         let client = api.client(&seen.desired.namespace).filter(|_| is_thorough);
-        let pairs = bounded(divergence::query(seen, access, &clusters, client.as_ref())).await;
+        let pairs =
+            with_server_timeout(divergence::query(seen, access, &clusters, client.as_ref())).await;
         Ok::<_, Refusal>((rocketmq::name_pods(clusters, access), pairs))
     };
     let (brokers, consumers, survey) = futures::join!(
         brokers,
         consumers,
-        bounded(rocketmq_survey::query(seen, access))
+        with_server_timeout(rocketmq_survey::query(seen, access))
     );
     let (clusters, pairs) = brokers?;
     rocketmq::examine(seen, &clusters, found);
-    let pairs = found.known("commit logs", pairs).unwrap_or_default();
+    let pairs = found
+        .value_or_record("commit logs", pairs)
+        .unwrap_or_default();
     let differing = pairs
         .iter()
         .filter(|(.., difference)| matches!(difference, Ok(Some(_))));
     let explained: Vec<_> = differing.map(|(replica, ..)| replica.clone()).collect();
     divergence::examine(seen, pairs, found);
     if let Some(survey) = found
-        .known(SETTINGS, survey)
+        .value_or_record(SETTINGS, survey)
         .filter(|_| !found.has(Kind::OperationRunning))
     {
         if rollout::is_settled(seen, found) {
@@ -66,23 +71,25 @@ async fn examine(servers: Servers<'_>, found: &mut Diagnosis) -> Result<()> {
         let client = api.client(&seen.desired.namespace);
         let masters = survey.masters().filter(|_| is_thorough);
         let groups = masters.map(|master| {
-            within(
+            with_timeout(
                 COMPARISON_TIMEOUT,
                 rocketmq_replicas::query(access, client.as_ref(), &survey, master),
             )
         });
         for copies in futures::future::join_all(groups).await {
-            if let Some(copies) = found.known(rocketmq_replicas::SUBJECT, copies) {
+            if let Some(copies) = found.value_or_record(rocketmq_replicas::SUBJECT, copies) {
                 rocketmq_replicas::examine(seen, copies, &explained, found);
             }
         }
     }
-    let (groups, stuck) = found.known("consumers", consumers).unwrap_or_default();
+    let (groups, stuck) = found
+        .value_or_record("consumers", consumers)
+        .unwrap_or_default();
     rocketmq::examine_consumers(seen, &groups, &stuck, found);
     if is_thorough {
-        let overruns = bounded(rocketmq_offsets::query(seen, access)).await;
+        let overruns = with_server_timeout(rocketmq_offsets::query(seen, access)).await;
         let overruns = found
-            .known("consumer offsets", overruns)
+            .value_or_record("consumer offsets", overruns)
             .unwrap_or_default();
         rocketmq_offsets::examine(seen, &overruns, found);
     }

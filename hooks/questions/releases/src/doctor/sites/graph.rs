@@ -203,11 +203,11 @@ pub(super) fn groups(sites: &[Site]) -> Vec<(Vec<&Site>, Group)> {
     let linked = groups
         .filter(|members| members.len() > 1 || members.iter().any(|site| !site.peers.is_empty()));
     linked
-        .map(|members| (members.clone(), draw(&members)))
+        .map(|members| (members.clone(), build_group(&members)))
         .collect()
 }
 
-fn draw(members: &[&Site]) -> Group {
+fn build_group(members: &[&Site]) -> Group {
     let mut group = Group::default();
     group.nodes.extend(members.iter().map(|site| Node {
         label: site.label(),

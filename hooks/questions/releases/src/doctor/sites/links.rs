@@ -11,22 +11,22 @@ use crate::doctor::finding::Diagnosis;
 use crate::doctor::observation::Observation;
 
 /// A Service name and port name through which a standby connects.
-pub(super) type Entrance = (String, &'static str);
+pub(super) type StandbyServicePort = (String, &'static str);
 
 /// The functions that discover the links of one product family.
-pub(in crate::doctor) struct Links {
+pub(in crate::doctor) struct LinkDiscovery {
     /// Whether the values suggest a link. Only then are the servers queried.
     pub(super) is_active: fn(&Value) -> bool,
     /// Adds the role, identity and peers that follow from the values.
     pub(super) describe: fn(&Desired<Value>, &mut Site),
     /// Returns the Services and ports through which a standby reaches the release.
-    pub(super) entrances: fn(&Desired<Value>) -> Vec<Entrance>,
+    pub(super) entrances: fn(&Desired<Value>) -> Vec<StandbyServicePort>,
     /// Queries the servers, and adds the link state that they report.
-    pub(super) query: for<'a> fn(Linked<'a>, &'a mut Site) -> LocalBoxFuture<'a, Result<()>>,
+    pub(super) query: for<'a> fn(LinkedRelease<'a>, &'a mut Site) -> LocalBoxFuture<'a, Result<()>>,
 }
 
 /// A running release whose values suggest a link.
-pub(super) struct Linked<'a> {
+pub(super) struct LinkedRelease<'a> {
     pub api: &'a dyn DynApi,
     pub place: Place,
     pub observed: Observation,

@@ -8,7 +8,7 @@ use crate::doctor::finding::{Diagnosis, Remedy};
 use crate::families;
 
 /// Adds the findings and the switchover plans. `members` are the group's first nodes.
-pub(super) fn judge(members: &[&Site], group: &mut Group) {
+pub(super) fn add_findings(members: &[&Site], group: &mut Group) {
     let mut found = Diagnosis::default();
     let broken = group.links.iter().filter(|link| link.is_up == Some(false));
     for link in broken

@@ -5,13 +5,13 @@ use midships_model::desired::Desired;
 use serde_json::Value;
 
 use super::addresses::amqp_peer;
-use super::links::{Linked, Links};
+use super::links::{LinkDiscovery, LinkedRelease};
 use super::site::{Follower, LinkKind, Peer, Site};
 use crate::access::text;
 use crate::api::{DynApi, Refusal, Result, resources};
 use crate::families;
 
-pub(in crate::doctor) const LINKS: Links = Links {
+pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
     is_active: |values| {
         items(values, "/plugins").contains(&"rabbitmq_federation".into())
             || !items(values, "/topology/shovels").is_empty()
@@ -75,7 +75,7 @@ async fn peers(api: &dyn DynApi, namespace: &str, values: &Value) -> Result<Vec<
     Ok(peers)
 }
 
-async fn query(linked: Linked<'_>, site: &mut Site) -> Result<()> {
+async fn query(linked: LinkedRelease<'_>, site: &mut Site) -> Result<()> {
     let (api, observed) = (linked.api, linked.observed);
     site.peers = peers(api, &linked.place.namespace, &observed.desired.values).await?;
     let access = observed.reach(api, &linked.place).await?;

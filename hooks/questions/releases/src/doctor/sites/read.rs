@@ -12,7 +12,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::addresses::of_services;
-use super::links::{Linked, Links, is_exposed};
+use super::links::{LinkDiscovery, LinkedRelease, is_exposed};
 use super::site::{FLAGS, Site};
 use crate::access::text;
 use crate::api::{Api, DynApi, Place, Refusal, Result, resources};
@@ -21,7 +21,7 @@ use crate::doctor::examiners;
 use crate::doctor::finding::Diagnosis;
 use crate::doctor::observation::Observation;
 use crate::inventory::{AT_ONCE, objects_of, own, with_values};
-use crate::partial::{Unknown, known};
+use crate::partial::{Unknown, value_or_record};
 use crate::releases::Release;
 
 /// The time limit for querying one release, so that a slow release does not block the others.
@@ -85,7 +85,7 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
         });
         let sites: Vec<_> = sites.buffered(AT_ONCE).collect().await;
         let sites = sites.into_iter().map(|(site, result)| {
-            known(
+            value_or_record(
                 &format!("release {}/{}", site.namespace, site.release),
                 result,
                 &mut unknown,
@@ -119,7 +119,7 @@ async fn node_addresses(api: &dyn DynApi) -> Vec<String> {
 /// Builds a site from the release's values alone.
 fn describe(
     cluster: Option<&str>,
-    links: &Links,
+    links: &LinkDiscovery,
     release: &Release,
     desired: &Desired<Value>,
 ) -> Site {
@@ -140,7 +140,7 @@ fn describe(
 /// Adds the information from the release's Kubernetes objects and servers to a site.
 async fn query(
     api: &dyn DynApi,
-    links: &Links,
+    links: &LinkDiscovery,
     site: &mut Site,
     nodes: &mut Vec<String>,
 ) -> Result<()> {
@@ -162,7 +162,7 @@ async fn query(
         return Ok(());
     }
     (links.query)(
-        Linked {
+        LinkedRelease {
             api,
             place,
             observed,

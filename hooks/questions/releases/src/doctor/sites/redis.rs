@@ -6,7 +6,7 @@ use midships_model::{redis, redis_cluster, redis_sentinel};
 use serde_json::Value;
 
 use super::addresses::peer;
-use super::links::{Entrance, Linked, Links};
+use super::links::{LinkDiscovery, LinkedRelease, StandbyServicePort};
 use super::recordings;
 use super::site::{LinkKind, Replication, Role, Site};
 use crate::access::{TLS_SECRET, text};
@@ -18,7 +18,7 @@ use crate::doctor::{cluster_standby, redis as servers, rollout, workloads};
 /// The address that a standby announces to its primary.
 const STANDBY: &str = "ip=127.0.0.1,";
 
-pub(in crate::doctor) const LINKS: Links = Links {
+pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
     is_active: |values| matches!(text(values, "/replication/role"), "Primary" | "Standby"),
     describe,
     entrances,
@@ -26,7 +26,7 @@ pub(in crate::doctor) const LINKS: Links = Links {
 };
 
 /// The Services and the port that lead to a Redis release's master.
-fn entrances(desired: &Desired<Value>) -> Vec<Entrance> {
+fn entrances(desired: &Desired<Value>) -> Vec<StandbyServicePort> {
     let port = if text(&desired.values, TLS_SECRET).is_empty() {
         "redis"
     } else {
@@ -76,7 +76,7 @@ fn describe(desired: &Desired<Value>, site: &mut Site) {
     }
 }
 
-async fn query(linked: Linked<'_>, site: &mut Site) -> Result<()> {
+async fn query(linked: LinkedRelease<'_>, site: &mut Site) -> Result<()> {
     let (observed, mut found) = (linked.observed, linked.found);
     let access = observed.reach(linked.api, &linked.place).await?;
     let reports = servers::query(&observed, &access, &[]).await?;

@@ -9,13 +9,13 @@ use midships_questions_rocketmq::Servers;
 use serde_json::Value;
 
 use super::addresses::peer;
-use super::links::{Linked, Links, is_exposed};
+use super::links::{LinkDiscovery, LinkedRelease, is_exposed};
 use super::site::{Follower, LinkKind, Site};
 use crate::access::{Access, items, text};
 use crate::api::{Refusal, Result};
 use crate::families;
 
-pub(in crate::doctor) const LINKS: Links = Links {
+pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
     is_active: |values| text(values, "/nameServers/source") == "Addresses" || is_exposed(values),
     describe,
     entrances: |_| Vec::new(),
@@ -35,7 +35,7 @@ fn describe(desired: &Desired<Value>, site: &mut Site) {
     }
 }
 
-async fn query(linked: Linked<'_>, site: &mut Site) -> Result<()> {
+async fn query(linked: LinkedRelease<'_>, site: &mut Site) -> Result<()> {
     if linked.observed.pods_of("name-server").next().is_some() {
         let access = linked.observed.reach(linked.api, &linked.place).await?;
         site.followers = Some(registered_brokers(&access).await?);
