@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde_json::Value;
 use snafu::{ResultExt, Snafu};
 
-use crate::validate::{self, Target, ValidateError};
+use crate::validate::{self, ValidateError, ValidationTarget};
 
 /// An error that prevented a change from being previewed.
 #[derive(Debug, Snafu)]
@@ -58,7 +58,7 @@ impl Changes {
 
 /// The result of previewing a change of values.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Answer {
+pub enum ChangePreview {
     /// Both sets of values are valid, and these are the effects of the upgrade.
     Changes(Changes),
     /// The old or the new values are invalid, so the change was not assessed.
@@ -69,8 +69,8 @@ pub enum Answer {
 ///
 /// # Errors
 /// When no chart has that name.
-pub fn change(chart: &str, old: &str, new: &str) -> Result<Answer, ChangeError> {
-    let target = Target::named(chart).context(ValidateSnafu)?;
+pub fn change(chart: &str, old: &str, new: &str) -> Result<ChangePreview, ChangeError> {
+    let target = ValidationTarget::named(chart).context(ValidateSnafu)?;
     between(&target, old, new)
 }
 
@@ -79,18 +79,22 @@ pub fn change(chart: &str, old: &str, new: &str) -> Result<Answer, ChangeError> 
 ///
 /// # Errors
 /// If the model has a bug.
-pub(crate) fn between(target: &Target<'_>, old: &str, new: &str) -> Result<Answer, ChangeError> {
+pub(crate) fn between(
+    target: &ValidationTarget<'_>,
+    old: &str,
+    new: &str,
+) -> Result<ChangePreview, ChangeError> {
     let mut sides = Vec::new();
     for (side, text) in [(Side::Old, old), (Side::New, new)] {
         let findings = validate::check(target, text, None).context(ValidateSnafu)?;
         if !findings.is_empty() {
-            return Ok(Answer::Refused(side, findings));
+            return Ok(ChangePreview::Refused(side, findings));
         }
-        sides.push(validate::laid_over(target.described(), text));
+        sides.push(validate::merged_with_defaults(target.described(), text));
     }
     let findings = validate::advisories::introduced(target, &target.complete(&sides[0]), new);
     if !findings.is_empty() {
-        return Ok(Answer::Refused(Side::New, findings));
+        return Ok(ChangePreview::Refused(Side::New, findings));
     }
     let (old, new) = (&sides[0], &sides[1]);
     let Assessment { changes, risks } = target.assess(target, old, new);
@@ -110,7 +114,7 @@ pub(crate) fn between(target: &Target<'_>, old: &str, new: &str) -> Result<Answe
             .model
             .estimate(&target.complete(new), &operations)
     };
-    Ok(Answer::Changes(Changes {
+    Ok(ChangePreview::Changes(Changes {
         changes,
         operations,
         timeout_seconds,
@@ -138,8 +142,8 @@ mod tests {
 
     fn told_of(chart: &str, old: &str, new: &str) -> String {
         match change(chart, old, new).unwrap() {
-            Answer::Refused(side, findings) => format!("{side:?}: {}", findings[0]),
-            Answer::Changes(changes) => {
+            ChangePreview::Refused(side, findings) => format!("{side:?}: {}", findings[0]),
+            ChangePreview::Changes(changes) => {
                 let mut told = String::new();
                 for change in &changes.changes {
                     let (old, new) = (shown(&change.old), shown(&change.new));

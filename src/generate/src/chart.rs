@@ -16,15 +16,15 @@ use snafu::{ResultExt, Snafu, ensure};
 use crate::docs_url::{self, DocsUrl};
 use crate::forms::{self, Language};
 use crate::lint::{self, LintError};
-use crate::namespace::{self, Namespace};
-use crate::offering::completion::Completion;
+use crate::namespace::{self, TemplateNamespace};
+use crate::offering::completion::OfferingOverrides;
 use crate::offering::file::offering_schema;
 use crate::offering::short;
 use crate::own_image::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};
-use crate::portal::{PortalForm, Source};
-use crate::registry::{ABOUT, ABOUT_OFFERING, CHARTS, Entry};
+use crate::portal::{PortalForm, PortalFormInputs};
+use crate::registry::{ABOUT, ABOUT_OFFERING, CHARTS, ChartEntry};
 use crate::rendered::Chart;
-use crate::template::{Context, Renderer, tidy};
+use crate::template::{RenderContext, Renderer, tidy};
 use crate::{definitions, normalize, readme, rule_files, schema, values_file, versions};
 
 /// The version of the built-in charts, which is the generator's own version.
@@ -78,9 +78,9 @@ pub enum Error {
 const KUBERNETES: &str = ">=1.29.0-0";
 
 /// The inputs for generating one chart: a built-in chart, or an offering that narrows one.
-pub(crate) struct Plan<'a> {
+pub(crate) struct ChartInputs<'a> {
     /// The built-in chart, or the base chart of an offering.
-    pub entry: &'static Entry,
+    pub entry: &'static ChartEntry,
     pub name: String,
     pub version: String,
     /// The chart's display name.
@@ -100,17 +100,17 @@ pub(crate) struct Plan<'a> {
     /// The base chart's values that result from the defaults.
     pub values: Value,
     /// The values that an offering sets itself; `None` for a built-in chart.
-    pub completion: Option<&'a Completion>,
+    pub completion: Option<&'a OfferingOverrides>,
     /// The portal whose install form the chart includes.
     pub portal: Option<PortalForm>,
     /// Whether another chart can have the same name and version, but other templates.
     pub is_variant: bool,
 }
 
-impl<'a> Plan<'a> {
+impl<'a> ChartInputs<'a> {
     /// Returns the inputs for a built-in chart.
     fn of_model(
-        entry: &'static Entry,
+        entry: &'static ChartEntry,
         description: &'a Description,
         portal: Option<PortalForm>,
     ) -> Self {
@@ -188,7 +188,7 @@ fn of_model(
             .description(images)
             .and_then(|base| docs_url::with_runbook(entry.model.chart, base, docs))
             .context(DescribeSnafu)?;
-        let mut plan = Plan::of_model(entry, &description, portal);
+        let mut plan = ChartInputs::of_model(entry, &description, portal);
         plan.is_variant |= !images.is_empty() || docs.is_some();
         make(&plan)
     });
@@ -227,11 +227,11 @@ pub(crate) fn outputs_for(portal: Option<PortalForm>) -> Result<BTreeMap<String,
 /// # Errors
 /// As [`outputs`].
 pub(crate) fn outputs_of(
-    entry: &'static Entry,
+    entry: &'static ChartEntry,
     portal: Option<PortalForm>,
 ) -> Result<BTreeMap<String, Vec<u8>>, Error> {
     let description = entry.description(&[]).context(DescribeSnafu)?;
-    files_of(&Plan::of_model(entry, &description, portal))
+    files_of(&ChartInputs::of_model(entry, &description, portal))
 }
 
 /// Generates the chart and schema files of one chart, keyed by their paths in the output directory.
@@ -239,7 +239,7 @@ pub(crate) fn outputs_of(
 /// # Errors
 /// If a template source fails to render, or the templates and the model use different fields. Both
 /// are bugs.
-pub(crate) fn files_of(plan: &Plan<'_>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
+pub(crate) fn files_of(plan: &ChartInputs<'_>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
     let mut files = BTreeMap::new();
     let name = &plan.name;
     // Generating the forms takes as long as all the rest, so it runs on a second thread.
@@ -263,7 +263,7 @@ pub(crate) fn files_of(plan: &Plan<'_>) -> Result<BTreeMap<String, Vec<u8>>, Err
 }
 
 /// Generates the form definitions that go into `schemas/` rather than into the chart.
-fn files_of_forms(plan: &Plan<'_>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
+fn files_of_forms(plan: &ChartInputs<'_>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
     let mut files = BTreeMap::new();
     let name = &plan.name;
     for (kind, schema) in forms::schemas(plan.forms, &published_fields(plan)) {
@@ -285,7 +285,7 @@ fn files_of_forms(plan: &Plan<'_>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
 }
 
 /// The offering file and the fields of a built-in chart's short form.
-fn short_form(plan: &Plan<'_>) -> Result<Option<(&'static str, Description)>, Error> {
+fn short_form(plan: &ChartInputs<'_>) -> Result<Option<(&'static str, Description)>, Error> {
     let source = short::source(&plan.name).filter(|_| plan.completion.is_none());
     let described =
         source.map(|source| short::describe(source, plan.base).map(|fields| (source, fields)));
@@ -293,7 +293,7 @@ fn short_form(plan: &Plan<'_>) -> Result<Option<(&'static str, Description)>, Er
 }
 
 /// The fields whose defaults publishing replaces.
-fn published_fields(plan: &Plan<'_>) -> Vec<String> {
+fn published_fields(plan: &ChartInputs<'_>) -> Vec<String> {
     let groups = plan.entry.own_image_groups(plan.base).into_iter();
     groups
         .flat_map(|group| ["repository", "tag"].map(|field| format!("{group}.image.{field}")))
@@ -305,13 +305,13 @@ fn published_fields(plan: &Plan<'_>) -> Vec<String> {
 ///
 /// # Errors
 /// If a template source fails to render, which is a bug.
-pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
+pub(crate) fn make(plan: &ChartInputs<'_>) -> Result<Chart, Error> {
     let (name, model) = (&plan.name, &plan.entry.model);
     let renderer = Renderer::new(model.chart, plan.entry.all_sources())
         .context(RenderSnafu { name: "all" })?;
     let rules = rule_files::of(&renderer, model, plan.base, plan.described)
         .context(RenderSnafu { name: "rules" })?;
-    let context = Context::of(context(plan, &rules.templates)?);
+    let context = RenderContext::of(context(plan, &rules.templates)?);
     let (mut files, namespace) = rendered_sources(plan, &renderer, &context)?;
     files.insert(
         "rules.json".to_owned(),
@@ -340,7 +340,7 @@ pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
     if let Some(portal) = plan.portal {
         omitted = published_fields(plan);
         let short = short_form(plan)?;
-        let source = Source {
+        let source = PortalFormInputs {
             full: plan.forms,
             short: short.as_ref().map(|(_, fields)| fields),
             defaults: plan.described.defaults(),
@@ -384,10 +384,10 @@ pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
 /// Renders the template sources and the helper files with their shared blocks. Also returns the
 /// namespace of their named templates.
 fn rendered_sources(
-    plan: &Plan<'_>,
+    plan: &ChartInputs<'_>,
     renderer: &Renderer,
-    context: &Context,
-) -> Result<(BTreeMap<String, Vec<u8>>, Namespace<'static>), Error> {
+    context: &RenderContext,
+) -> Result<(BTreeMap<String, Vec<u8>>, TemplateNamespace<'static>), Error> {
     let mut texts = Vec::new();
     for source in plan.entry.files() {
         let text = renderer
@@ -403,7 +403,8 @@ fn rendered_sources(
     let completion = plan.completion.map(|completion| completion.template(base));
     let templates = texts.iter().map(|(_, text)| text).chain(&completion);
     let chart = (plan.name.as_str(), plan.version.as_str());
-    let namespace = Namespace::new(base, chart, plan.is_variant, templates.map(String::as_str));
+    let namespace =
+        TemplateNamespace::new(base, chart, plan.is_variant, templates.map(String::as_str));
     for (path, text) in &mut texts {
         if path.starts_with("templates/") {
             *text = tidy(&namespace.apply(text));
@@ -432,7 +433,7 @@ fn with_prepared_values(chart: &str, source: &str, text: String) -> String {
 }
 
 /// The templates that `applied.yaml` renders again to list their objects. The user's own manifests need not be in the release's namespace.
-fn object_templates(entry: &Entry) -> Vec<&'static str> {
+fn object_templates(entry: &ChartEntry) -> Vec<&'static str> {
     let without_own_objects = ["applied.yaml", "extra-manifests.yaml", "refuse.yaml"];
     let files = entry
         .files()
@@ -445,7 +446,7 @@ fn object_templates(entry: &Entry) -> Vec<&'static str> {
 
 /// Builds the variables for template sources: those common to all charts, and the facts from this
 /// chart's registry entry.
-fn context(plan: &Plan<'_>, rules: &[Value]) -> Result<Value, Error> {
+fn context(plan: &ChartInputs<'_>, rules: &[Value]) -> Result<Value, Error> {
     let paths = |description: &Description| -> Vec<String> {
         let fields = description.fields().into_iter();
         fields.map(|field| field.path.to_owned()).collect()
@@ -473,7 +474,7 @@ fn context(plan: &Plan<'_>, rules: &[Value]) -> Result<Value, Error> {
         "displayName": in_quotes(&plan.title),
         "keywords": plan.keywords.iter().map(|word| in_quotes(word)).collect::<Vec<_>>(),
         "isOffering": plan.completion.is_some(),
-        "ofOffering": plan.completion.map(Completion::of_offering).unwrap_or_default(),
+        "ofOffering": plan.completion.map(OfferingOverrides::of_offering).unwrap_or_default(),
         "settable": settable,
         "hidden": hidden,
         "kubeVersion": KUBERNETES,
@@ -503,7 +504,7 @@ fn context(plan: &Plan<'_>, rules: &[Value]) -> Result<Value, Error> {
 }
 
 /// For a portal's chart, returns each midships image that values can set, with its values group.
-fn portal_images(plan: &Plan<'_>) -> Vec<Value> {
+fn portal_images(plan: &ChartInputs<'_>) -> Vec<Value> {
     let groups = plan.portal.map(|_| plan.entry.own_image_groups(plan.base));
     let settable = groups.into_iter().flatten().filter(|group| {
         plan.described
@@ -533,7 +534,7 @@ fn host_path_conditions(description: &Description) -> Vec<Value> {
 }
 
 /// Returns the defaults that publishing replaces, as JSON inside a quoted YAML string.
-fn published_defaults(plan: &Plan<'_>) -> String {
+fn published_defaults(plan: &ChartInputs<'_>) -> String {
     let defaults = plan.described.defaults();
     let images = [HOOK_IMAGE, CONSOLE_IMAGE].into_iter().filter_map(|field| {
         let (group, name) = field.split_once('.')?;
@@ -582,7 +583,7 @@ mod tests {
     fn the_model_and_the_templates_name_the_same_fields() {
         for entry in registry::CHARTS {
             let description = entry.description(&[]).unwrap();
-            let chart = make(&Plan::of_model(entry, &description, None)).unwrap();
+            let chart = make(&ChartInputs::of_model(entry, &description, None)).unwrap();
             assert_eq!(crate::lint(&chart).unwrap(), Vec::<String>::new());
         }
     }

@@ -9,7 +9,7 @@ const MINIMUM_BYTES: usize = 80;
 
 /// Replaces each repeated subschema with a `$ref`. The schema must have no references or definitions of its own.
 pub(crate) fn share(mut schema: Value) -> Value {
-    let mut sharing = Sharing::default();
+    let mut sharing = SubschemaDeduplicator::default();
     sharing.count(&mut schema);
     sharing.replace("schema", &mut schema);
     if !sharing.definitions.is_empty() {
@@ -19,7 +19,7 @@ pub(crate) fn share(mut schema: Value) -> Value {
 }
 
 #[derive(Default)]
-struct Sharing {
+struct SubschemaDeduplicator {
     /// The number of uses of each subschema, by its JSON text.
     uses: HashMap<String, usize>,
     /// The reference to each shared subschema, by its JSON text.
@@ -27,7 +27,7 @@ struct Sharing {
     definitions: Map<String, Value>,
 }
 
-impl Sharing {
+impl SubschemaDeduplicator {
     /// Counts uses. The content of a repeated subschema counts once, because it is written once.
     fn count(&mut self, schema: &mut Value) {
         for (_, child) in subschemas(schema) {

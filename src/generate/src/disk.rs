@@ -14,7 +14,7 @@ use crate::chart::{self, outputs_for, outputs_of};
 use crate::portal::PortalForm;
 use crate::registry;
 use inventory::{Inventory, SHARED, digest, is_offering_template, owner_of};
-use tree::Tree;
+use tree::OutputDirectory;
 
 /// Why the files of a checkout could not be compared or written.
 #[derive(Debug, Snafu)]
@@ -50,8 +50,8 @@ pub enum DiskError {
     },
 }
 
-impl From<tree::Failure> for DiskError {
-    fn from((path, source): tree::Failure) -> Self {
+impl From<tree::FileError> for DiskError {
+    fn from((path, source): tree::FileError) -> Self {
         Self::Access { path, source }
     }
 }
@@ -138,7 +138,7 @@ pub struct OutputPlan {
     pub kept: Vec<String>,
     /// The updated files that midships did not write.
     conflicts: Vec<String>,
-    tree: Tree,
+    tree: OutputDirectory,
     wanted: BTreeMap<String, Vec<u8>>,
     owners: BTreeSet<String>,
 }
@@ -169,7 +169,7 @@ impl OutputPlan {
                 outputs_of(entry, portal).context(GenerateSnafu)?,
             );
         }
-        let tree = Tree(root.to_owned());
+        let tree = OutputDirectory(root.to_owned());
         // Includes built-in charts that an earlier version generated and this one does not.
         let schemas = tree.entries("schemas")?;
         let owners = schemas.iter().filter_map(|path| Inventory::owner(path));
@@ -193,11 +193,15 @@ impl OutputPlan {
         chart: &str,
         wanted: BTreeMap<String, Vec<u8>>,
     ) -> Result<Self, DiskError> {
-        Self::new(Tree(root.to_owned()), [chart.to_owned()].into(), wanted)
+        Self::new(
+            OutputDirectory(root.to_owned()),
+            [chart.to_owned()].into(),
+            wanted,
+        )
     }
 
     fn new(
-        tree: Tree,
+        tree: OutputDirectory,
         mut owners: BTreeSet<String>,
         wanted: BTreeMap<String, Vec<u8>>,
     ) -> Result<Self, DiskError> {
@@ -380,7 +384,7 @@ impl OutputPlan {
     }
 }
 
-fn recorded(tree: &Tree, owner: &str) -> Result<Option<Inventory>, DiskError> {
+fn recorded(tree: &OutputDirectory, owner: &str) -> Result<Option<Inventory>, DiskError> {
     Ok(tree
         .read(&Inventory::path(owner))?
         .and_then(|bytes| Inventory::parse(owner, &bytes)))

@@ -51,7 +51,9 @@ mod values_file;
 mod versions;
 mod yaml;
 
-pub use change::{Answer, ChangeError, Changes, Side, change, shown};
+/// The former name of [`ChangePreview`].
+pub use change::ChangePreview as Answer;
+pub use change::{ChangeError, ChangePreview, Changes, Side, change, shown};
 pub use chart::{Error, charts, charts_with, outputs, portal_charts, published_charts};
 pub use disk::{Difference, DiskError, OutputPlan, check, check_files, write, write_files};
 pub use docs_url::{DocsUrl, DocsUrlError};
@@ -60,8 +62,10 @@ pub use midships_model::change::{Change, Effect};
 pub use midships_model::model::Model;
 pub use midships_model::risk::{Risk, RiskKind};
 pub use midships_model::rules::{Finding, Place, Related, Release, Severity, Suggestion};
+/// The former name of [`OfferingReadResult`].
+pub use offering::OfferingReadResult as Reading;
 pub use offering::{
-    Comparison, Icon, NarrowedField, Offering, OfferingError, Reading, ReleaseUpgrade,
+    Comparison, Icon, NarrowedField, Offering, OfferingError, OfferingReadResult, ReleaseUpgrade,
     UpgradeOutcome, icon_of, offering_schema,
 };
 pub use own_image::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use midships_model::description::{Description, DescriptionError, is_within};
 use snafu::{OptionExt, ResultExt, Snafu};
 
-use crate::registry::{self, Entry};
+use crate::registry::{self, ChartEntry};
 use crate::rendered::Chart;
 
 /// An error that prevented a chart from being linted.
@@ -49,7 +49,7 @@ pub fn lint(chart: &Chart) -> Result<Vec<String>, LintError> {
 /// # Errors
 /// When a template cannot be read.
 pub(crate) fn between(
-    entry: &Entry,
+    entry: &ChartEntry,
     chart: &Chart,
     description: &Description,
 ) -> Result<Vec<String>, LintError> {

@@ -17,13 +17,13 @@ pub(crate) const ALIASES: &str = "templates/names/0/0/0/0/0/0/0/0/_aliases.tpl";
 const RULES: &str = "rule.";
 
 /// The named templates of one chart.
-pub(crate) struct Namespace<'a> {
+pub(crate) struct TemplateNamespace<'a> {
     base: &'a str,
     prefix: String,
     names: BTreeSet<String>,
 }
 
-impl<'a> Namespace<'a> {
+impl<'a> TemplateNamespace<'a> {
     /// The namespace of `templates`, whose names start with `base`. With `is_variant`, `chart` and `version` do not determine their text.
     pub(crate) fn new<'t>(
         base: &'a str,

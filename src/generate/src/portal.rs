@@ -34,7 +34,7 @@ pub struct PortalForm {
 }
 
 /// The inputs for generating a portal's form files.
-pub(crate) struct Source<'a> {
+pub(crate) struct PortalFormInputs<'a> {
     /// The fields of the full form.
     pub full: &'a Description,
     /// The fields of the short form, if the chart has one.
@@ -93,7 +93,7 @@ impl PortalForm {
     /// Puts the form into the chart's `values.schema.json` or `questions.yaml`.
     pub(crate) fn apply(
         self,
-        source: &Source<'_>,
+        source: &PortalFormInputs<'_>,
         schema: &mut Value,
         texts: &mut BTreeMap<&str, String>,
     ) {
@@ -121,7 +121,7 @@ impl PortalForm {
             defaults: source.defaults,
             omitted: source.published,
         };
-        *schema = beside(schema.take(), form.schema());
+        *schema = combine_schemas(schema.take(), form.schema());
     }
 }
 
@@ -129,7 +129,7 @@ impl PortalForm {
 ///
 /// Draft-07 validators ignore the keys beside `$ref`, and renderers read them. A renderer that resolves the reference finds only
 /// an empty `if`, whose `then` the root overrides.
-fn beside(mut values: Value, mut form: Value) -> Value {
+fn combine_schemas(mut values: Value, mut form: Value) -> Value {
     let dialect = values
         .as_object_mut()
         .and_then(|root| root.shift_remove("$schema"));

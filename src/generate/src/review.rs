@@ -4,7 +4,7 @@ use midships_model::model::full_name;
 use midships_model::rules::{Finding, Release};
 
 use crate::totals::{self, Totals};
-use crate::validate::{self, Target, ValidateError, advisories};
+use crate::validate::{self, ValidateError, ValidationTarget, advisories};
 
 /// The result of validating the values of an install or upgrade.
 #[derive(Clone, Debug)]
@@ -29,17 +29,17 @@ pub fn review(
     before: Option<&str>,
     release: Option<&Release>,
 ) -> Result<Review, ValidateError> {
-    of(&Target::named(chart)?, text, before, release)
+    of(&ValidationTarget::named(chart)?, text, before, release)
 }
 
 pub(crate) fn of(
-    target: &Target<'_>,
+    target: &ValidationTarget<'_>,
     text: &str,
     before: Option<&str>,
     release: Option<&Release>,
 ) -> Result<Review, ValidateError> {
     let chart = target.entry.model.chart;
-    let values = target.complete(&validate::laid_over(target.described(), text));
+    let values = target.complete(&validate::merged_with_defaults(target.described(), text));
     let mut findings = validate::check(target, text, release)?;
     let totals = findings.is_empty().then(|| totals::of(chart, &values));
     if findings.is_empty() {
@@ -49,7 +49,7 @@ pub(crate) fn of(
         };
         findings.extend(advisories::rejected_directives_of(target, text));
     }
-    let mut warnings = validate::idle(target, text);
+    let mut warnings = validate::ineffective_values(target, text);
     warnings.extend(advisories::end_of_life_of(target, text));
     warnings.retain(|warning| {
         let mut errors = findings.iter();

@@ -10,7 +10,7 @@ use midships_model::{rabbitmq, rocketmq};
 use serde_json::{Map, Value, json};
 
 use crate::template::Renderer;
-use crate::template::actions::{self, Piece, Term};
+use crate::template::actions::{self, Operand, TemplatePiece};
 
 /// The placeholder for the section name while a rule with several sections is rendered.
 const SECTION: &str = "SECTION";
@@ -121,61 +121,63 @@ fn parameterized(text: &str, id: &str, tables: &mut Value) -> String {
     let mut count = 0;
     for piece in &mut pieces {
         match piece {
-            Piece::Text(text) => *text = text.replace(SECTION, "{{ $.section }}"),
-            Piece::Action(action) => actions::each_command(&mut action.pipeline, &mut |command| {
-                command.iter_mut().for_each(read_section);
-                if let [name, subject, values @ ..] = &command[..]
-                    && name.is("eq")
-                    && values.len() > MAX_INLINE
-                    && let Some(values) = values
-                        .iter()
-                        .map(|value| value.string().filter(|text| !text.contains('\\')))
-                        .collect::<Option<Vec<_>>>()
-                {
-                    count += 1;
-                    let table = if count == 1 {
-                        id.to_owned()
-                    } else {
-                        format!("{id}-{count}")
-                    };
-                    tables[&table] = json!(values);
-                    let lookup = Term::call(
-                        ["get", "$.midships.rules.tables", &json!(table).to_string()]
-                            .map(Term::word)
-                            .to_vec(),
-                    );
-                    *command = vec![Term::word("has"), subject.clone(), lookup];
-                }
-            }),
+            TemplatePiece::Text(text) => *text = text.replace(SECTION, "{{ $.section }}"),
+            TemplatePiece::Action(action) => {
+                actions::each_command(&mut action.pipeline, &mut |command| {
+                    command.iter_mut().for_each(read_section);
+                    if let [name, subject, values @ ..] = &command[..]
+                        && name.is("eq")
+                        && values.len() > MAX_INLINE
+                        && let Some(values) = values
+                            .iter()
+                            .map(|value| value.string().filter(|text| !text.contains('\\')))
+                            .collect::<Option<Vec<_>>>()
+                    {
+                        count += 1;
+                        let table = if count == 1 {
+                            id.to_owned()
+                        } else {
+                            format!("{id}-{count}")
+                        };
+                        tables[&table] = json!(values);
+                        let lookup = Operand::call(
+                            ["get", "$.midships.rules.tables", &json!(table).to_string()]
+                                .map(Operand::word)
+                                .to_vec(),
+                        );
+                        *command = vec![Operand::word("has"), subject.clone(), lookup];
+                    }
+                })
+            }
         }
     }
     actions::print(&pieces)
 }
 
-fn read_section(term: &mut Term) {
-    let Term::Word(word) = &*term else {
+fn read_section(term: &mut Operand) {
+    let Operand::Word(word) = &*term else {
         return;
     };
     let Some((before, after)) = word.split_once(SECTION) else {
         return;
     };
-    let section = Term::word("$.section");
+    let section = Operand::word("$.section");
     *term = if before.starts_with('"') {
         let parts = [
-            Term::word(format!("{before}\"")),
+            Operand::word(format!("{before}\"")),
             section,
-            Term::word(format!("\"{after}")),
+            Operand::word(format!("\"{after}")),
         ];
-        let parts: Vec<Term> = parts.into_iter().filter(|part| !part.is("\"\"")).collect();
-        let print = (parts.len() > 1).then(|| Term::word("print"));
-        Term::call(print.into_iter().chain(parts).collect())
+        let parts: Vec<Operand> = parts.into_iter().filter(|part| !part.is("\"\"")).collect();
+        let print = (parts.len() > 1).then(|| Operand::word("print"));
+        Operand::call(print.into_iter().chain(parts).collect())
     } else if before.ends_with(".Values.") {
-        Term::word(format!("$.field{after}"))
+        Operand::word(format!("$.field{after}"))
     } else {
-        Term::Group(
+        Operand::Group(
             vec![vec![
-                Term::word("index"),
-                Term::word(before.trim_end_matches('.')),
+                Operand::word("index"),
+                Operand::word(before.trim_end_matches('.')),
                 section,
             ]],
             after.to_owned(),

@@ -48,14 +48,14 @@ pub(crate) fn requirements(description: &Description) -> Vec<Value> {
     let required = fields.filter(Field::is_required);
     required
         .map(|field| {
-            let then = nested(field.path, filled(field.schema));
+            let then = nested(field.path, non_empty_constraint(field.schema));
             object([("if", holds(field.visible)), ("then", then)])
         })
         .collect()
 }
 
 /// Returns the constraint that forbids an empty value of the schema's type.
-pub(crate) fn filled(schema: &Value) -> Value {
+pub(crate) fn non_empty_constraint(schema: &Value) -> Value {
     match schema["type"].as_str() {
         Some("array") => json!({ "minItems": 1 }),
         Some("object") => json!({ "minProperties": 1 }),
@@ -69,7 +69,7 @@ pub(crate) fn holds(condition: &Condition) -> Value {
     for term in &condition.terms {
         let mut place = &mut whole;
         for step in term.path.split('.') {
-            place["required"] = with(&place["required"], step);
+            place["required"] = with_name(&place["required"], step);
             place = &mut place["properties"][step];
         }
         place["enum"] = json!(term.values);
@@ -78,7 +78,7 @@ pub(crate) fn holds(condition: &Condition) -> Value {
 }
 
 /// Returns the JSON array `names` with `name` appended, unless it is already present.
-pub(crate) fn with(names: &Value, name: &str) -> Value {
+pub(crate) fn with_name(names: &Value, name: &str) -> Value {
     let mut names = names.as_array().cloned().unwrap_or_default();
     if names.iter().all(|known| known != name) {
         names.push(json!(name));

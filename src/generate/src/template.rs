@@ -14,12 +14,12 @@ use minijinja::{Environment, UndefinedBehavior};
 use serde::Serialize;
 
 pub(crate) use fold::tidy;
-use helpers::{Helpers, Use};
+use helpers::{HelperCall, Helpers};
 
 /// The variables of a chart's template sources, converted once and shared by all sources.
-pub(crate) struct Context(minijinja::Value);
+pub(crate) struct RenderContext(minijinja::Value);
 
-impl Context {
+impl RenderContext {
     /// Converts a struct or map, whose members become the variables.
     pub(crate) fn of(members: impl Serialize) -> Self {
         Self(minijinja::Value::from(Serde(members)))
@@ -73,7 +73,7 @@ impl Renderer {
             let (name, indent) = (format!("{chart}.{name}"), given.get("at")?);
             shared.include(
                 block,
-                Use {
+                HelperCall {
                     name,
                     topic,
                     comment,
@@ -107,7 +107,11 @@ impl Renderer {
     }
 
     /// Renders a named source.
-    pub(crate) fn named(&self, name: &str, context: &Context) -> Result<String, minijinja::Error> {
+    pub(crate) fn named(
+        &self,
+        name: &str,
+        context: &RenderContext,
+    ) -> Result<String, minijinja::Error> {
         self.environment
             .get_template(name)?
             .render(context.0.clone())

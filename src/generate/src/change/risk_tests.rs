@@ -3,7 +3,8 @@
 use midships_model::change::field_words;
 
 use crate::{
-    Answer, RiskKind, Severity, Side, change, forbidden_changes, models, validate, without_effect,
+    ChangePreview, RiskKind, Severity, Side, change, forbidden_changes, models, validate,
+    without_effect,
 };
 
 /// One upgrade per line: chart, old values, new values, and the expected risks or `refused`.
@@ -58,7 +59,7 @@ rocketmq | {} | {brokers: {configuration: {fileReservedTime: 100}}} | safe
 fn each_upgrade_has_exactly_its_risks() {
     for line in UPGRADES.lines() {
         let [chart, old, new, expected] = line.split(" | ").collect::<Vec<_>>().try_into().unwrap();
-        let Answer::Changes(preview) = change(chart, old, new).unwrap() else {
+        let ChangePreview::Changes(preview) = change(chart, old, new).unwrap() else {
             panic!("{line}")
         };
         let kinds: Vec<_> = preview
@@ -142,7 +143,7 @@ fn an_advisory_warns_an_existing_release_and_refuses_a_new_violation() {
             );
             assert!(matches!(
                 change(chart, "", values).unwrap(),
-                Answer::Refused(Side::New, _)
+                ChangePreview::Refused(Side::New, _)
             ));
         }
     }

@@ -24,7 +24,7 @@ impl Output {
     }
 
     fn put(&self, path: &str, text: &str) {
-        Tree(self.root().to_owned())
+        OutputDirectory(self.root().to_owned())
             .write(path, text.as_bytes())
             .unwrap();
     }

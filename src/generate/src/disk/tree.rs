@@ -4,15 +4,15 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 /// A failed file operation and its path.
-pub(super) type Failure = (PathBuf, io::Error);
+pub(super) type FileError = (PathBuf, io::Error);
 
 /// An output directory. All paths are relative to it.
 #[derive(Debug)]
-pub(super) struct Tree(pub(super) PathBuf);
+pub(super) struct OutputDirectory(pub(super) PathBuf);
 
-impl Tree {
+impl OutputDirectory {
     /// The content of a file, or `None` if it does not exist.
-    pub(super) fn read(&self, path: &str) -> Result<Option<Vec<u8>>, Failure> {
+    pub(super) fn read(&self, path: &str) -> Result<Option<Vec<u8>>, FileError> {
         let file = self.0.join(path);
         match fs::read(&file) {
             Ok(content) => Ok(Some(content)),
@@ -30,7 +30,7 @@ impl Tree {
     }
 
     /// Writes a file. A symbolic link is replaced rather than followed.
-    pub(super) fn write(&self, path: &str, content: &[u8]) -> Result<(), Failure> {
+    pub(super) fn write(&self, path: &str, content: &[u8]) -> Result<(), FileError> {
         let file = self.0.join(path);
         let write = || {
             if file.is_symlink() {
@@ -45,7 +45,7 @@ impl Tree {
     }
 
     /// Removes a file and the directories that this leaves empty.
-    pub(super) fn remove(&self, path: &str) -> Result<(), Failure> {
+    pub(super) fn remove(&self, path: &str) -> Result<(), FileError> {
         let file = self.0.join(path);
         fs::remove_file(&file).map_err(|error| (file, error))?;
         for directory in Path::new(path).ancestors().skip(1) {
@@ -57,7 +57,7 @@ impl Tree {
     }
 
     /// The entries of a directory, sorted; none if it does not exist.
-    pub(super) fn entries(&self, directory: &str) -> Result<Vec<String>, Failure> {
+    pub(super) fn entries(&self, directory: &str) -> Result<Vec<String>, FileError> {
         let path = self.0.join(directory);
         let named = |entry: io::Result<fs::DirEntry>| {
             Ok(format!(
@@ -76,7 +76,7 @@ impl Tree {
     }
 
     /// All files below a directory, without following symbolic links.
-    pub(super) fn files(&self, directory: &str) -> Result<Vec<String>, Failure> {
+    pub(super) fn files(&self, directory: &str) -> Result<Vec<String>, FileError> {
         let mut files = Vec::new();
         for entry in self.entries(directory)? {
             if self.0.join(&entry).is_dir() && !self.is_symlink(&entry) {

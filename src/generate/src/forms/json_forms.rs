@@ -200,7 +200,7 @@ pub(super) fn catalogue(description: &Description, language: Language) -> Value 
             language.level(level).to_owned(),
         );
     }
-    for (keyword, text) in refusals(language) {
+    for (keyword, text) in error_messages(language) {
         put(format!("error.{keyword}"), text.to_owned());
     }
     describe("", description.schema(), language, &mut put);
@@ -244,7 +244,7 @@ fn describe(path: &str, schema: &Value, language: Language, put: &mut impl FnMut
             );
         }
         if property["type"] == "array" {
-            for (key, text) in of_lists(language) {
+            for (key, text) in list_texts(language) {
                 put(format!("{path}.{key}"), text.to_owned());
             }
         }
@@ -254,7 +254,7 @@ fn describe(path: &str, schema: &Value, language: Language, put: &mut impl FnMut
 }
 
 /// Returns the texts for an empty list and for a list's buttons.
-fn of_lists(language: Language) -> [(&'static str, &'static str); 3] {
+fn list_texts(language: Language) -> [(&'static str, &'static str); 3] {
     match language {
         Language::English => [
             ("noDataMessage", "No entries"),
@@ -270,7 +270,7 @@ fn of_lists(language: Language) -> [(&'static str, &'static str); 3] {
 }
 
 /// Returns the validation error messages, by JSON Schema keyword.
-fn refusals(language: Language) -> [(&'static str, &'static str); 10] {
+fn error_messages(language: Language) -> [(&'static str, &'static str); 10] {
     match language {
         Language::English => [
             ("required", "must not be empty"),

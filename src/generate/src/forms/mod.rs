@@ -29,7 +29,7 @@ pub(crate) fn schemas(
     description: &Description,
     set_by_publishing: &[String],
 ) -> BTreeMap<&'static str, Value> {
-    let mut empties = rjsf::Empties::new();
+    let mut empties = rjsf::EmptyStringCache::new();
     let mut ui = |language| {
         let mut ui = rjsf::ui(description, language, &mut empties);
         for path in set_by_publishing {

@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 
 use super::fields::{options, plain};
 use super::texts::Language;
-use crate::schema::{all_of, filled, holds, nested, object, with};
+use crate::schema::{all_of, holds, nested, non_empty_constraint, object, with_name};
 
 /// Returns the form schema, with unconditional fields in place and each other field under its
 /// condition.
@@ -37,7 +37,7 @@ pub(super) fn schema(description: &Description) -> Value {
         let mut then = nested(path, branch);
         for field in required.iter().filter(|field| field.visible == *condition) {
             if is_within(field.path, path) {
-                demand(&mut then, field.path, field.schema);
+                make_required(&mut then, field.path, field.schema);
             }
         }
         branches.push(object([("if", holds(condition)), ("then", then)]));
@@ -46,7 +46,7 @@ pub(super) fn schema(description: &Description) -> Value {
         remove(&mut whole, path);
     }
     for field in required.iter().filter(|field| field.visible.is_always()) {
-        demand(&mut whole, field.path, field.schema);
+        make_required(&mut whole, field.path, field.schema);
     }
     all_of(&mut whole, branches);
     whole
@@ -67,30 +67,36 @@ fn remove(schema: &mut Value, path: &str) {
 }
 
 /// Makes a property required, and not empty.
-fn demand(schema: &mut Value, path: &str, field: &Value) {
+fn make_required(schema: &mut Value, path: &str, field: &Value) {
     let mut place = schema;
     let mut steps = path.split('.').peekable();
     while let Some(step) = steps.next() {
         if steps.peek().is_none() {
-            place["required"] = with(&place["required"], step);
+            place["required"] = with_name(&place["required"], step);
         }
         place = &mut place["properties"][step];
     }
-    if let (Some(place), Value::Object(filled)) = (place.as_object_mut(), filled(field)) {
+    if let (Some(place), Value::Object(filled)) =
+        (place.as_object_mut(), non_empty_constraint(field))
+    {
         place.extend(filled);
     }
 }
 
 /// Caches whether a string schema accepts the empty string. Many fields share a schema, and
 /// compiling a validator is slow.
-pub(super) type Empties = BTreeMap<String, bool>;
+pub(super) type EmptyStringCache = BTreeMap<String, bool>;
 
 /// Returns the `uiSchema`, with texts in one language.
-pub(super) fn ui(description: &Description, language: Language, empties: &mut Empties) -> Value {
+pub(super) fn ui(
+    description: &Description,
+    language: Language,
+    empties: &mut EmptyStringCache,
+) -> Value {
     group(description.schema(), language, empties)
 }
 
-fn group(schema: &Value, language: Language, empties: &mut Empties) -> Value {
+fn group(schema: &Value, language: Language, empties: &mut EmptyStringCache) -> Value {
     let mut ui = Map::new();
     let Some(properties) = schema["properties"].as_object() else {
         return Value::Null;
@@ -115,7 +121,7 @@ fn group(schema: &Value, language: Language, empties: &mut Empties) -> Value {
     Value::Object(ui)
 }
 
-fn field(schema: &Value, language: Language, empties: &mut Empties) -> Value {
+fn field(schema: &Value, language: Language, empties: &mut EmptyStringCache) -> Value {
     let mut ui = json!({ "ui:help": language.change(schema) });
     if schema["enum"].is_array() {
         ui["ui:enumNames"] = json!(language.choices(schema));
@@ -156,7 +162,7 @@ fn field(schema: &Value, language: Language, empties: &mut Empties) -> Value {
 }
 
 /// Whether the field accepts the empty string.
-fn takes_empty(schema: &Value, empties: &mut Empties) -> bool {
+fn takes_empty(schema: &Value, empties: &mut EmptyStringCache) -> bool {
     let mut of_texts = Map::new();
     for keyword in ["type", "minLength", "pattern"] {
         if let Some(value) = schema.get(keyword) {
@@ -201,7 +207,11 @@ mod tests {
     #[test]
     fn an_empty_text_that_is_not_the_default_is_kept() {
         let description = rocketmq::description().unwrap();
-        let ui = ui(&description, Language::English, &mut Empties::new());
+        let ui = ui(
+            &description,
+            Language::English,
+            &mut EmptyStringCache::new(),
+        );
         let requests = &ui["brokers"]["resources"]["requests"];
         assert_eq!(requests["cpu"]["ui:emptyValue"], "");
         assert!(requests["memory"].get("ui:emptyValue").is_none());

@@ -19,7 +19,7 @@ pub(crate) const RANCHER_REGISTRY: &str = "cattle.systemDefaultRegistry";
 
 /// A field that takes its value from a global one.
 #[derive(Debug, Serialize)]
-pub(crate) struct Target<'a> {
+pub(crate) struct GlobalValueTarget<'a> {
     key: &'static str,
     path: &'a str,
     default: &'a Value,
@@ -28,7 +28,7 @@ pub(crate) struct Target<'a> {
 
 /// Returns the fields that `global` values can set. Fields that an offering locks or constrains are
 /// excluded.
-pub(crate) fn targets(description: &Description) -> Vec<Target<'_>> {
+pub(crate) fn targets(description: &Description) -> Vec<GlobalValueTarget<'_>> {
     let mut targets = Vec::new();
     for field in description.fields() {
         if field.is_required()
@@ -44,7 +44,7 @@ pub(crate) fn targets(description: &Description) -> Vec<Target<'_>> {
             _ => continue,
         };
         let (path, default) = (field.path, field.default);
-        targets.extend(keys.iter().map(|key| Target {
+        targets.extend(keys.iter().map(|key| GlobalValueTarget {
             key,
             path,
             default,
@@ -54,7 +54,7 @@ pub(crate) fn targets(description: &Description) -> Vec<Target<'_>> {
     targets
 }
 
-impl Target<'_> {
+impl GlobalValueTarget<'_> {
     fn parse(&self, value: &Value) -> Option<Value> {
         let text = json!(value.as_str()?.trim_end_matches('/'));
         jsonschema::is_valid(&json!({ "pattern": self.pattern }), &text).then_some(text)

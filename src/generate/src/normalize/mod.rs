@@ -1,6 +1,6 @@
 //! Rewrites ordinary Helm spellings into the one form that the model, the rules and the templates read.
 //!
-//! [`Shape`] drives both implementations: the one here, and `templates/shared/values`, which reads it from the chart's `fields.json`.
+//! [`ValueShape`] drives both implementations: the one here, and `templates/shared/values`, which reads it from the chart's `fields.json`.
 
 pub(crate) mod globals;
 mod scalars;
@@ -10,7 +10,7 @@ mod shape;
 use midships_model::description::Description;
 use serde_json::{Value, json};
 
-pub(crate) use shape::Shape;
+pub(crate) use shape::ValueShape;
 
 /// The content of a chart's `fields.json`. For an offering, `settable` is a subset of `base`.
 pub(crate) fn chart_file(settable: &Description, base: &Description) -> Value {
@@ -28,7 +28,7 @@ pub(crate) fn chart_file(settable: &Description, base: &Description) -> Value {
         })
         .collect();
     json!({
-        "shape": Shape::of(settable.schema()),
+        "shape": ValueShape::of(settable.schema()),
         "globals": globals::targets(settable),
         "manifest": manifest,
     })

@@ -34,7 +34,7 @@ pub(super) fn as_text(value: &Value) -> Option<String> {
 
 /// The other spellings of a version field's choices. Keys are in JSON, so that `8.8` and `"8.8"` differ.
 #[derive(Debug, Default, Serialize)]
-pub(super) struct Versions {
+pub(super) struct VersionSpellings {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub aliases: BTreeMap<String, String>,
     /// Numbers that have lost a digit of the choice, as 8.1 has of 8.10.
@@ -42,7 +42,7 @@ pub(super) struct Versions {
     pub ambiguous: BTreeMap<String, String>,
 }
 
-impl Versions {
+impl VersionSpellings {
     /// Returns the alternative spellings of a version field's choices, or none for any other field.
     pub(super) fn of(schema: &Value) -> Self {
         let mut versions = Self::default();

@@ -6,15 +6,15 @@ use midships_model::fields::quantity::{
 };
 use serde_json::{Value, json};
 
-use super::scalars::{self, MAX_EXACT, Versions};
-use super::shape::{Kind, is_required};
+use super::scalars::{self, MAX_EXACT, VersionSpellings};
+use super::shape::{SpellingKind, is_required};
 
 /// Widens a schema in place. Fields keep a single type where possible, because Kubeapps builds its form from this schema, and Helm
 /// removes a null field that has a default before it validates.
 pub(crate) fn widen(schema: &mut Value) {
-    let kind = Kind::of(schema);
-    let is_group = matches!(kind, Some(Kind::Group | Kind::Resources));
-    let text = scalars::text_member(schema).or((kind == Some(Kind::Text)).then_some(""));
+    let kind = SpellingKind::of(schema);
+    let is_group = matches!(kind, Some(SpellingKind::Group | SpellingKind::Resources));
+    let text = scalars::text_member(schema).or((kind == Some(SpellingKind::Text)).then_some(""));
     if let Some(member) = text.and_then(|pointer| schema.pointer_mut(pointer)) {
         allow(member, "number");
         allow(member, "boolean");
@@ -52,11 +52,11 @@ pub(crate) fn widen(schema: &mut Value) {
         group.insert("patternProperties".to_owned(), json!({ "^x-": {} }));
     }
     match kind {
-        Some(Kind::Resources) => {
+        Some(SpellingKind::Resources) => {
             let amount = schema["properties"]["other"]["additionalProperties"].clone();
             schema["patternProperties"][RESOURCE_NAME_PATTERN] = amount;
         }
-        Some(Kind::Bytes) if schema["enum"].is_null() => {
+        Some(SpellingKind::Bytes) if schema["enum"].is_null() => {
             allow(schema, "integer");
             if schema["pattern"] == BYTES_OR_ZERO_PATTERN {
                 schema["minimum"] = json!(0);
@@ -66,8 +66,8 @@ pub(crate) fn widen(schema: &mut Value) {
                 schema["minimum"] = json!(MIN_PLAIN_BYTES);
             }
         }
-        Some(Kind::Version) => widen_version(schema),
-        Some(Kind::Secrets) => {
+        Some(SpellingKind::Version) => widen_version(schema),
+        Some(SpellingKind::Secrets) => {
             let item = &mut schema["items"];
             item["properties"] = json!({ "name": item.clone() });
             item["required"] = json!(["name"]);
@@ -80,7 +80,7 @@ pub(crate) fn widen(schema: &mut Value) {
 
 /// An ambiguous number passes the schema, so that the template can explain what YAML did to it.
 fn widen_version(schema: &mut Value) {
-    let Versions { aliases, ambiguous } = Versions::of(schema);
+    let VersionSpellings { aliases, ambiguous } = VersionSpellings::of(schema);
     let choices = schema["enum"].as_array().cloned().unwrap_or_default();
     let others = aliases
         .iter()

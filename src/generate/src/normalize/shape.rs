@@ -10,12 +10,12 @@ use midships_model::fields::quantity::{
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-use super::scalars::{self, Versions};
+use super::scalars::{self, VersionSpellings};
 
 /// The spellings that a value accepts in addition to its canonical one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) enum Kind {
+pub(super) enum SpellingKind {
     /// A group of fields: any may be absent or null, and `x-` keys are ignored.
     Group,
     /// A group of requests or limits: other resource names are moved to `other`.
@@ -32,7 +32,7 @@ pub(super) enum Kind {
     Version,
 }
 
-impl Kind {
+impl SpellingKind {
     pub(super) fn of(schema: &Value) -> Option<Self> {
         let is_field = schema["x-group"].is_string() || schema["$schema"].is_string();
         if is_field && schema["properties"].is_object() {
@@ -47,7 +47,7 @@ impl Kind {
             Some(BYTES_PATTERN | BYTES_OR_ZERO_PATTERN) => Some(Self::Bytes),
             Some(CPU_PATTERN | QUANTITY_PATTERN) => Some(Self::Quantity),
             _ if schema["x-text"] == true => Some(Self::Text),
-            _ if !Versions::of(schema).aliases.is_empty() => Some(Self::Version),
+            _ if !VersionSpellings::of(schema).aliases.is_empty() => Some(Self::Version),
             _ => (schema["x-widget"] == "secret" && schema["items"]["type"] == "string")
                 .then_some(Self::Secrets),
         }
@@ -56,14 +56,14 @@ impl Kind {
 
 /// How to normalize one value. Whatever the schema passes through to Kubernetes has no shape and keeps its nulls.
 #[derive(Debug, Serialize)]
-pub(crate) struct Shape {
+pub(crate) struct ValueShape {
     #[serde(skip_serializing_if = "Option::is_none")]
-    kind: Option<Kind>,
+    kind: Option<SpellingKind>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    fields: BTreeMap<String, Shape>,
+    fields: BTreeMap<String, ValueShape>,
     /// The shape of each list item or map value.
     #[serde(skip_serializing_if = "Option::is_none")]
-    each: Option<Box<Shape>>,
+    each: Option<Box<ValueShape>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     default: Option<Value>,
     /// The value that `null` stands for, if `null` clears the field instead of restoring its
@@ -74,16 +74,16 @@ pub(crate) struct Shape {
     #[serde(skip_serializing_if = "Not::not")]
     optional: bool,
     #[serde(flatten)]
-    versions: Versions,
+    versions: VersionSpellings,
     /// The schema of a map's keys. Helm checks a key even if its value is null.
     #[serde(skip)]
     keys: Option<Value>,
 }
 
-impl Shape {
+impl ValueShape {
     /// The shape of the values that a schema from a description accepts.
     pub(crate) fn of(schema: &Value) -> Self {
-        let kind = Kind::of(schema);
+        let kind = SpellingKind::of(schema);
         let properties = schema["properties"].as_object().into_iter().flatten();
         let fields = properties.map(|(name, property)| {
             let mut field = Self::of(property);
@@ -105,13 +105,13 @@ impl Shape {
             default: schema.get("default").cloned(),
             cleared: cleared.filter(|cleared| *cleared != schema["default"]),
             optional: false,
-            versions: Versions::of(schema),
+            versions: VersionSpellings::of(schema),
             keys: schema.get("propertyNames").cloned(),
         };
         if scalars::text_member(schema).is_some()
             && let Some(member) = shape.fields.get_mut("value").or(shape.each.as_deref_mut())
         {
-            member.kind = Some(Kind::Text);
+            member.kind = Some(SpellingKind::Text);
         }
         shape
     }
@@ -123,13 +123,13 @@ impl Shape {
 
     /// Whether an unquoted number or boolean would mean something else in quotes, as `1.10`, `yes` and `010` would.
     pub(crate) fn is_misread(&self, written: &str, value: &Value) -> bool {
-        let Versions { aliases, ambiguous } = &self.versions;
+        let VersionSpellings { aliases, ambiguous } = &self.versions;
         let read = value.to_string();
         match self.kind {
-            Some(Kind::Text) => {
+            Some(SpellingKind::Text) => {
                 scalars::as_text(value).is_some_and(|text| !text.eq_ignore_ascii_case(written))
             }
-            Some(Kind::Version) if value.is_number() => {
+            Some(SpellingKind::Version) if value.is_number() => {
                 (aliases.contains_key(&read) || ambiguous.contains_key(&read))
                     && written.strip_suffix(".0").unwrap_or(written) != read
             }
@@ -148,7 +148,10 @@ impl Shape {
     }
 
     fn is_group(&self) -> bool {
-        matches!(self.kind, Some(Kind::Group | Kind::Resources))
+        matches!(
+            self.kind,
+            Some(SpellingKind::Group | SpellingKind::Resources)
+        )
     }
 
     fn defaults(&self) -> Option<Value> {
@@ -165,8 +168,8 @@ impl Shape {
 
     fn rewrite(&self, value: &mut Value, is_complete: bool) {
         let text = match self.kind {
-            Some(Kind::Text) => scalars::as_text(value),
-            Some(Kind::Version) => self.versions.aliases.get(&value.to_string()).cloned(),
+            Some(SpellingKind::Text) => scalars::as_text(value),
+            Some(SpellingKind::Version) => self.versions.aliases.get(&value.to_string()).cloned(),
             _ => None,
         };
         if let Some(text) = text {
@@ -179,7 +182,7 @@ impl Shape {
                     let is_reference = item
                         .as_object()
                         .is_some_and(|item| item.keys().eq(["name"]));
-                    if self.kind == Some(Kind::Secrets) && is_reference {
+                    if self.kind == Some(SpellingKind::Secrets) && is_reference {
                         *item = item["name"].take();
                     } else if let Some(each) = &self.each {
                         each.rewrite(item, is_complete);
@@ -189,7 +192,8 @@ impl Shape {
             Value::Number(number) => {
                 let amount = number.as_f64().unwrap_or_default();
                 let is_size = amount == 0.0 || amount >= f64::from(MIN_PLAIN_BYTES);
-                if self.kind == Some(Kind::Quantity) || (self.kind == Some(Kind::Bytes) && is_size)
+                if self.kind == Some(SpellingKind::Quantity)
+                    || (self.kind == Some(SpellingKind::Bytes) && is_size)
                 {
                     *value = json!(amount.to_string());
                 }
@@ -209,7 +213,7 @@ impl Shape {
                 }
             }
         }
-        if self.kind == Some(Kind::Resources) {
+        if self.kind == Some(SpellingKind::Resources) {
             self.collect_other_resources(members);
         }
         members.retain(|key, member| {

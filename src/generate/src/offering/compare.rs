@@ -93,7 +93,7 @@ impl Offering {
         previous: &Self,
         releases: &[(String, String)],
     ) -> Result<Comparison, ValidateError> {
-        let versions = Versions {
+        let versions = VersionPair {
             old: previous,
             new: self,
         };
@@ -204,12 +204,12 @@ impl ReleaseUpgrade {
     }
 }
 
-struct Versions<'a> {
+struct VersionPair<'a> {
     old: &'a Offering,
     new: &'a Offering,
 }
 
-impl Versions<'_> {
+impl VersionPair<'_> {
     fn have_one_base(&self) -> bool {
         self.old.base() == self.new.base()
     }
@@ -340,7 +340,7 @@ impl Versions<'_> {
                 upgrade.edits.push(format!("set {path}"));
             }
         }
-        if self.faults(&current, &values, "")?.1 == 0 {
+        if self.count_obstacles(&current, &values, "")?.1 == 0 {
             upgrade.outcome = if upgrade.refusals.is_empty() {
                 UpgradeOutcome::Upgrades
             } else {
@@ -373,7 +373,7 @@ impl Versions<'_> {
 
     /// Returns whether the field at `path` is invalid, and the number of errors and refused
     /// changes. Required fields are ignored, because only the user can supply their values.
-    fn faults(
+    fn count_obstacles(
         &self,
         current: &Value,
         values: &Value,
@@ -404,14 +404,14 @@ impl Versions<'_> {
             .into_iter()
             .chain(self.new.extremes(path))
             .chain(default);
-        let (mut best, mut better) = (self.faults(current, values, path)?, None);
+        let (mut best, mut better) = (self.count_obstacles(current, values, path)?, None);
         for candidate in candidates.filter(|value| !self.is_required(path) || !is_empty(value)) {
             if best == (false, 0) {
                 break;
             }
             let mut edited = values.clone();
             put(&mut edited, path, &candidate);
-            let found = self.faults(current, &edited, path)?;
+            let found = self.count_obstacles(current, &edited, path)?;
             if found < best {
                 (best, better) = (found, Some(candidate));
             }

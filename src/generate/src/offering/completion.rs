@@ -9,23 +9,23 @@ use midships_model::rules::Finding;
 use serde_json::{Map, Value, json};
 
 use super::own_fields::{MapKey, Type};
-use super::range::Range;
+use super::range::QuantityRange;
 
 /// A field's path and its value.
-pub(super) type Setting = (String, Value);
+pub(super) type FieldSetting = (String, Value);
 
 /// An offering's size selector: the field whose choices set other fields.
 #[derive(Clone, Debug)]
-pub(super) struct Choice {
+pub(super) struct SizeSelector {
     /// The selector's key in the values.
     pub field: String,
     /// Each size's name and the values that it sets, in the order of the offering file.
-    pub sizes: Vec<(String, Vec<Setting>)>,
+    pub sizes: Vec<(String, Vec<FieldSetting>)>,
 }
 
 /// A field that the offering adds, and the map keys of the base chart that it sets.
 #[derive(Clone, Debug)]
-pub(super) struct Own {
+pub(super) struct OwnFieldTargets {
     pub name: String,
     pub kind: Type,
     pub targets: Vec<MapKey>,
@@ -33,18 +33,18 @@ pub(super) struct Own {
 
 /// The overrides that turn an offering's values into values of its base chart.
 #[derive(Clone, Debug)]
-pub(crate) struct Completion {
+pub(crate) struct OfferingOverrides {
     /// The locked values. A path can name a group whose fields are all locked.
-    pub(super) locked: Vec<Setting>,
+    pub(super) locked: Vec<FieldSetting>,
     /// The size selector, with the values that each size sets.
-    pub(super) choice: Option<Choice>,
+    pub(super) choice: Option<SizeSelector>,
     /// The bounds of quantities.
-    pub(super) ranges: Vec<Range>,
+    pub(super) ranges: Vec<QuantityRange>,
     /// The offering's own fields.
-    pub(super) own: Vec<Own>,
+    pub(super) own: Vec<OwnFieldTargets>,
 }
 
-impl Completion {
+impl OfferingOverrides {
     /// No overrides, as for a built-in chart.
     pub(crate) const NOTHING: Self = Self {
         locked: Vec::new(),
@@ -184,7 +184,7 @@ impl Completion {
                 choice.field
             );
         }
-        for Own {
+        for OwnFieldTargets {
             name,
             kind,
             targets,
@@ -224,8 +224,8 @@ pub(super) fn put(values: &mut Value, path: &str, value: &Value) {
 }
 
 /// Appends the template lines that set fields, creating any parent group that the values lack.
-fn set_all(text: &mut String, settings: &[Setting]) {
-    let mut groups: BTreeMap<&str, Vec<&Setting>> = BTreeMap::new();
+fn set_all(text: &mut String, settings: &[FieldSetting]) {
+    let mut groups: BTreeMap<&str, Vec<&FieldSetting>> = BTreeMap::new();
     for setting in settings {
         let group = setting.0.rsplit_once('.').map_or("", |(group, _)| group);
         groups.entry(group).or_default().push(setting);
@@ -243,7 +243,7 @@ fn set_all(text: &mut String, settings: &[Setting]) {
             let _ = writeln!(
                 text,
                 "{{{{- if not (kindIs \"map\" .Values.{above}) }}}}{{{{ $_ := set {} {} dict }}}}{{{{ end }}}}",
-                of_helm(outer),
+                values_expression(outer),
                 json!(name)
             );
         }
@@ -254,7 +254,7 @@ fn set_all(text: &mut String, settings: &[Setting]) {
             let _ = writeln!(
                 text,
                 "{{{{- $_ := set {} {} {} }}}}",
-                of_helm(group),
+                values_expression(group),
                 json!(name),
                 literal(value)
             );
@@ -263,7 +263,7 @@ fn set_all(text: &mut String, settings: &[Setting]) {
 }
 
 /// Returns the Helm expression for the values group at a path. The empty path is the root.
-fn of_helm(group: &str) -> String {
+fn values_expression(group: &str) -> String {
     if group.is_empty() {
         ".Values".to_owned()
     } else {
@@ -287,12 +287,12 @@ fn literal(value: &Value) -> String {
 mod tests {
     use super::*;
 
-    fn completion() -> Completion {
+    fn completion() -> OfferingOverrides {
         let size = |name: &str, groups: u32| {
             let settings = vec![("brokers.groups".to_owned(), json!(groups))];
             (name.to_owned(), settings)
         };
-        Completion {
+        OfferingOverrides {
             locked: vec![
                 ("brokers.enabled".to_owned(), json!(true)),
                 (
@@ -301,7 +301,7 @@ mod tests {
                 ),
                 ("imagePullSecrets".to_owned(), json!([])),
             ],
-            choice: Some(Choice {
+            choice: Some(SizeSelector {
                 field: "size".to_owned(),
                 sizes: vec![size("small", 1), size("large", 4)],
             }),

@@ -11,7 +11,7 @@ use super::range::is_quantity;
 use crate::schema;
 
 /// Checks the constraints of the entry at `index` of `exposed`.
-pub(super) fn judge(
+pub(super) fn check(
     index: &str,
     entry: &Exposed,
     field: &Field<'_>,
@@ -106,11 +106,11 @@ pub(super) fn judge(
             );
         }
     }
-    judge_default(index, entry, field, default, findings);
+    check_default(index, entry, field, default, findings);
 }
 
 /// Checks that a field's default satisfies the offering's constraints.
-fn judge_default(
+fn check_default(
     index: &str,
     entry: &Exposed,
     field: &Field<'_>,

@@ -12,11 +12,11 @@ use midships_model::description::{Description, DescriptionError};
 
 use super::metadata::Maintainer;
 use super::own_fields::{Level, OwnField};
-use super::range::{Range, is_quantity};
+use super::range::{QuantityRange, is_quantity};
 use crate::registry::CHARTS;
 
 /// Part of a chart's values, as in its `values.yaml`.
-pub(super) type Excerpt = Map<String, Value>;
+pub(super) type PartialValues = Map<String, Value>;
 
 /// How to treat fields that the offering does not list.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -86,10 +86,10 @@ impl Exposed {
     }
 
     /// The bounds of a field that is a quantity, if it has any.
-    pub(super) fn range(&self, schema: &Value) -> Option<Range> {
+    pub(super) fn range(&self, schema: &Value) -> Option<QuantityRange> {
         let [minimum, maximum] =
             [&self.minimum, &self.maximum].map(|bound| bound.as_ref().map(word));
-        (is_quantity(schema) && (minimum.is_some() || maximum.is_some())).then(|| Range {
+        (is_quantity(schema) && (minimum.is_some() || maximum.is_some())).then(|| QuantityRange {
             path: self.path.clone(),
             minimum,
             maximum,
@@ -112,7 +112,7 @@ pub(super) struct Size {
     #[schemars(length(max = 300))]
     pub help_zh: String,
     /// Values in `values.yaml` format. All sizes must set the same fields, and users cannot override them.
-    pub values: Excerpt,
+    pub values: PartialValues,
 }
 
 /// A field whose choices set several fields of the base chart.
@@ -210,10 +210,10 @@ pub(super) struct File {
     pub annotations: BTreeMap<String, String>,
     /// Overrides of the base chart's defaults, in `values.yaml` format.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    pub presets: Excerpt,
+    pub presets: PartialValues,
     /// Values that users cannot change, in `values.yaml` format.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    pub locked: Excerpt,
+    pub locked: PartialValues,
     /// Paths of fields and groups that are hidden in forms but allowed in values files.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 200), inner(length(min = 1, max = 200)))]
@@ -237,7 +237,7 @@ pub(super) struct File {
 impl File {
     /// The file with its values in canonical spelling.
     pub(super) fn normalized(mut self, base: &Description) -> Self {
-        let shape = crate::normalize::Shape::of(base.schema());
+        let shape = crate::normalize::ValueShape::of(base.schema());
         let sizes = self.sizes.iter_mut().flat_map(|sizes| &mut sizes.choices);
         for excerpt in sizes
             .map(|size| &mut size.values)
@@ -256,7 +256,7 @@ impl File {
 
     /// Returns each section that holds base chart values, with its path segments in the offering
     /// file.
-    pub(super) fn excerpts(&self) -> Vec<(Vec<String>, &Excerpt)> {
+    pub(super) fn excerpts(&self) -> Vec<(Vec<String>, &PartialValues)> {
         let mut excerpts = vec![
             (vec!["locked".to_owned()], &self.locked),
             (vec!["presets".to_owned()], &self.presets),
@@ -374,7 +374,7 @@ pub(super) fn groups(base: &Description) -> BTreeSet<&str> {
 }
 
 /// Whether a value satisfies the choices and integer bounds of an exposed field.
-pub(super) fn leaves(entry: &Exposed, value: &Value) -> bool {
+pub(super) fn satisfies_bounds(entry: &Exposed, value: &Value) -> bool {
     let number = value.as_i64();
     let is_in = |bound: Option<i64>, is_wrong: fn(i64, i64) -> bool| !matches!((number, bound), (Some(number), Some(bound)) if is_wrong(number, bound));
     let is_choice = value.as_str().is_none_or(|text| {

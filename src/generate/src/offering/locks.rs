@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::constraints::given_bounds;
 use super::file::File;
 use super::findings::Findings;
-use super::states::{State, States};
+use super::states::{FieldState, FieldStates};
 
 /// Each entry has a field, the fields that can bypass a lock on it, and how they do. `*` matches
 /// any path prefix, and `@` stands for the prefix that `*` matched in the first field.
@@ -85,11 +85,16 @@ fn matched<'a>(pattern: &str, path: &'a str) -> Option<&'a str> {
 }
 
 /// Warns about each lock that blocks a recovery, or that an unlocked field can bypass.
-pub(super) fn judge(file: &File, base: &Description, states: &States<'_>, findings: &mut Findings) {
+pub(super) fn check(
+    file: &File,
+    base: &Description,
+    states: &FieldStates<'_>,
+    findings: &mut Findings,
+) {
     let fields = base.fields();
     let is_open = |path: &str| match states.of(path) {
-        Some(State::Hidden) => true,
-        Some(State::Exposed(entry)) => entry.path != path || entry.choices.is_empty(),
+        Some(FieldState::Hidden) => true,
+        Some(FieldState::Exposed(entry)) => entry.path != path || entry.choices.is_empty(),
         _ => false,
     };
     for field in &fields {
@@ -99,7 +104,7 @@ pub(super) fn judge(file: &File, base: &Description, states: &States<'_>, findin
         let steps: Vec<&str> = steps.iter().map(String::as_str).collect();
         let is_fixed = matches!(
             states.of(field.path),
-            Some(State::Locked(_) | State::Sized(_))
+            Some(FieldState::Locked(_) | FieldState::Sized(_))
         );
         if is_fixed && field.schema["x-recovery"] == true {
             findings.add(

@@ -8,7 +8,7 @@ use super::findings::{Findings, finding};
 use super::own_fields::OwnField;
 use crate::namespace::ALIASES;
 use crate::rendered::Chart;
-use crate::template::actions::{self, Action, Piece, Pipeline, Term};
+use crate::template::actions::{self, Action, Operand, Pipeline, TemplatePiece};
 use crate::validate::nearest;
 
 /// The functions of Go's templates, Sprig and Helm.
@@ -37,21 +37,21 @@ const RELEASE: [&str; 6] = [
 ];
 
 /// A problem in a manifest template, with its fix.
-struct Mistake {
+struct TemplateMistake {
     found: String,
     hint: String,
     severity: Severity,
 }
 
 /// Adds an error for each mistake, and a warning for each function that only a later Helm might have.
-pub(super) fn judge(file: &File, base: &Description, findings: &mut Findings) {
+pub(super) fn check(file: &File, base: &Description, findings: &mut Findings) {
     let mut read = Vec::new();
     for (steps, excerpt) in file.excerpts() {
         let manifests = excerpt
             .get("extraManifests")
             .and_then(|list| list.as_array());
         for (index, manifest) in manifests.into_iter().flatten().enumerate() {
-            let mut checker = Checker {
+            let mut checker = TemplateChecker {
                 file,
                 base,
                 blocks: Vec::new(),
@@ -63,7 +63,7 @@ pub(super) fn judge(file: &File, base: &Description, findings: &mut Findings) {
             let index = index.to_string();
             let steps = steps.iter().map(String::as_str);
             let steps: Vec<&str> = steps.chain(["extraManifests", &index]).collect();
-            for Mistake {
+            for TemplateMistake {
                 found,
                 hint,
                 severity,
@@ -139,7 +139,7 @@ pub(super) fn unknown_includes(file: &File, chart: impl FnOnce() -> Option<Chart
 }
 
 /// An open `if`, `with`, `range` or `define`.
-struct Block {
+struct OpenBlock {
     keyword: String,
     /// The number of variables that were declared before the block.
     variables: usize,
@@ -147,20 +147,20 @@ struct Block {
     has_text_dot: bool,
 }
 
-struct Checker<'a> {
+struct TemplateChecker<'a> {
     file: &'a File,
     base: &'a Description,
-    blocks: Vec<Block>,
+    blocks: Vec<OpenBlock>,
     /// The variables in scope, and whether each holds a user's text.
     variables: Vec<(String, bool)>,
     /// The names of the offering's own fields that the manifests read.
     read: &'a mut Vec<String>,
-    mistakes: Vec<Mistake>,
+    mistakes: Vec<TemplateMistake>,
 }
 
-impl Checker<'_> {
+impl TemplateChecker<'_> {
     fn refuse(&mut self, found: impl Into<String>, hint: impl Into<String>) {
-        self.mistakes.push(Mistake {
+        self.mistakes.push(TemplateMistake {
             found: found.into(),
             hint: hint.into(),
             severity: Severity::Error,
@@ -170,12 +170,12 @@ impl Checker<'_> {
     fn template(&mut self, text: &str) {
         let pieces = actions::parse(text);
         for piece in &pieces {
-            if let Piece::Action(action) = piece {
+            if let TemplatePiece::Action(action) = piece {
                 self.action(action);
             }
         }
         // The parser leaves everything from the first malformed action as text.
-        if let Some(Piece::Text(rest)) = pieces.last()
+        if let Some(TemplatePiece::Text(rest)) = pieces.last()
             && let Some(start) = rest.find("{{")
         {
             let line = rest[start..].lines().next().unwrap_or_default();
@@ -211,7 +211,7 @@ impl Checker<'_> {
         let is_bare = matches!(&action.head[..], [word] if ["else", "break", "continue"].contains(&word.as_str()));
         let is_text = !is_bare && self.pipeline(&action.pipeline);
         if ["if", "with", "range", "define", "block"].contains(&keyword) {
-            self.blocks.push(Block {
+            self.blocks.push(OpenBlock {
                 keyword: keyword.to_owned(),
                 variables: self.variables.len(),
                 has_text_dot: if keyword == "if" {
@@ -229,7 +229,7 @@ impl Checker<'_> {
             .map(|name| ((*name).to_owned(), is_text && Some(name) == names.last()));
         self.variables.extend(variables);
         if is_text && action.head.is_empty() && !is_block {
-            let action = actions::print(&[Piece::Action(action.clone())]);
+            let action = actions::print(&[TemplatePiece::Action(action.clone())]);
             self.refuse(
                 format!("`{action}`, where a user's text could become YAML"),
                 "end the action with `| quote`",
@@ -254,8 +254,8 @@ impl Checker<'_> {
             };
             for term in command {
                 is_text |= match term {
-                    Term::Group(inner, _) => self.pipeline(inner),
-                    Term::Word(word) => self.word(word),
+                    Operand::Group(inner, _) => self.pipeline(inner),
+                    Operand::Word(word) => self.word(word),
                 };
             }
             if is_text && function.is("tpl") {
@@ -331,7 +331,7 @@ impl Checker<'_> {
             return;
         }
         let near = nearest(name, &known);
-        self.mistakes.push(Mistake {
+        self.mistakes.push(TemplateMistake {
             found: format!("the unknown function `{name}`"),
             hint: near.map_or_else(
                 || "check that your version of Helm has it".to_owned(),

@@ -32,22 +32,22 @@ use midships_model::rules::{Finding, Release, Severity};
 use serde_json::{Value, json};
 use snafu::{ResultExt, Snafu};
 
-use crate::change::{Answer, ChangeError};
-use crate::chart::{self, Plan};
+use crate::change::{ChangeError, ChangePreview};
+use crate::chart::{self, ChartInputs};
 use crate::docs_url::{self, DocsUrl};
 use crate::lint::LintError;
 use crate::own_image::OwnImage;
 use crate::portal::PortalForm;
-use crate::registry::{self, Entry};
+use crate::registry::{self, ChartEntry};
 use crate::rendered::Chart;
 use crate::review::Review;
-use crate::validate::{self, Fields, Target, ValidateError, dotted};
+use crate::validate::{self, CompiledFields, ValidateError, ValidationTarget, dotted};
 use crate::yaml;
-use completion::{Choice, Completion, Own};
+use completion::{OfferingOverrides, OwnFieldTargets, SizeSelector};
 use file::File;
 use findings::{Findings, finding};
-use narrowed::{Reader, narrowed};
-use states::States;
+use narrowed::{DescriptionAudience, narrowed};
+use states::FieldStates;
 
 pub use compare::{Comparison, NarrowedField, ReleaseUpgrade, UpgradeOutcome};
 pub use file::offering_schema;
@@ -85,20 +85,20 @@ pub struct Icon {
 /// A validated offering: a chart that exposes a subset of a built-in chart's fields.
 #[derive(Clone, Debug)]
 pub struct Offering {
-    entry: &'static Entry,
+    entry: &'static ChartEntry,
     file: File,
     icon: Option<String>,
     base: Description,
-    fields: Arc<Fields>,
+    fields: Arc<CompiledFields>,
     forms: Description,
-    completion: Completion,
+    completion: OfferingOverrides,
     portal: Option<PortalForm>,
     warnings: Vec<Finding>,
 }
 
 /// The result of reading an offering file.
 #[derive(Clone, Debug)]
-pub enum Reading {
+pub enum OfferingReadResult {
     /// The file is valid.
     Offering(Box<Offering>),
     /// The file is invalid. The findings are sorted by source position.
@@ -128,7 +128,7 @@ impl Offering {
         text: &str,
         icon: Option<&Icon>,
         images: &[OwnImage],
-    ) -> Result<Reading, OfferingError> {
+    ) -> Result<OfferingReadResult, OfferingError> {
         Self::read_with_docs(text, icon, images, None)
     }
 
@@ -141,10 +141,12 @@ impl Offering {
         icon: Option<&Icon>,
         images: &[OwnImage],
         docs: Option<&DocsUrl>,
-    ) -> Result<Reading, OfferingError> {
+    ) -> Result<OfferingReadResult, OfferingError> {
         let composed = yaml::compose(text.trim_start_matches('\u{feff}'));
         if composed.is_broken {
-            return Ok(Reading::Refused(validate::sorted(composed.findings)));
+            return Ok(OfferingReadResult::Refused(validate::sorted(
+                composed.findings,
+            )));
         }
         let root = composed.root;
         let mut findings = composed.findings;
@@ -155,15 +157,15 @@ impl Offering {
                 &given,
                 "start with the keys chart, name, version, title and description",
             );
-            return Ok(Reading::Refused(vec![found]));
+            return Ok(OfferingReadResult::Refused(vec![found]));
         }
         let schema = file::plain_schema();
         let validator = validate::compiled(&schema).context(CheckSnafu)?;
-        let judged = validate::judge(&validator, &schema, &json!({}), &root, &given);
+        let judged = validate::validate_document(&validator, &schema, &json!({}), &root, &given);
         findings.extend(judged.findings);
         let file = match serde_json::from_value::<File>(given) {
             Ok(file) if findings.is_empty() => file,
-            _ => return Ok(Reading::Refused(validate::sorted(findings))),
+            _ => return Ok(OfferingReadResult::Refused(validate::sorted(findings))),
         };
         let Some(entry) = registry::named(&file.chart) else {
             findings.push(finding(
@@ -173,7 +175,7 @@ impl Offering {
                 registry::names(),
                 "set chart to one of the built-in charts".to_owned(),
             ));
-            return Ok(Reading::Refused(placed(findings, &root)));
+            return Ok(OfferingReadResult::Refused(with_positions(findings, &root)));
         };
         let base = entry.description(images).context(DescribeSnafu)?;
         let base = docs_url::with_runbook(&file.chart, base, docs).context(DescribeSnafu)?;
@@ -187,42 +189,45 @@ impl Offering {
                 "choose another name".to_owned(),
             ));
         }
-        let icon = picture(&file, icon, &mut findings);
+        let icon = icon_url(&file, icon, &mut findings);
         if !findings.is_empty() {
-            return Ok(Reading::Refused(placed(findings, &root)));
+            return Ok(OfferingReadResult::Refused(with_positions(findings, &root)));
         }
         Self::of_file(entry, file.normalized(&base), icon, base, &root)
     }
 
     /// Builds the offering from a file that has passed schema validation.
     fn of_file(
-        entry: &'static Entry,
+        entry: &'static ChartEntry,
         file: File,
         icon: Option<String>,
         base: Description,
         root: &yaml::Node,
-    ) -> Result<Reading, OfferingError> {
+    ) -> Result<OfferingReadResult, OfferingError> {
         let mut findings = Findings::default();
-        let states = States::of_file(&file, &base, &mut findings);
+        let states = FieldStates::of_file(&file, &base, &mut findings);
         if findings.0.is_empty() {
-            own_field_checks::judge(&file, &base, &states, &mut findings);
-            manifests::judge(&file, &base, &mut findings);
-            locks::judge(&file, &base, &states, &mut findings);
+            own_field_checks::check(&file, &base, &states, &mut findings);
+            manifests::check(&file, &base, &mut findings);
+            locks::check(&file, &base, &states, &mut findings);
         }
-        let (warnings, errors): (Vec<_>, Vec<_>) = placed(findings.0, root)
+        let (warnings, errors): (Vec<_>, Vec<_>) = with_positions(findings.0, root)
             .into_iter()
             .partition(|finding| finding.severity == Severity::Warning);
         if !errors.is_empty() {
-            return Ok(Reading::Refused(errors));
+            return Ok(OfferingReadResult::Refused(errors));
         }
         let describe = |reader| {
             let (schema, defaults) = narrowed(&file, &base, &states, reader);
             Description::of_finished(&file.name, schema, defaults).context(DescribeSnafu)
         };
-        let (described, forms) = (describe(Reader::Values)?, describe(Reader::Forms)?);
-        let completion = Completion {
+        let (described, forms) = (
+            describe(DescriptionAudience::Values)?,
+            describe(DescriptionAudience::Forms)?,
+        );
+        let completion = OfferingOverrides {
             locked: states.locked(&base),
-            choice: states.sizes().map(|sizes| Choice {
+            choice: states.sizes().map(|sizes| SizeSelector {
                 field: sizes.field.clone(),
                 sizes: states.settings_of_sizes(),
             }),
@@ -234,7 +239,7 @@ impl Offering {
             own: file
                 .fields
                 .iter()
-                .map(|field| Own {
+                .map(|field| OwnFieldTargets {
                     name: field.name.clone(),
                     kind: field.kind,
                     targets: field.targets(&base),
@@ -246,7 +251,7 @@ impl Offering {
             file,
             icon,
             base,
-            fields: Arc::new(Fields::new(described).context(CheckSnafu)?),
+            fields: Arc::new(CompiledFields::new(described).context(CheckSnafu)?),
             forms,
             completion,
             portal: None,
@@ -258,9 +263,9 @@ impl Offering {
             offering.chart().ok()
         }));
         if findings.is_empty() {
-            Ok(Reading::Offering(Box::new(offering)))
+            Ok(OfferingReadResult::Offering(Box::new(offering)))
         } else {
-            Ok(Reading::Refused(placed(findings, root)))
+            Ok(OfferingReadResult::Refused(with_positions(findings, root)))
         }
     }
 
@@ -367,7 +372,7 @@ impl Offering {
     /// Finds the values of a file that have no effect, as [`crate::without_effect`] does.
     #[must_use]
     pub fn without_effect(&self, text: &str) -> Vec<Finding> {
-        validate::idle(&self.target(), text)
+        validate::ineffective_values(&self.target(), text)
     }
 
     /// Finds the changes that would be refused, as [`crate::forbidden_changes`] does.
@@ -380,14 +385,14 @@ impl Offering {
     ///
     /// # Errors
     /// Only if the generator has a bug. Invalid input is reported as findings.
-    pub fn change(&self, old: &str, new: &str) -> Result<Answer, ChangeError> {
+    pub fn change(&self, old: &str, new: &str) -> Result<ChangePreview, ChangeError> {
         crate::change::between(&self.target(), old, new)
     }
 
     /// Merges a values file over the offering's defaults, as Helm does.
     #[must_use]
     pub fn merged(&self, text: &str) -> Value {
-        validate::laid_over(self.description(), text)
+        validate::merged_with_defaults(self.description(), text)
     }
 
     /// Renders the offering's chart in memory.
@@ -430,8 +435,8 @@ impl Offering {
         crate::lint::between(self.entry, chart, &self.base)
     }
 
-    fn target(&self) -> Target<'_> {
-        Target {
+    fn target(&self) -> ValidationTarget<'_> {
+        ValidationTarget {
             entry: self.entry,
             fields: &self.fields,
             base: &self.base,
@@ -439,9 +444,9 @@ impl Offering {
         }
     }
 
-    fn plan(&self) -> Plan<'_> {
+    fn plan(&self) -> ChartInputs<'_> {
         let file = &self.file;
-        Plan {
+        ChartInputs {
             entry: self.entry,
             name: file.name.clone(),
             version: file.version.clone(),
@@ -560,7 +565,8 @@ fn excerpt_findings(
     for (steps, _) in file.excerpts() {
         if let Some(found) = root.at(&steps) {
             let (node, defaults) = (found.node, base.defaults());
-            let judged = validate::judge(&validator, &schema, defaults, node, &node.value());
+            let judged =
+                validate::validate_document(&validator, &schema, defaults, node, &node.value());
             findings.extend(judged.findings.into_iter().map(|finding| {
                 let path = format!("{}.{}", dotted(&steps), finding.path);
                 Finding { path, ..finding }
@@ -572,7 +578,7 @@ fn excerpt_findings(
 
 /// Gives each finding the source position of its path, or of the nearest parent in the file, and
 /// sorts the findings.
-fn placed(findings: Vec<Finding>, root: &yaml::Node) -> Vec<Finding> {
+fn with_positions(findings: Vec<Finding>, root: &yaml::Node) -> Vec<Finding> {
     let with_place = findings.into_iter().map(|finding| {
         let mut path = finding.path.clone();
         let mut place = finding.place;
@@ -587,7 +593,7 @@ fn placed(findings: Vec<Finding>, root: &yaml::Node) -> Vec<Finding> {
 }
 
 /// Validates the icon, and returns it as the `data:` URL for `Chart.yaml`.
-fn picture(file: &File, icon: Option<&Icon>, findings: &mut Vec<Finding>) -> Option<String> {
+fn icon_url(file: &File, icon: Option<&Icon>, findings: &mut Vec<Finding>) -> Option<String> {
     let name = file.icon.as_ref()?;
     let mut refuse = |found: String, hint: &str| {
         let allowed = format!("an SVG or PNG file of at most {MOST_OF_ICON} bytes");

@@ -7,12 +7,12 @@ use serde_json::{Map, Value, json};
 
 use super::completion::put;
 use super::file::{Exposed, File, bounds};
-use super::states::{State, States, simplified};
+use super::states::{FieldState, FieldStates, simplified};
 use crate::forms::Language;
 
 /// The consumer of a field description, which decides whether hidden fields are included.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Reader {
+pub(super) enum DescriptionAudience {
     /// Forms, which get only the exposed fields.
     Forms,
     /// Values validation, which gets the hidden fields too.
@@ -23,8 +23,8 @@ pub(super) enum Reader {
 pub(super) fn narrowed(
     file: &File,
     base: &Description,
-    states: &States<'_>,
-    reader: Reader,
+    states: &FieldStates<'_>,
+    reader: DescriptionAudience,
 ) -> (Value, Value) {
     let mut defaults = json!({});
     let mut properties = Map::new();
@@ -73,7 +73,7 @@ pub(super) fn narrowed(
         put(&mut defaults, &field.name, &field.default_value());
         properties.insert(field.name.clone(), field.schema(base));
     }
-    let whole = Narrowing {
+    let whole = SchemaNarrower {
         file,
         base,
         states,
@@ -111,14 +111,14 @@ fn number(properties: &mut Map<String, Value>) {
     }
 }
 
-struct Narrowing<'a> {
+struct SchemaNarrower<'a> {
     file: &'a File,
     base: &'a Description,
-    states: &'a States<'a>,
-    reader: Reader,
+    states: &'a FieldStates<'a>,
+    reader: DescriptionAudience,
 }
 
-impl Narrowing<'_> {
+impl SchemaNarrower<'_> {
     /// Returns the schema of a group with its remaining fields, or `None` if none remains. Exposed
     /// fields come first, in the order of the offering file.
     fn group(&self, path: &str, schema: &Value, defaults: &mut Value) -> Option<Value> {
@@ -168,10 +168,10 @@ impl Narrowing<'_> {
     fn field(&self, path: &str, schema: &Value, defaults: &mut Value) -> Option<Value> {
         let mut schema = schema.clone();
         match self.states.of(path)? {
-            State::Locked(_) | State::Sized(_) => return None,
-            State::Hidden if self.reader == Reader::Forms => return None,
-            State::Hidden => schema["x-hidden"] = json!(true),
-            State::Exposed(entry) => {
+            FieldState::Locked(_) | FieldState::Sized(_) => return None,
+            FieldState::Hidden if self.reader == DescriptionAudience::Forms => return None,
+            FieldState::Hidden => schema["x-hidden"] = json!(true),
+            FieldState::Exposed(entry) => {
                 if entry.path == path {
                     texts(&mut schema, entry);
                     bounds(&mut schema, entry);
@@ -214,8 +214,8 @@ impl Narrowing<'_> {
     fn simplified(&self, condition: &Condition) -> Option<Condition> {
         let terms = simplified(condition, self.states)?.terms.into_iter();
         let (hidden, terms): (Vec<_>, Vec<_>) = terms.partition(|term| {
-            self.reader == Reader::Forms
-                && matches!(self.states.of(&term.path), Some(State::Hidden))
+            self.reader == DescriptionAudience::Forms
+                && matches!(self.states.of(&term.path), Some(FieldState::Hidden))
         });
         let holds = |term: &Term| {
             self.states
@@ -294,13 +294,13 @@ mod tests {
                 });
                 let file: File = serde_json::from_value(file).unwrap();
                 let mut findings = Findings::default();
-                let states = States::of_file(&file, &base, &mut findings);
+                let states = FieldStates::of_file(&file, &base, &mut findings);
                 if findings.0.is_empty() {
                     // With hidden others, the description for values has the conditions of the base chart.
                     let readers = if others == "Hidden" {
-                        Reader::Forms
+                        DescriptionAudience::Forms
                     } else {
-                        Reader::Values
+                        DescriptionAudience::Values
                     };
                     let (schema, defaults) = narrowed(&file, &base, &states, readers);
                     let described = Description::of_finished("one", schema, defaults);

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::file::File;
 use super::findings::Findings;
 use super::own_fields::{MapKey, OwnField, maps};
-use super::states::{State, States, WORDS_OF_YAML, simplified};
+use super::states::{FieldState, FieldStates, WORDS_OF_YAML, simplified};
 use crate::validate::nearest;
 
 const RULE: &str = "offering-field";
@@ -20,7 +20,12 @@ fn is_portable(pattern: &str) -> bool {
 }
 
 /// Finds the mistakes in an offering's own fields.
-pub(super) fn judge(file: &File, base: &Description, states: &States<'_>, findings: &mut Findings) {
+pub(super) fn check(
+    file: &File,
+    base: &Description,
+    states: &FieldStates<'_>,
+    findings: &mut Findings,
+) {
     let mut taken: Vec<&str> = OF_PARENTS.into_iter().chain(WORDS_OF_YAML).collect();
     taken.extend(file.sizes.iter().map(|sizes| sizes.field.as_str()));
     let mut keys = Vec::new();
@@ -105,7 +110,7 @@ fn target_problem(
     field: &OwnField,
     MapKey { map, key }: &MapKey,
     base: &Description,
-    states: &States<'_>,
+    states: &FieldStates<'_>,
 ) -> Option<(String, String)> {
     let schema = base.schema_at(map)?;
     if simplified(base.condition(map), states).is_none() {
@@ -116,9 +121,9 @@ fn target_problem(
         ));
     }
     let is_fixed = match states.of(map)? {
-        State::Locked(value) => value.get(key).is_some(),
-        State::Sized(values) => values.iter().any(|value| value.get(key).is_some()),
-        State::Exposed(_) | State::Hidden => states.default_of(map)?.get(key).is_some(),
+        FieldState::Locked(value) => value.get(key).is_some(),
+        FieldState::Sized(values) => values.iter().any(|value| value.get(key).is_some()),
+        FieldState::Exposed(_) | FieldState::Hidden => states.default_of(map)?.get(key).is_some(),
     };
     if is_fixed {
         let allowed = "a key that locked, presets and sizes do not set".to_owned();

@@ -11,7 +11,7 @@ const HINT: &str = "choose a value in this range";
 
 /// The bounds of a memory, CPU or volume size field.
 #[derive(Clone, Debug)]
-pub(super) struct Range {
+pub(super) struct QuantityRange {
     pub path: String,
     pub minimum: Option<String>,
     pub maximum: Option<String>,
@@ -25,7 +25,7 @@ pub(super) fn is_quantity(schema: &Value) -> bool {
     )
 }
 
-impl Range {
+impl QuantityRange {
     /// Whether a value is within the bounds. Zero and the empty string lift a limit, so they never are.
     pub(super) fn admits(&self, value: &Value) -> bool {
         let bound = |bound: &Option<String>| bound.as_deref().and_then(thousandths);

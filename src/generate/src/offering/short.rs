@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use super::file::File;
 use super::findings::Findings;
-use super::narrowed::{Reader, narrowed};
-use super::states::States;
+use super::narrowed::{DescriptionAudience, narrowed};
+use super::states::FieldStates;
 use crate::yaml;
 
 /// Embeds the offering file of each short form. Each file ends in its `exposed` list, to which the
@@ -46,8 +46,8 @@ pub(crate) fn describe(source: &str, base: &Description) -> Result<Description, 
     let file: File = serde_json::from_value(yaml::compose(source).root.value())
         .map_err(|source| DescriptionError::Defaults { source })?;
     // The tests validate the files, which is too slow to repeat on every run.
-    let states = States::of_file(&file, base, &mut Findings::default());
-    let (mut schema, defaults) = narrowed(&file, base, &states, Reader::Forms);
+    let states = FieldStates::of_file(&file, base, &mut Findings::default());
+    let (mut schema, defaults) = narrowed(&file, base, &states, DescriptionAudience::Forms);
     for field in base.fields() {
         let pointer = format!("/properties/{}", field.path.replace('.', "/properties/"));
         let Some(own) = schema.pointer_mut(&pointer) else {

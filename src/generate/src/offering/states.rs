@@ -7,15 +7,15 @@ use midships_model::condition::{Condition, Term, at};
 use midships_model::description::{Description, Field, OF_PARENTS, is_empty, is_within};
 use serde_json::{Map, Value, json};
 
-use super::completion::Setting;
+use super::completion::FieldSetting;
 use super::constraints::{self, given_bounds};
-use super::file::{Excerpt, Exposed, File, Others, Sizes, groups, leaves};
+use super::file::{Exposed, File, Others, PartialValues, Sizes, groups, satisfies_bounds};
 use super::findings::Findings;
 use crate::validate::nearest;
 
 /// How an offering treats one field of its base chart.
 #[derive(Clone, Debug)]
-pub(super) enum State<'a> {
+pub(super) enum FieldState<'a> {
     /// Forms show the field.
     Exposed(&'a Exposed),
     /// Values can set the field, but forms do not show it.
@@ -28,9 +28,9 @@ pub(super) enum State<'a> {
 
 /// The state and the default of every field of the base chart.
 #[derive(Debug)]
-pub(super) struct States<'a> {
+pub(super) struct FieldStates<'a> {
     file: &'a File,
-    fields: BTreeMap<String, State<'a>>,
+    fields: BTreeMap<String, FieldState<'a>>,
     defaults: BTreeMap<String, Value>,
 }
 
@@ -41,13 +41,13 @@ const SETTABLE_UNLESS_LOCKED: [&str; 3] = ["nameOverride", "fullnameOverride", "
 pub(super) const WORDS_OF_YAML: [&str; 9] =
     ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
 
-impl<'a> States<'a> {
+impl<'a> FieldStates<'a> {
     /// Determines the state of every field, and adds a finding for each contradiction in the file.
     pub(super) fn of_file(
         file: &'a File,
         base: &Description,
         findings: &mut Findings,
-    ) -> States<'a> {
+    ) -> FieldStates<'a> {
         known_paths(file, base, findings);
         empty_groups(file, base, findings);
         let presets = settings(&file.presets, base);
@@ -57,7 +57,7 @@ impl<'a> States<'a> {
             .map(|field| (field.path.to_owned(), field.default.clone()))
             .collect();
         defaults.extend(presets.iter().cloned());
-        let mut states = States {
+        let mut states = FieldStates {
             file,
             fields: BTreeMap::new(),
             defaults,
@@ -77,7 +77,7 @@ impl<'a> States<'a> {
                 .filter(|(_, is_set)| *is_set)
                 .map(|(name, _)| *name)
                 .collect();
-            twice(file, path, &set_by, exposed, hidden, findings);
+            report_conflict(file, path, &set_by, exposed, hidden, findings);
             let is_in_fixed_resources = path.strip_suffix(".other").is_some_and(|group| {
                 let amounts = ["cpu", "memory"].map(|name| format!("{group}.{name}"));
                 amounts
@@ -85,9 +85,9 @@ impl<'a> States<'a> {
                     .all(|amount| locked.contains_key(amount) || sized.contains_key(amount))
             });
             let state = if let Some(value) = locked.get(path) {
-                State::Locked(value.clone())
+                FieldState::Locked(value.clone())
             } else if let Some(values) = sized.get(path) {
-                State::Sized(values.clone())
+                FieldState::Sized(values.clone())
             } else if (field.schema["x-privileged"] == true || is_in_fixed_resources)
                 && [exposed, hidden]
                     .iter()
@@ -95,37 +95,37 @@ impl<'a> States<'a> {
                     .all(|(_, length)| *length < path.len())
             {
                 // These fields could get around a lock, so a group or `others` does not open them.
-                State::Locked(states.defaults[path].clone())
+                FieldState::Locked(states.defaults[path].clone())
             } else {
                 match (exposed, hidden) {
                     (Some((at, length)), hidden)
                         if hidden.is_none_or(|(_, other)| length > other) =>
                     {
-                        State::Exposed(&file.exposed[at])
+                        FieldState::Exposed(&file.exposed[at])
                     }
-                    (_, Some(_)) => State::Hidden,
-                    _ if file.others == Others::Hidden => State::Hidden,
-                    _ if field.schema["x-recovery"] == true => State::Hidden,
+                    (_, Some(_)) => FieldState::Hidden,
+                    _ if file.others == Others::Hidden => FieldState::Hidden,
+                    _ if field.schema["x-recovery"] == true => FieldState::Hidden,
                     _ if SETTABLE_UNLESS_LOCKED
                         .iter()
                         .any(|place| is_within(path, place)) =>
                     {
-                        State::Hidden
+                        FieldState::Hidden
                     }
-                    _ => State::Locked(states.defaults[path].clone()),
+                    _ => FieldState::Locked(states.defaults[path].clone()),
                 }
             };
             states.fields.insert(path.to_owned(), state);
         }
         if findings.0.is_empty() {
-            states.settle(base);
-            states.judge(base, findings);
+            states.lock_inapplicable(base);
+            states.check(base, findings);
         }
         states
     }
 
     /// Returns the state of a field, or `None` if the base chart has no such field.
-    pub(super) fn of(&self, path: &str) -> Option<&State<'a>> {
+    pub(super) fn of(&self, path: &str) -> Option<&FieldState<'a>> {
         self.fields.get(path)
     }
 
@@ -139,7 +139,7 @@ impl<'a> States<'a> {
     }
 
     /// Returns the locked values. A group whose fields are all locked is returned as one value.
-    pub(super) fn locked(&self, base: &Description) -> Vec<Setting> {
+    pub(super) fn locked(&self, base: &Description) -> Vec<FieldSetting> {
         let mut settings = Vec::new();
         let properties = base.schema()["properties"].as_object();
         for (name, schema) in properties.into_iter().flatten() {
@@ -148,7 +148,7 @@ impl<'a> States<'a> {
         settings
     }
 
-    fn locked_in(&self, path: &str, schema: &Value, settings: &mut Vec<Setting>) {
+    fn locked_in(&self, path: &str, schema: &Value, settings: &mut Vec<FieldSetting>) {
         if let Some(value) = self.whole(path, schema) {
             settings.push((path.to_owned(), value));
             return;
@@ -163,7 +163,7 @@ impl<'a> States<'a> {
     fn whole(&self, path: &str, schema: &Value) -> Option<Value> {
         let Some(properties) = schema["properties"].as_object() else {
             return match self.of(path)? {
-                State::Locked(value) => Some(value.clone()),
+                FieldState::Locked(value) => Some(value.clone()),
                 _ => None,
             };
         };
@@ -176,11 +176,11 @@ impl<'a> States<'a> {
     }
 
     /// Returns each size's name with the values that it sets.
-    pub(super) fn settings_of_sizes(&self) -> Vec<(String, Vec<Setting>)> {
+    pub(super) fn settings_of_sizes(&self) -> Vec<(String, Vec<FieldSetting>)> {
         let sizes = self.sizes().map_or(&[][..], |sizes| &sizes.choices);
         let each = sizes.iter().enumerate().map(|(index, size)| {
             let settings = self.fields.iter().filter_map(|(path, state)| match state {
-                State::Sized(values) => Some((path.clone(), values.get(index)?.clone())),
+                FieldState::Sized(values) => Some((path.clone(), values.get(index)?.clone())),
                 _ => None,
             });
             (size.name.clone(), settings.collect())
@@ -199,7 +199,7 @@ impl<'a> States<'a> {
         };
         let mut words: Vec<String> = Vec::new();
         for field in base.fields() {
-            let State::Sized(values) = &self.fields[field.path] else {
+            let FieldState::Sized(values) = &self.fields[field.path] else {
                 continue;
             };
             if values.iter().all(|value| *value == values[0])
@@ -226,14 +226,14 @@ impl<'a> States<'a> {
 
     /// Locks the fields that can never apply, if they are hidden or exposed only through their
     /// group. Setting them would have no effect.
-    fn settle(&mut self, base: &Description) {
+    fn lock_inapplicable(&mut self, base: &Description) {
         loop {
             let never: Vec<String> = base
                 .fields()
                 .into_iter()
                 .filter(|field| match self.of(field.path) {
-                    Some(State::Hidden) => true,
-                    Some(State::Exposed(entry)) => entry.path != field.path,
+                    Some(FieldState::Hidden) => true,
+                    Some(FieldState::Exposed(entry)) => entry.path != field.path,
                     _ => false,
                 })
                 .filter(|field| simplified(field.visible, self).is_none())
@@ -244,29 +244,29 @@ impl<'a> States<'a> {
             }
             for path in never {
                 let value = self.defaults[&path].clone();
-                self.fields.insert(path, State::Locked(value));
+                self.fields.insert(path, FieldState::Locked(value));
             }
         }
     }
 
     /// Reports exposed fields that depend on a hidden field or never apply, invalid constraints,
     /// and choices that require a field that no form shows.
-    fn judge(&self, base: &Description, findings: &mut Findings) {
+    fn check(&self, base: &Description, findings: &mut Findings) {
         for field in base.fields().iter().filter(|field| field.is_required()) {
-            self.judge_need(field, findings);
+            self.check_required(field, findings);
         }
         for (index, entry) in self.file.exposed.iter().enumerate() {
             let index = index.to_string();
             let fields = base.fields().into_iter();
             let inside = fields.filter(
-                |field| matches!(self.of(field.path), Some(State::Exposed(own)) if own.path == entry.path),
+                |field| matches!(self.of(field.path), Some(FieldState::Exposed(own)) if own.path == entry.path),
             );
             let mut is_shown = false;
             for field in inside {
                 is_shown = true;
-                self.judge_visibility(&index, &field, base, findings);
+                self.check_visibility(&index, &field, base, findings);
                 if field.path == entry.path {
-                    constraints::judge(&index, entry, &field, &self.defaults[field.path], findings);
+                    constraints::check(&index, entry, &field, &self.defaults[field.path], findings);
                 }
             }
             if !is_shown {
@@ -298,19 +298,19 @@ impl<'a> States<'a> {
 
     /// Checks that a required field has a value, or is exposed whenever form input can make it
     /// required.
-    fn judge_need(&self, field: &Field<'_>, findings: &mut Findings) {
+    fn check_required(&self, field: &Field<'_>, findings: &mut Findings) {
         let lacks = match &self.fields[field.path] {
-            State::Exposed(_) => return,
-            State::Hidden => is_empty(&self.defaults[field.path]),
-            State::Locked(value) => is_empty(value),
-            State::Sized(values) => values.iter().any(is_empty),
+            FieldState::Exposed(_) => return,
+            FieldState::Hidden => is_empty(&self.defaults[field.path]),
+            FieldState::Locked(value) => is_empty(value),
+            FieldState::Sized(values) => values.iter().any(is_empty),
         };
         let Some(condition) = simplified(field.visible, self).filter(|_| lacks) else {
             return;
         };
         let is_of_form = condition.terms.iter().all(|term| {
             let is_size = self.sizes().is_some_and(|sizes| sizes.field == term.path);
-            is_size || matches!(self.of(&term.path), Some(State::Exposed(_)))
+            is_size || matches!(self.of(&term.path), Some(FieldState::Exposed(_)))
         });
         if is_of_form {
             let when = if condition.is_always() {
@@ -331,7 +331,7 @@ impl<'a> States<'a> {
         }
     }
 
-    fn judge_visibility(
+    fn check_visibility(
         &self,
         index: &str,
         field: &Field<'_>,
@@ -345,7 +345,7 @@ impl<'a> States<'a> {
                 .schema_at(&term.path)
                 .is_some_and(|schema| schema["x-recovery"] == true)
                 && self.file.others == Others::Locked;
-            if matches!(self.of(&term.path), Some(State::Hidden)) && !is_for_recovery {
+            if matches!(self.of(&term.path), Some(FieldState::Hidden)) && !is_for_recovery {
                 findings.add(
                     &steps,
                     "offering-condition",
@@ -375,7 +375,7 @@ impl<'a> States<'a> {
 }
 
 /// The fields of an excerpt with their values.
-pub(super) fn settings(excerpt: &Excerpt, base: &Description) -> Vec<Setting> {
+pub(super) fn settings(excerpt: &PartialValues, base: &Description) -> Vec<FieldSetting> {
     let excerpt = Value::Object(excerpt.clone());
     let fields = base.fields().into_iter();
     let given = fields.filter_map(|field| {
@@ -456,7 +456,7 @@ fn known_paths(file: &File, base: &Description, findings: &mut Findings) {
 }
 
 /// Reports a field that is locked or set by the sizes, and is also listed elsewhere in the file.
-fn twice(
+fn report_conflict(
     file: &File,
     path: &str,
     set_by: &[&str],
@@ -598,13 +598,13 @@ fn sized(file: &File, base: &Description, findings: &mut Findings) -> BTreeMap<S
 
 /// Simplifies a condition of the base chart given the offering's settings. Returns `None` if it can
 /// never hold.
-pub(super) fn simplified(condition: &Condition, states: &States<'_>) -> Option<Condition> {
+pub(super) fn simplified(condition: &Condition, states: &FieldStates<'_>) -> Option<Condition> {
     let mut simple = Condition::default();
     for term in &condition.terms {
         let term = match states.of(&term.path) {
-            Some(State::Locked(value)) if term.values.contains(value) => continue,
-            Some(State::Locked(_)) | None => return None,
-            Some(State::Sized(values)) => {
+            Some(FieldState::Locked(value)) if term.values.contains(value) => continue,
+            Some(FieldState::Locked(_)) | None => return None,
+            Some(FieldState::Sized(values)) => {
                 let sizes = states.sizes()?;
                 let names = sizes.choices.iter().map(|size| json!(size.name));
                 let (held, others): (Vec<_>, Vec<_>) = names
@@ -616,15 +616,15 @@ pub(super) fn simplified(condition: &Condition, states: &States<'_>) -> Option<C
                     others: others.into_iter().map(|(name, _)| name).collect(),
                 }
             }
-            Some(State::Exposed(entry)) => {
-                let is_left = |value: &&Value| leaves(entry, value);
+            Some(FieldState::Exposed(entry)) => {
+                let is_left = |value: &&Value| satisfies_bounds(entry, value);
                 Term {
                     path: term.path.clone(),
                     values: term.values.iter().filter(is_left).cloned().collect(),
                     others: term.others.iter().filter(is_left).cloned().collect(),
                 }
             }
-            Some(State::Hidden) => term.clone(),
+            Some(FieldState::Hidden) => term.clone(),
         };
         if term.values.is_empty() {
             return None;

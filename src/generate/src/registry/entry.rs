@@ -4,7 +4,7 @@ use midships_model::description::{Description, DescriptionError};
 use midships_model::model::Model;
 use serde_json::{Value, json};
 
-use super::facts::Facts;
+use super::facts::TemplateFacts;
 use crate::own_image::OwnImage;
 
 /// Embeds template sources by name, each from the file of that name in a folder of `templates`. A
@@ -17,11 +17,11 @@ macro_rules! sources {
 pub(super) use sources;
 
 /// A template source's name, which is the path of the chart file that it generates, and its text.
-pub(crate) type Source = (&'static str, &'static str);
+pub(crate) type TemplateSource = (&'static str, &'static str);
 
 /// The registry entry of a built-in chart.
 #[derive(Debug)]
-pub(crate) struct Entry {
+pub(crate) struct ChartEntry {
     /// The chart's fields and validation rules.
     pub model: Model,
     /// The chart's display name.
@@ -33,11 +33,11 @@ pub(crate) struct Entry {
     /// The chart's icon, as SVG.
     pub icon: &'static str,
     /// The chart's template sources, in addition to those that all charts share.
-    pub sources: &'static [Source],
+    pub sources: &'static [TemplateSource],
     /// Fields that no template reads, because the hook reads them from `desired.json`.
     pub read_by_the_hook: &'static [&'static str],
     /// Computes the chart's template variables from its complete values.
-    pub facts: fn(&Value) -> Result<Facts, serde_json::Error>,
+    pub facts: fn(&Value) -> Result<TemplateFacts, serde_json::Error>,
 }
 
 /// Sources from `templates/shared`: first the chart files as `"name" = "file"`, then the parts, which are named `shared/file`.
@@ -52,7 +52,7 @@ macro_rules! shared {
 
 /// The template sources that all charts share. Those whose names begin with [`PART`] are only
 /// included by other sources.
-pub(super) const SHARED: &[Source] = shared!(
+pub(super) const SHARED: &[TemplateSource] = shared!(
     ".helmignore" = "helmignore",
     "templates/refuse.yaml" = "refuse.yaml",
     "templates/_values.tpl" = "values",
@@ -93,9 +93,9 @@ pub(crate) const ABOUT_OFFERING: &str = "shared/about-offering.md";
 /// A chart's own sources that do not become chart files.
 const PARTS: [&str; 2] = ["macros", ABOUT];
 
-impl Entry {
+impl ChartEntry {
     /// Returns the shared template sources, followed by the chart's own.
-    pub(crate) fn all_sources(&self) -> impl Iterator<Item = Source> {
+    pub(crate) fn all_sources(&self) -> impl Iterator<Item = TemplateSource> {
         SHARED.iter().chain(self.sources).copied()
     }
 

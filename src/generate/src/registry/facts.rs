@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 /// The variables that template sources read, computed from a chart's values.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Facts {
+pub(crate) struct TemplateFacts {
     /// The name of the product that the chart installs.
     pub product: &'static str,
     /// The product's version, for `appVersion`.

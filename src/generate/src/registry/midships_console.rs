@@ -4,10 +4,10 @@ use midships_model::midships_console::Values;
 use midships_model::model::Model;
 use serde_json::{Value, json};
 
-use super::entry::{Entry, sources};
-use super::facts::{Facts, reference, requested, version};
+use super::entry::{ChartEntry, sources};
+use super::facts::{TemplateFacts, reference, requested, version};
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
     title: "midships console",
     about: "Web console and HTTP API for midships releases and their operations, using each caller's RBAC permissions.",
@@ -29,12 +29,12 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 /// Computes the chart's template variables from its complete values.
-fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
+fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let console = &values.console;
     let pods = [(console.replicas, &console.resources)];
     let (requested_cpu, requested_memory) = requested(&pods);
-    Ok(Facts {
+    Ok(TemplateFacts {
         product: "midships",
         app_version: version(&console.image).to_owned(),
         what_notes_say: "console URL and an example API request",

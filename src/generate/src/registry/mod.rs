@@ -15,10 +15,10 @@ mod rocketmq_topic_transfer;
 
 use midships_model::model::Model;
 
-pub(crate) use self::entry::{ABOUT, ABOUT_OFFERING, Entry};
+pub(crate) use self::entry::{ABOUT, ABOUT_OFFERING, ChartEntry};
 
 /// Every built-in chart.
-pub(crate) const CHARTS: [&Entry; 9] = [
+pub(crate) const CHARTS: [&ChartEntry; 9] = [
     &rocketmq::ENTRY,
     &nfs_storage::ENTRY,
     &rocketmq_topic_transfer::ENTRY,
@@ -36,7 +36,7 @@ pub fn models() -> impl Iterator<Item = &'static Model> {
 }
 
 /// Looks up a built-in chart by name.
-pub(crate) fn named(chart: &str) -> Option<&'static Entry> {
+pub(crate) fn named(chart: &str) -> Option<&'static ChartEntry> {
     CHARTS.into_iter().find(|entry| entry.model.chart == chart)
 }
 

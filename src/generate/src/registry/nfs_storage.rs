@@ -4,10 +4,10 @@ use midships_model::model::Model;
 use midships_model::nfs_storage::Values;
 use serde_json::{Value, json};
 
-use super::entry::{Entry, sources};
-use super::facts::{Facts, reference, requested, version};
+use super::entry::{ChartEntry, sources};
+use super::facts::{TemplateFacts, reference, requested, version};
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
     title: "NFS storage",
     about: "A StorageClass that provisions volumes on an existing NFS export and retains their data by default.",
@@ -32,13 +32,13 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 /// Computes the chart's template variables from its complete values.
-fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
+fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let provisioner = &values.provisioner;
     let pods = [(provisioner.replicas, &provisioner.resources)];
     let (requested_cpu, requested_memory) = requested(&pods);
     let image = reference(&values.image_registry, &provisioner.image);
-    Ok(Facts {
+    Ok(TemplateFacts {
         product: "nfs-subdir-external-provisioner",
         app_version: version(&provisioner.image).to_owned(),
         what_notes_say: "how to use the storage class and locate the data",

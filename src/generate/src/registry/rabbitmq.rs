@@ -8,15 +8,15 @@ use midships_model::redis::authentication::PASSWORD_KEY;
 use midships_model::redis::{DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPERATION_SECONDS};
 use serde_json::{Value, json};
 
-use super::entry::{Entry, sources};
-use super::facts::{Facts, reference, requested, secret_of_tls, version};
+use super::entry::{ChartEntry, sources};
+use super::facts::{TemplateFacts, reference, requested, secret_of_tls, version};
 
 /// The repository of the official image.
 const REPOSITORY: &str = "library/rabbitmq";
 /// The UID and GID of the server in that image.
 const USER: u32 = 999;
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
     title: "RabbitMQ",
     about: "RabbitMQ cluster with safe scale-in, checked version upgrades and declared topology.",
@@ -74,7 +74,7 @@ pub(super) const ENTRY: Entry = Entry {
     facts,
 };
 
-fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
+fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let image = server_image(&values);
     let (requested_cpu, requested_memory) = requested(&[
@@ -86,7 +86,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         .into_iter()
         .filter(|version| version.supports_mnesia())
         .collect();
-    Ok(Facts {
+    Ok(TemplateFacts {
         product: "RabbitMQ",
         app_version: version(&image).to_owned(),
         what_notes_say: "client endpoints and how to get the password",

@@ -10,8 +10,8 @@ use midships_model::redis::{
 };
 use serde_json::{Value, json};
 
-use super::entry::Entry;
-use super::facts::{Facts, reference, requested, secret_of_tls, version};
+use super::entry::ChartEntry;
+use super::facts::{TemplateFacts, reference, requested, secret_of_tls, version};
 
 /// The UID and GID of the server in the official images.
 const USER: u32 = 999;
@@ -69,7 +69,7 @@ macro_rules! family_sources {
 }
 pub(super) use family_sources;
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
     title: "Redis",
     about: "Standalone Redis or Valkey server with RDB or AOF persistence, TLS and metrics.",
@@ -102,9 +102,9 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 /// Computes the chart's template variables from its complete values.
-fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
+fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
-    let family = Family {
+    let family = RedisChartInputs {
         chart: redis::CHART,
         groups: values.groups(),
         servers: 1,
@@ -124,7 +124,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
 }
 
 /// The inputs for the template variables that the three Redis charts share.
-pub(super) struct Family<'a> {
+pub(super) struct RedisChartInputs<'a> {
     pub chart: &'static str,
     /// The values groups that all Redis charts have.
     pub groups: Groups<'a>,
@@ -138,9 +138,9 @@ pub(super) struct Family<'a> {
     pub who_asks: &'static str,
 }
 
-impl Family<'_> {
+impl RedisChartInputs<'_> {
     /// Computes the shared template variables, and adds the chart's `own`.
-    pub(super) fn facts(&self, own: Value) -> Facts {
+    pub(super) fn facts(&self, own: Value) -> TemplateFacts {
         let Self { chart, groups, .. } = self;
         let image = server_image(groups);
         let exporters = if groups.metrics.enabled {
@@ -159,7 +159,7 @@ impl Family<'_> {
         if let (Some(constants), Value::Object(own)) = (constants.as_object_mut(), own) {
             constants.extend(own);
         }
-        Facts {
+        TemplateFacts {
             product: "Redis",
             app_version: version(&image).to_owned(),
             what_notes_say: "client endpoints and how to get the password",
@@ -186,7 +186,7 @@ impl Family<'_> {
         json!({
             "serverImage": reference(self.registry, image),
             "hookImage": reference(self.registry, &self.groups.hook.image),
-            "versions": Version::SUPPORTED.iter().copied().map(implied).collect::<Vec<_>>(),
+            "versions": Version::SUPPORTED.iter().copied().map(version_facts).collect::<Vec<_>>(),
             "onlineConfiguration": settings::online_keys(),
             "passwordKey": authentication::PASSWORD_KEY,
             "previousPrefix": authentication::PREVIOUS_PREFIX,
@@ -232,7 +232,7 @@ fn server_image(groups: &Groups<'_>) -> Image {
 }
 
 /// Returns the image and capabilities of a Redis version, as template variables.
-fn implied(version: Version) -> Value {
+fn version_facts(version: Version) -> Value {
     json!({
         "name": version.name(),
         "repository": version.repository(),

@@ -6,11 +6,11 @@ use midships_model::redis::servers::Servers;
 use midships_model::redis_cluster::{self, Values, shards};
 use serde_json::{Value, json};
 
-use super::entry::Entry;
-use super::facts::Facts;
-use super::redis::{Family, family_sources};
+use super::entry::ChartEntry;
+use super::facts::TemplateFacts;
+use super::redis::{RedisChartInputs, family_sources};
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
     title: "Redis Cluster",
     about: "Sharded Redis Cluster or Valkey cluster with online resharding and rolling upgrades, without an operator.",
@@ -48,9 +48,9 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 /// Computes the chart's template variables from its complete values.
-fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
+fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
-    let family = Family {
+    let family = RedisChartInputs {
         chart: redis_cluster::CHART,
         groups: values.groups(),
         servers: values.shards.servers(),

@@ -5,10 +5,10 @@ use midships_model::redis::authentication::PASSWORD_KEY;
 use midships_model::redis_restore::Values;
 use serde_json::{Value, json};
 
-use super::entry::{Entry, sources};
-use super::facts::{Facts, reference, requested, secret_of_tls, version};
+use super::entry::{ChartEntry, sources};
+use super::facts::{TemplateFacts, reference, requested, secret_of_tls, version};
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
     title: "Redis restore",
     about: "Restores a backup or RDB files into a running Redis or Valkey release of any mode.",
@@ -35,11 +35,11 @@ pub(super) const ENTRY: Entry = Entry {
     facts,
 };
 
-fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
+fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let hook = &values.hook;
     let (requested_cpu, requested_memory) = requested(&[(1, &hook.resources)]);
-    Ok(Facts {
+    Ok(TemplateFacts {
         product: "Redis",
         app_version: version(&hook.image).to_owned(),
         what_notes_say: "the result and how to resume",

@@ -5,14 +5,14 @@ use midships_model::redis::servers::Servers;
 use midships_model::redis_sentinel::{self, Values, haproxy, outside, sentinels, servers};
 use serde_json::{Value, json};
 
-use super::entry::Entry;
-use super::facts::Facts;
-use super::redis::{Family, family_sources};
+use super::entry::ChartEntry;
+use super::facts::TemplateFacts;
+use super::redis::{RedisChartInputs, family_sources};
 
 /// Redis's default `replica-priority`. All replicas that may be promoted have the same priority.
 const REPLICA_PRIORITY: u32 = 100;
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
     title: "Redis Sentinel",
     about: "Replicated Redis or Valkey with Sentinel failover and optional HAProxy, without an operator.",
@@ -58,10 +58,10 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 /// Computes the chart's template variables from its complete values.
-fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
+fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let scraped = values.metrics.enabled && (values.sentinels.metrics || values.alerts.enabled);
-    let family = Family {
+    let family = RedisChartInputs {
         chart: redis_sentinel::CHART,
         groups: values.groups(),
         servers: values.servers.count(),

@@ -8,12 +8,12 @@ use midships_model::rocketmq::{
 };
 use serde_json::{Value, json};
 
-use super::entry::{Entry, sources};
+use super::entry::{ChartEntry, sources};
 use super::facts::{
-    Facts, administrator_and_accounts, reference, requested, secret_of_tls, version,
+    TemplateFacts, administrator_and_accounts, reference, requested, secret_of_tls, version,
 };
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
     title: "RocketMQ",
     about: "Apache RocketMQ name servers and brokers, with scaling and rolling upgrades run by Helm hooks instead of an \
@@ -97,7 +97,7 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 /// Computes the chart's template variables from its complete values and the model's constants.
-fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
+fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let server = if values.brokers.enabled {
         &values.brokers.image
@@ -106,7 +106,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     };
     let (requested_cpu, requested_memory) = requested(&pods(&values));
     let registry = &values.image_registry;
-    Ok(Facts {
+    Ok(TemplateFacts {
         product: "RocketMQ",
         app_version: version(server).to_owned(),
         what_notes_say: "client addresses and next steps",

@@ -5,10 +5,10 @@ use midships_model::model::Model;
 use midships_model::rocketmq_topic_transfer::{self as transfer, Values};
 use serde_json::{Value, json};
 
-use super::entry::{Entry, sources};
-use super::facts::{Facts, administrator, reference, requested, secret_of_tls, version};
+use super::entry::{ChartEntry, sources};
+use super::facts::{TemplateFacts, administrator, reference, requested, secret_of_tls, version};
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
     title: "RocketMQ topic transfer",
     about: "Transfers a RocketMQ topic to other brokers without stopping producers or consumers.",
@@ -54,11 +54,11 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 /// Computes the chart's template variables from its complete values and the model's constants.
-fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
+fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let hook = &values.hook;
     let (requested_cpu, requested_memory) = requested(&[(1, &hook.resources)]);
-    Ok(Facts {
+    Ok(TemplateFacts {
         product: "RocketMQ",
         app_version: version(&hook.image).to_owned(),
         what_notes_say: "the result and how to roll back",

@@ -9,7 +9,7 @@ const KEYWORDS: [&str; 9] = [
 
 /// An operand.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) enum Term {
+pub(crate) enum Operand {
     /// A literal, a variable, a field or a function name.
     Word(String),
     /// A pipeline in parentheses, and the fields that are read from it, such as `.enabled`.
@@ -17,7 +17,7 @@ pub(crate) enum Term {
 }
 
 /// Commands that are joined by `|`.
-pub(crate) type Pipeline = Vec<Vec<Term>>;
+pub(crate) type Pipeline = Vec<Vec<Operand>>;
 
 /// A Helm template action: the code between `{{` and `}}`.
 #[derive(Clone, Debug)]
@@ -31,12 +31,12 @@ pub(crate) struct Action {
 
 /// A part of a template. Comments are text.
 #[derive(Clone, Debug)]
-pub(crate) enum Piece {
+pub(crate) enum TemplatePiece {
     Text(String),
     Action(Action),
 }
 
-impl Term {
+impl Operand {
     pub(crate) fn word(text: impl Into<String>) -> Self {
         Self::Word(text.into())
     }
@@ -66,16 +66,21 @@ impl Term {
 }
 
 fn flat(pipeline: &Pipeline) -> String {
-    let command =
-        |command: &Vec<Term>| command.iter().map(Term::flat).collect::<Vec<_>>().join(" ");
+    let command = |command: &Vec<Operand>| {
+        command
+            .iter()
+            .map(Operand::flat)
+            .collect::<Vec<_>>()
+            .join(" ")
+    };
     pipeline.iter().map(command).collect::<Vec<_>>().join(" | ")
 }
 
 /// Calls `change` with every command, the inner ones first.
-pub(crate) fn each_command(pipeline: &mut Pipeline, change: &mut dyn FnMut(&mut Vec<Term>)) {
+pub(crate) fn each_command(pipeline: &mut Pipeline, change: &mut dyn FnMut(&mut Vec<Operand>)) {
     for command in pipeline {
         for term in command.iter_mut() {
-            if let Term::Group(inner, _) = term {
+            if let Operand::Group(inner, _) = term {
                 each_command(inner, change);
             }
         }
@@ -84,22 +89,22 @@ pub(crate) fn each_command(pipeline: &mut Pipeline, change: &mut dyn FnMut(&mut 
 }
 
 /// Iterates over the actions of a parsed template, skipping its literal text.
-pub(crate) fn actions(pieces: &mut [Piece]) -> impl Iterator<Item = &mut Action> {
+pub(crate) fn actions(pieces: &mut [TemplatePiece]) -> impl Iterator<Item = &mut Action> {
     pieces.iter_mut().filter_map(|piece| match piece {
-        Piece::Action(action) => Some(action),
-        Piece::Text(_) => None,
+        TemplatePiece::Action(action) => Some(action),
+        TemplatePiece::Text(_) => None,
     })
 }
 
 /// Splits a template into text and actions. Malformed input stays text, for Helm to report.
-pub(crate) fn parse(mut text: &str) -> Vec<Piece> {
+pub(crate) fn parse(mut text: &str) -> Vec<TemplatePiece> {
     let mut pieces = Vec::new();
     while let Some((before, after)) = text.split_once("{{") {
         let trimmed = after.strip_prefix("- ");
         let mut rest = trimmed.unwrap_or(after);
         if rest.starts_with("/*") {
             let end = text.len() - rest.len() + rest.find("*/").unwrap_or(rest.len());
-            pieces.push(Piece::Text(text[..end].to_owned()));
+            pieces.push(TemplatePiece::Text(text[..end].to_owned()));
             text = &text[end..];
             continue;
         }
@@ -115,8 +120,8 @@ pub(crate) fn parse(mut text: &str) -> Vec<Piece> {
             .take_while(|term| KEYWORDS.iter().any(|keyword| term.is(keyword)));
         let length = assignment.map_or(keywords.count(), |place| place + 1);
         let head = first.drain(..length).map(|term| term.flat()).collect();
-        pieces.push(Piece::Text(before.to_owned()));
-        pieces.push(Piece::Action(Action {
+        pieces.push(TemplatePiece::Text(before.to_owned()));
+        pieces.push(TemplatePiece::Action(Action {
             trims_before: trimmed.is_some(),
             trims_after,
             head,
@@ -124,7 +129,7 @@ pub(crate) fn parse(mut text: &str) -> Vec<Piece> {
         }));
         text = rest;
     }
-    pieces.push(Piece::Text(text.to_owned()));
+    pieces.push(TemplatePiece::Text(text.to_owned()));
     pieces
 }
 
@@ -149,9 +154,9 @@ fn pipeline(rest: &mut &str) -> Pipeline {
             } else {
                 String::new()
             };
-            command.push(Term::Group(inner, fields));
+            command.push(Operand::Group(inner, fields));
         } else {
-            command.push(Term::Word(word(rest)));
+            command.push(Operand::Word(word(rest)));
         }
     }
 }
@@ -196,25 +201,25 @@ impl Action {
 }
 
 /// Prints pieces with each action on one line.
-pub(crate) fn print(pieces: &[Piece]) -> String {
-    let flat = |piece: &Piece| match piece {
-        Piece::Text(text) => text.clone(),
-        Piece::Action(action) => action.flat(),
+pub(crate) fn print(pieces: &[TemplatePiece]) -> String {
+    let flat = |piece: &TemplatePiece| match piece {
+        TemplatePiece::Text(text) => text.clone(),
+        TemplatePiece::Action(action) => action.flat(),
     };
     pieces.iter().map(flat).collect()
 }
 
 /// Prints pieces, and breaks the actions of long lines. Line breaks inside an action do not reach the output.
-pub(crate) fn print_wrapped(pieces: &[Piece]) -> String {
+pub(crate) fn print_wrapped(pieces: &[TemplatePiece]) -> String {
     let flat = print(pieces);
-    let (mut page, mut offset) = (Page::default(), 0);
+    let (mut page, mut offset) = (WrappingPrinter::default(), 0);
     for piece in pieces {
         match piece {
-            Piece::Text(text) => {
+            TemplatePiece::Text(text) => {
                 page.text.push_str(text);
                 offset += text.len();
             }
-            Piece::Action(action) => {
+            TemplatePiece::Action(action) => {
                 let line = &flat[flat[..offset].rfind('\n').map_or(0, |place| place + 1)..];
                 let text = action.flat();
                 offset += text.len();
@@ -236,18 +241,18 @@ pub(crate) fn print_wrapped(pieces: &[Piece]) -> String {
 }
 
 #[derive(Default)]
-struct Page {
+struct WrappingPrinter {
     text: String,
 }
 
-impl Page {
+impl WrappingPrinter {
     fn column(&self) -> usize {
         self.text.len() - self.text.rfind('\n').map_or(0, |place| place + 1)
     }
 
     fn pipeline(&mut self, pipeline: &Pipeline, indent: usize, mut space: &str) {
         for (number, command) in pipeline.iter().enumerate() {
-            let pipe = (number > 0).then(|| Term::word("|"));
+            let pipe = (number > 0).then(|| Operand::word("|"));
             let is_dict = command.first().is_some_and(|name| name.is("dict"));
             let values = command
                 .iter()
@@ -265,7 +270,7 @@ impl Page {
     }
 
     /// Prints a term. It can start a new line if `following` has the width that must stay on its line.
-    fn term(&mut self, term: &Term, indent: usize, space: &str, following: Option<usize>) {
+    fn term(&mut self, term: &Operand, indent: usize, space: &str, following: Option<usize>) {
         let flat = term.flat();
         let fits_below = indent + flat.len() <= WIDTH;
         if !space.is_empty()
@@ -278,7 +283,7 @@ impl Page {
             self.text.push_str(space);
         }
         match (term, term.string()) {
-            (Term::Group(inner, fields), _) if !fits_below => {
+            (Operand::Group(inner, fields), _) if !fits_below => {
                 self.text.push('(');
                 self.pipeline(inner, indent + 2, "");
                 self.text.push(')');

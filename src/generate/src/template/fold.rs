@@ -1,12 +1,12 @@
 //! Removes the constants and parentheses that remain when a macro is expanded with literal arguments.
 
-use super::actions::{self, Piece, Pipeline, Term};
+use super::actions::{self, Operand, Pipeline, TemplatePiece};
 
 /// The template with its constants folded and its long lines wrapped. It renders the same text.
 pub(crate) fn tidy(text: &str) -> String {
     let mut pieces = actions::parse(text);
     for piece in &mut pieces {
-        let Piece::Action(action) = piece else {
+        let TemplatePiece::Action(action) = piece else {
             continue;
         };
         let is_condition = action.head.last().is_some_and(|word| word == "if");
@@ -25,13 +25,14 @@ pub(crate) fn tidy(text: &str) -> String {
         } else if let Some(text) = output(only)
             .filter(|_| action.head.is_empty() && !action.trims_before && !action.trims_after)
         {
-            *piece = Piece::Text(text);
+            *piece = TemplatePiece::Text(text);
         }
     }
-    while let Some((start, end)) = certain_block(&pieces) {
+    while let Some((start, end)) = always_true_block(&pieces) {
         for place in [end, start] {
-            if let Piece::Action(action) = pieces.remove(place)
-                && let (true, Piece::Text(before)) = (action.trims_before, &mut pieces[place - 1])
+            if let TemplatePiece::Action(action) = pieces.remove(place)
+                && let (true, TemplatePiece::Text(before)) =
+                    (action.trims_before, &mut pieces[place - 1])
             {
                 before.truncate(before.trim_end().len());
             }
@@ -41,13 +42,13 @@ pub(crate) fn tidy(text: &str) -> String {
 }
 
 /// Returns the indexes of the first `if true` without an `else`, and of its `end`.
-fn certain_block(pieces: &[Piece]) -> Option<(usize, usize)> {
+fn always_true_block(pieces: &[TemplatePiece]) -> Option<(usize, usize)> {
     let mut open = Vec::new();
     for (place, piece) in pieces.iter().enumerate() {
-        let Piece::Action(action) = piece else {
+        let TemplatePiece::Action(action) = piece else {
             continue;
         };
-        let is_certain = action.head == ["if"] && action.pipeline == [[Term::word("true")]];
+        let is_certain = action.head == ["if"] && action.pipeline == [[Operand::word("true")]];
         match action.head.first().map(String::as_str) {
             Some("if" | "with" | "range" | "define") => {
                 open.push((is_certain && !action.trims_after).then_some(place));
@@ -65,8 +66,8 @@ fn certain_block(pieces: &[Piece]) -> Option<(usize, usize)> {
 }
 
 /// Returns the output of a literal, if it can safely replace the action as plain text.
-fn output(term: &Term) -> Option<String> {
-    let Term::Word(word) = term else {
+fn output(term: &Operand) -> Option<String> {
+    let Operand::Word(word) = term else {
         return None;
     };
     let is_plain =
@@ -99,7 +100,7 @@ fn pipeline(commands: &mut Pipeline, is_condition: bool) {
             call(command, is_condition);
         }
     }
-    if let Some([Term::Group(inner, fields)]) = commands.first_mut().map(Vec::as_mut_slice)
+    if let Some([Operand::Group(inner, fields)]) = commands.first_mut().map(Vec::as_mut_slice)
         && fields.is_empty()
     {
         let inner = std::mem::take(inner);
@@ -107,13 +108,13 @@ fn pipeline(commands: &mut Pipeline, is_condition: bool) {
     }
 }
 
-fn term(term: &mut Term, is_condition: bool) {
-    let Term::Group(inner, fields) = term else {
+fn term(term: &mut Operand, is_condition: bool) {
+    let Operand::Group(inner, fields) = term else {
         return;
     };
     pipeline(inner, is_condition && fields.is_empty());
     if let [command] = &inner[..]
-        && let [only @ Term::Word(word)] = &command[..]
+        && let [only @ Operand::Word(word)] = &command[..]
         && fields.is_empty()
         // A function needs its parentheses.
         && (!word.starts_with(char::is_alphabetic) || truth(only).is_some())
@@ -122,25 +123,25 @@ fn term(term: &mut Term, is_condition: bool) {
     }
 }
 
-fn truth(term: &Term) -> Option<bool> {
+fn truth(term: &Operand) -> Option<bool> {
     [true, false]
         .into_iter()
         .find(|value| term.is(&value.to_string()))
 }
 
-fn call(command: &mut Vec<Term>, is_condition: bool) {
-    let constant = |value: bool| vec![Term::word(value.to_string())];
+fn call(command: &mut Vec<Operand>, is_condition: bool) {
+    let constant = |value: bool| vec![Operand::word(value.to_string())];
     match &mut command[..] {
         [name, operand] if name.is("not") => {
             if let Some(value) = truth(operand) {
                 *command = constant(!value);
-            } else if let Term::Group(inner, fields) = operand
+            } else if let Operand::Group(inner, fields) = operand
                 && let [comparison] = &inner[..]
                 && let [name, left, right] = &comparison[..]
                 && name.is("eq")
                 && fields.is_empty()
             {
-                *command = vec![Term::word("ne"), left.clone(), right.clone()];
+                *command = vec![Operand::word("ne"), left.clone(), right.clone()];
             }
         }
         [name, left, right] if left.string().is_some() && right.string().is_some() => {
@@ -165,7 +166,7 @@ fn call(command: &mut Vec<Term>, is_condition: bool) {
         .iter()
         .position(|operand| truth(operand) == Some(deciding))
         .unwrap_or(operands.len() - 1);
-    let mut kept: Vec<Term> = operands[..end]
+    let mut kept: Vec<Operand> = operands[..end]
         .iter()
         .filter(|operand| truth(operand).is_none())
         .cloned()

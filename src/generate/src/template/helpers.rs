@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use minijinja::{Error, ErrorKind};
 
-use super::actions::{self, Piece, Term};
+use super::actions::{self, Operand, TemplatePiece};
 
 /// The named templates of one chart.
 #[derive(Default)]
@@ -15,7 +15,7 @@ pub(super) struct Helpers {
 }
 
 /// One use of a shared block.
-pub(super) struct Use<'a> {
+pub(super) struct HelperCall<'a> {
     /// The template's name, prefixed with the chart's name.
     pub name: String,
     /// The name of the template's file, without `_` and `.tpl`.
@@ -32,7 +32,7 @@ impl Helpers {
     ///
     /// # Errors
     /// If the name already has another text.
-    pub(super) fn include(&self, block: &str, mut call: Use<'_>) -> Result<String, Error> {
+    pub(super) fn include(&self, block: &str, mut call: HelperCall<'_>) -> Result<String, Error> {
         let block = block.trim_end();
         let margin = block.len() - block.trim_start_matches(' ').len();
         // A block that starts with an action may print nothing, so it brings its own line breaks and indentation.
@@ -45,7 +45,7 @@ impl Helpers {
         for variable in adapt(&mut pieces, removed) {
             call.arguments.push((variable[1..].to_owned(), variable));
         }
-        let Use { name, comment, .. } = &call;
+        let HelperCall { name, comment, .. } = &call;
         let trim = if is_conditional { "" } else { "-" };
         let text = format!(
             "{{{{/* {comment} */}}}}\n{{{{- define \"{name}\" {trim}}}}}\n{}\n{{{{- end }}}}\n",
@@ -101,17 +101,17 @@ impl Helpers {
 
 /// Lowers each `nindent` by the removed margin, and makes undeclared variables read from the
 /// context. Returns the names of those variables.
-fn adapt(pieces: &mut [Piece], margin: usize) -> BTreeSet<String> {
+fn adapt(pieces: &mut [TemplatePiece], margin: usize) -> BTreeSet<String> {
     let (mut declared, mut free) = (BTreeSet::from(["$".to_owned()]), BTreeSet::new());
     for action in actions::actions(pieces) {
         actions::each_command(&mut action.pipeline, &mut |command| {
-            if let [name, Term::Word(width)] = &mut command[..]
+            if let [name, Operand::Word(width)] = &mut command[..]
                 && let (true, Ok(old)) = (name.is("nindent"), width.parse::<usize>())
             {
                 *width = old.saturating_sub(margin).to_string();
             }
             for term in command {
-                if let Term::Word(word) = term
+                if let Operand::Word(word) = term
                     && let Some(variable) = word
                         .split('.')
                         .next()
@@ -139,10 +139,12 @@ pub(super) fn expression(text: &str) -> String {
     let operands = actions::parse(text)
         .into_iter()
         .filter_map(|piece| match piece {
-            Piece::Text(text) if text.is_empty() => None,
-            Piece::Text(text) if text.contains('"') => Some(format!("`{text}`")),
-            Piece::Text(text) => Some(format!("\"{text}\"")),
-            Piece::Action(action) => Some(Term::Group(action.pipeline, String::new()).flat()),
+            TemplatePiece::Text(text) if text.is_empty() => None,
+            TemplatePiece::Text(text) if text.contains('"') => Some(format!("`{text}`")),
+            TemplatePiece::Text(text) => Some(format!("\"{text}\"")),
+            TemplatePiece::Action(action) => {
+                Some(Operand::Group(action.pipeline, String::new()).flat())
+            }
         });
     match &operands.collect::<Vec<_>>()[..] {
         [] => String::new(),

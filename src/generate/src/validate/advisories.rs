@@ -6,14 +6,14 @@ use midships_model::rules::{Finding, Suggestion};
 use serde_json::Value;
 
 use super::locked::without_locked;
-use super::merge::{BYTE_ORDER_MARK, laid_over};
+use super::merge::{BYTE_ORDER_MARK, merged_with_defaults};
 use super::nearest::nearest;
-use super::places::placed;
-use super::target::{Target, ValidateError};
+use super::places::with_positions;
+use super::target::{ValidateError, ValidationTarget};
 use crate::yaml;
 
 /// All violations, as warnings: a values file does not say whether its release exists.
-pub(super) fn warnings(target: &Target<'_>, text: &str) -> Vec<Finding> {
+pub(super) fn warnings(target: &ValidationTarget<'_>, text: &str) -> Vec<Finding> {
     let mut findings = locate(target, text, |values| {
         target.entry.model.advise(values, target.base)
     });
@@ -36,7 +36,7 @@ pub(super) fn warnings(target: &Target<'_>, text: &str) -> Vec<Finding> {
 }
 
 /// The violations that the complete old values do not have, as errors.
-pub(crate) fn introduced(target: &Target<'_>, old: &Value, text: &str) -> Vec<Finding> {
+pub(crate) fn introduced(target: &ValidationTarget<'_>, old: &Value, text: &str) -> Vec<Finding> {
     locate(target, text, |new| {
         target.entry.model.new_violations(old, new, target.base)
     })
@@ -47,11 +47,11 @@ pub(crate) fn introduced(target: &Target<'_>, old: &Value, text: &str) -> Vec<Fi
 /// # Errors
 /// When no chart has that name.
 pub fn end_of_life(chart: &str, text: &str) -> Result<Vec<Finding>, ValidateError> {
-    Ok(end_of_life_of(&Target::named(chart)?, text))
+    Ok(end_of_life_of(&ValidationTarget::named(chart)?, text))
 }
 
 /// Like [`end_of_life`], but returns nothing if an offering locks the version.
-pub(crate) fn end_of_life_of(target: &Target<'_>, text: &str) -> Vec<Finding> {
+pub(crate) fn end_of_life_of(target: &ValidationTarget<'_>, text: &str) -> Vec<Finding> {
     if target.described().schema_at("version").is_none() {
         return Vec::new();
     }
@@ -67,24 +67,31 @@ pub(crate) fn end_of_life_of(target: &Target<'_>, text: &str) -> Vec<Finding> {
 /// # Errors
 /// When no chart has that name.
 pub fn rejected_directives(chart: &str, text: &str) -> Result<Vec<Finding>, ValidateError> {
-    Ok(rejected_directives_of(&Target::named(chart)?, text))
+    Ok(rejected_directives_of(
+        &ValidationTarget::named(chart)?,
+        text,
+    ))
 }
 
-pub(crate) fn rejected_directives_of(target: &Target<'_>, text: &str) -> Vec<Finding> {
+pub(crate) fn rejected_directives_of(target: &ValidationTarget<'_>, text: &str) -> Vec<Finding> {
     let findings = locate(target, text, super::redis::findings).into_iter();
     findings
         .map(|finding| without_locked(target, finding))
         .collect()
 }
 
-fn locate(target: &Target<'_>, text: &str, find: impl Fn(&Value) -> Vec<Finding>) -> Vec<Finding> {
-    let findings = find(&target.complete(&laid_over(target.described(), text)));
+fn locate(
+    target: &ValidationTarget<'_>,
+    text: &str,
+    find: impl Fn(&Value) -> Vec<Finding>,
+) -> Vec<Finding> {
+    let findings = find(&target.complete(&merged_with_defaults(target.described(), text)));
     if findings.is_empty() {
         return findings;
     }
     let root = yaml::compose(text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text)).root;
     let located = findings.into_iter().map(|finding| {
-        let mut finding = placed(finding, &root, target.described().defaults());
+        let mut finding = with_positions(finding, &root, target.described().defaults());
         if finding.rule == properties::KEY_IS_KNOWN
             && let Some((section, key)) = finding.path.split_once(".configuration.")
         {
@@ -121,7 +128,7 @@ mod tests {
         );
         assert_eq!(end_of_life("redis", "version: Redis 7.4").unwrap(), []);
 
-        let target = Target::named("redis").unwrap();
+        let target = ValidationTarget::named("redis").unwrap();
         assert_eq!(target.described().defaults()["version"], "Redis 7.0");
         let forms = crate::forms::schemas(target.described(), &[]);
         for name in ["rjsf.schema.json", "json-forms.schema.json"] {

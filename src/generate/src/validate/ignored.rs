@@ -6,7 +6,7 @@ use midships_model::rules::{Finding, Severity};
 use serde_json::Value;
 
 use super::nearest::nearest;
-use super::places::placed;
+use super::places::with_positions;
 use crate::normalize::globals;
 use crate::yaml::Node;
 
@@ -26,7 +26,7 @@ pub(super) fn warnings(description: &Description, root: &Node, values: &Value) -
             severity: Severity::Warning,
             ..Finding::default()
         };
-        findings.push(placed(finding, root, description.defaults()));
+        findings.push(with_positions(finding, root, description.defaults()));
     };
     let given = root.value();
     let mut values = values.clone();

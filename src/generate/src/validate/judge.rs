@@ -5,15 +5,15 @@ use jsonschema::error::ValidationErrorKind;
 use midships_model::rules::Finding;
 use serde_json::Value;
 
-use super::merge::lay_over;
+use super::merge::merge_into;
 use super::misread;
 use super::places::dotted;
-use super::refusals::Refusals;
-use crate::normalize::Shape;
+use super::refusals::SchemaErrorReporter;
+use crate::normalize::ValueShape;
 use crate::yaml::Node;
 
 /// The result of validating a document against a schema.
-pub(crate) struct Judged {
+pub(crate) struct SchemaValidation {
     /// One finding for each schema violation.
     pub findings: Vec<Finding>,
     /// The document merged over the defaults, with rejected values reset to their defaults.
@@ -23,23 +23,23 @@ pub(crate) struct Judged {
 }
 
 /// Merges a document over `defaults`, and validates the result against a schema.
-pub(crate) fn judge(
+pub(crate) fn validate_document(
     validator: &Validator,
     schema: &Value,
     defaults: &Value,
     root: &Node,
     given: &Value,
-) -> Judged {
+) -> SchemaValidation {
     let mut merged = defaults.clone();
-    lay_over(&mut merged, given.clone());
+    merge_into(&mut merged, given.clone());
     let mut misread = Vec::new();
     // Skip normalization for an offering file, which has no defaults and is not a values file.
     if !midships_model::description::is_empty(defaults) {
-        let shape = Shape::of(schema);
+        let shape = ValueShape::of(schema);
         shape.normalize(&mut merged);
         misread = misread::findings(&shape, root, &[]);
     }
-    let refusals = Refusals { root, schema };
+    let refusals = SchemaErrorReporter { root, schema };
     let mut findings = Vec::new();
     let mut repairs = Vec::new();
     let errors: Vec<_> = validator.iter_errors(&merged).collect();
@@ -57,13 +57,13 @@ pub(crate) fn judge(
     drop(errors);
     findings.retain(|finding| misread.iter().all(|other| other.path != finding.path));
     findings.extend(misread);
-    findings.extend(refusals.of_readers_that_differ());
+    findings.extend(refusals.ambiguous_numbers());
 
     // Reset rejected values to their defaults, so that the model's rules can still check the rest.
     for steps in &repairs {
         repair(&mut merged, defaults, steps);
     }
-    Judged {
+    SchemaValidation {
         findings,
         merged,
         refused: repairs.iter().map(|steps| dotted(steps)).collect(),

@@ -3,7 +3,7 @@
 use midships_model::rules::Finding;
 
 use super::places::join;
-use super::target::Target;
+use super::target::ValidationTarget;
 
 /// The words that start a remedy. The next word can be a field.
 const VERBS: [&str; 16] = [
@@ -14,7 +14,7 @@ const VERBS: [&str; 16] = [
 const ASK: &str = "undo this setting, or ask the offering's maintainer to change the locked field that it depends on";
 
 /// The finding with only the remedies that the target allows.
-pub(super) fn without_locked(target: &Target<'_>, mut finding: Finding) -> Finding {
+pub(super) fn without_locked(target: &ValidationTarget<'_>, mut finding: Finding) -> Finding {
     if finding.rule == "unknown-field" && target.base.schema_at(&finding.path).is_some() {
         // The field is locked, not misspelled.
         finding.suggestion = None;
@@ -66,7 +66,7 @@ fn alternatives(clause: &str) -> Vec<&str> {
 }
 
 /// Whether a text names a locked field, by its full path or relative to a group around `path`.
-fn names_locked(target: &Target<'_>, path: &str, text: &str) -> bool {
+fn names_locked(target: &ValidationTarget<'_>, path: &str, text: &str) -> bool {
     let mut previous = "";
     text.split(' ').any(|word| {
         let word = word.trim_matches([',', '.', ';', ':', '(', ')']);

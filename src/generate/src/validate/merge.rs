@@ -3,19 +3,19 @@
 use midships_model::description::{Description, OF_PARENTS};
 use serde_json::Value;
 
-use crate::normalize::{Shape, globals};
+use crate::normalize::{ValueShape, globals};
 use crate::yaml;
 
 /// The byte order mark that some editors write at the start of a file. Helm ignores it.
 pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// Merges a values file over the defaults in `description`, and normalizes the result.
-pub(crate) fn laid_over(description: &Description, text: &str) -> Value {
+pub(crate) fn merged_with_defaults(description: &Description, text: &str) -> Value {
     let mut merged = description.defaults().clone();
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
     if let given @ Value::Object(_) = yaml::compose(text).root.value() {
-        lay_over(&mut merged, given);
-        Shape::of(description.schema()).normalize(&mut merged);
+        merge_into(&mut merged, given);
+        ValueShape::of(description.schema()).normalize(&mut merged);
         globals::apply(description, &mut merged);
     }
     if let Some(values) = merged.as_object_mut() {
@@ -26,7 +26,7 @@ pub(crate) fn laid_over(description: &Description, text: &str) -> Value {
 
 /// Merges `over` into `base` as Helm does: mappings are merged, other values are replaced, and
 /// `null` removes a key.
-pub(super) fn lay_over(base: &mut Value, over: Value) {
+pub(super) fn merge_into(base: &mut Value, over: Value) {
     let Value::Object(over) = over else {
         if !over.is_null() {
             *base = over;
@@ -44,7 +44,7 @@ pub(super) fn lay_over(base: &mut Value, over: Value) {
                 base.insert(key, Value::Null);
             }
         } else if let Some(inner) = base.get_mut(&key) {
-            lay_over(inner, value);
+            merge_into(inner, value);
         } else {
             base.insert(key, value);
         }

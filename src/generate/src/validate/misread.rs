@@ -3,11 +3,11 @@
 use midships_model::rules::{Finding, Suggestion};
 
 use super::places::dotted;
-use crate::normalize::Shape;
-use crate::yaml::{Content, Node};
+use crate::normalize::ValueShape;
+use crate::yaml::{Node, NodeContent};
 
 /// The findings in `node`, which is at the path `steps` and has the given shape.
-pub(super) fn findings(shape: &Shape, node: &Node, steps: &[String]) -> Vec<Finding> {
+pub(super) fn findings(shape: &ValueShape, node: &Node, steps: &[String]) -> Vec<Finding> {
     let descend = |key: String, node: &Node| {
         shape
             .member(&key)
@@ -15,16 +15,16 @@ pub(super) fn findings(shape: &Shape, node: &Node, steps: &[String]) -> Vec<Find
             .unwrap_or_default()
     };
     match &node.content {
-        Content::Mapping(entries) => entries
+        NodeContent::Mapping(entries) => entries
             .iter()
             .flat_map(|entry| descend(entry.key.clone(), &entry.node))
             .collect(),
-        Content::List(nodes) => nodes
+        NodeContent::List(nodes) => nodes
             .iter()
             .enumerate()
             .flat_map(|(index, node)| descend(index.to_string(), node))
             .collect(),
-        Content::Scalar(scalar)
+        NodeContent::Scalar(scalar)
             if scalar.is_plain && shape.is_misread(&scalar.text, &scalar.value) =>
         {
             let quoted = format!("\"{}\"", scalar.text);
@@ -50,6 +50,6 @@ pub(super) fn findings(shape: &Shape, node: &Node, steps: &[String]) -> Vec<Find
                 ..Finding::default()
             }]
         }
-        Content::Scalar(_) => Vec::new(),
+        NodeContent::Scalar(_) => Vec::new(),
     }
 }

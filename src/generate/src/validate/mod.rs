@@ -25,20 +25,20 @@ use serde_json::Value;
 
 use crate::normalize::globals;
 use crate::yaml;
-use crate::yaml::{Lines, Node};
+use crate::yaml::{LineIndex, Node};
 use ignored::NO_EFFECT;
 use locked::without_locked;
 use merge::BYTE_ORDER_MARK;
-use places::placed;
+use places::with_positions;
 use refusals::kind_of;
 
-pub(crate) use judge::judge;
-pub(crate) use merge::laid_over;
+pub(crate) use judge::validate_document;
+pub(crate) use merge::merged_with_defaults;
 pub(crate) use nearest::nearest;
 pub(crate) use places::{dotted, place_of, sorted};
 pub use refusals::CHECKS;
 pub use target::ValidateError;
-pub(crate) use target::{Fields, Target, compiled};
+pub(crate) use target::{CompiledFields, ValidationTarget, compiled};
 
 /// Validates the text of a values file for a built-in chart. Returns the findings sorted by source
 /// position; an empty list means that the values are valid. Rules about names need `release`.
@@ -50,7 +50,7 @@ pub fn validate(
     text: &str,
     release: Option<&Release>,
 ) -> Result<Vec<Finding>, ValidateError> {
-    check(&Target::named(chart)?, text, release)
+    check(&ValidationTarget::named(chart)?, text, release)
 }
 
 /// Validates a values file for a chart or offering. The findings are sorted by source position.
@@ -58,7 +58,7 @@ pub fn validate(
 /// # Errors
 /// If the model has a bug.
 pub(crate) fn check(
-    target: &Target<'_>,
+    target: &ValidationTarget<'_>,
     text: &str,
     release: Option<&Release>,
 ) -> Result<Vec<Finding>, ValidateError> {
@@ -74,7 +74,7 @@ pub(crate) fn check(
         other => return Ok(vec![document_finding(&root, &other, AS_VALUES)]),
     };
     let defaults = target.described().defaults();
-    let judged = target.fields.judge(&root, &given);
+    let judged = target.fields.validate_document(&root, &given);
     findings.extend(judged.findings);
     let mut merged = judged.merged;
     globals::apply(target.described(), &mut merged);
@@ -91,12 +91,15 @@ pub(crate) fn check(
         })
     });
     let found = found.chain(size::error(&merged));
-    findings.extend(found.map(|finding| placed(finding, &root, defaults)));
+    findings.extend(found.map(|finding| with_positions(finding, &root, defaults)));
     Ok(finished(target, findings.into_iter()))
 }
 
 /// The findings in the order of the text, with hints that the target's users can follow.
-fn finished(target: &Target<'_>, findings: impl Iterator<Item = Finding>) -> Vec<Finding> {
+fn finished(
+    target: &ValidationTarget<'_>,
+    findings: impl Iterator<Item = Finding>,
+) -> Vec<Finding> {
     sorted(
         findings
             .map(|finding| without_locked(target, finding))
@@ -110,14 +113,14 @@ fn finished(target: &Target<'_>, findings: impl Iterator<Item = Finding>) -> Vec
 /// # Errors
 /// When no chart has that name.
 pub fn without_effect(chart: &str, text: &str) -> Result<Vec<Finding>, ValidateError> {
-    Ok(idle(&Target::named(chart)?, text))
+    Ok(ineffective_values(&ValidationTarget::named(chart)?, text))
 }
 
 /// Like [`without_effect`], for a chart or an offering.
-pub(crate) fn idle(target: &Target<'_>, text: &str) -> Vec<Finding> {
+pub(crate) fn ineffective_values(target: &ValidationTarget<'_>, text: &str) -> Vec<Finding> {
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
     let root = yaml::compose(text).root;
-    let values = laid_over(target.described(), text);
+    let values = merged_with_defaults(target.described(), text);
     let fields = target.described().fields().into_iter();
     let idle = fields.filter(|field| {
         let is_given = root.at_path(field.path).is_some();
@@ -141,7 +144,7 @@ pub(crate) fn idle(target: &Target<'_>, text: &str) -> Vec<Finding> {
             severity: Severity::Warning,
             ..Finding::default()
         };
-        placed(finding, &root, target.described().defaults())
+        with_positions(finding, &root, target.described().defaults())
     });
     let overwritten = target.completion.overwritten_keys(&values).into_iter();
     let findings = findings.chain(overwritten.map(|(path, own)| {
@@ -154,11 +157,12 @@ pub(crate) fn idle(target: &Target<'_>, text: &str) -> Vec<Finding> {
             severity: Severity::Warning,
             ..Finding::default()
         };
-        placed(finding, &root, target.described().defaults())
+        with_positions(finding, &root, target.described().defaults())
     }));
     let findings = findings.chain(ignored::warnings(target.described(), &root, &values));
     let findings = findings.chain(
-        size::warning(&values).map(|finding| placed(finding, &root, target.described().defaults())),
+        size::warning(&values)
+            .map(|finding| with_positions(finding, &root, target.described().defaults())),
     );
     finished(target, findings.chain(advisories::warnings(target, text)))
 }
@@ -169,15 +173,15 @@ pub(crate) fn idle(target: &Target<'_>, text: &str) -> Vec<Finding> {
 /// # Errors
 /// When no chart has that name.
 pub fn forbidden_changes(chart: &str, old: &str, new: &str) -> Result<Vec<Finding>, ValidateError> {
-    Ok(forbidden(&Target::named(chart)?, old, new))
+    Ok(forbidden(&ValidationTarget::named(chart)?, old, new))
 }
 
 /// Like [`forbidden_changes`], for a chart or an offering.
-pub(crate) fn forbidden(target: &Target<'_>, old: &str, new: &str) -> Vec<Finding> {
+pub(crate) fn forbidden(target: &ValidationTarget<'_>, old: &str, new: &str) -> Vec<Finding> {
     let new = new.strip_prefix(BYTE_ORDER_MARK).unwrap_or(new);
     let root = yaml::compose(new).root;
-    let before = target.complete(&laid_over(target.described(), old));
-    let wanted = laid_over(target.described(), new);
+    let before = target.complete(&merged_with_defaults(target.described(), old));
+    let wanted = merged_with_defaults(target.described(), new);
     let refused = |wanted: &Value| {
         let mut changes = target
             .entry
@@ -231,7 +235,7 @@ pub(crate) fn forbidden(target: &Target<'_>, old: &str, new: &str) -> Vec<Findin
             finding.found = format!("{} {}", change.path, finding.found);
             size.clone_into(&mut finding.path);
         }
-        placed(finding, &root, target.described().defaults())
+        with_positions(finding, &root, target.described().defaults())
     });
     finished(
         target,
@@ -260,7 +264,7 @@ pub fn decode(bytes: &[u8]) -> Result<&str, Box<Finding>> {
             },
             allowed: "UTF-8 text".to_owned(),
             hint: "save the file as UTF-8".to_owned(),
-            place: Some(Lines::new(&text).character(error.valid_up_to())),
+            place: Some(LineIndex::new(&text).character(error.valid_up_to())),
             ..Finding::default()
         })
     })
@@ -273,7 +277,7 @@ pub fn decode(bytes: &[u8]) -> Result<&str, Box<Finding>> {
 /// # Errors
 /// When no chart has that name.
 pub fn merged(chart: &str, text: &str) -> Result<Value, ValidateError> {
-    let values = laid_over(Target::named(chart)?.described(), text);
+    let values = merged_with_defaults(ValidationTarget::named(chart)?.described(), text);
     Ok(midships_model::manifest::strip_defaults(values))
 }
 

@@ -3,7 +3,7 @@
 use midships_model::rules::{Finding, Place, Related};
 use serde_json::Value;
 
-use crate::yaml::{Found, Node};
+use crate::yaml::{LookupResult, Node};
 
 /// Sorts findings by source position. Findings without a position of their own or of a related
 /// field come last.
@@ -19,7 +19,7 @@ pub(crate) fn sorted(mut findings: Vec<Finding>) -> Vec<Finding> {
 
 /// Adds source positions to a rule's finding. For fields that the file does not set, it notes their
 /// defaults instead.
-pub(super) fn placed(mut finding: Finding, root: &Node, defaults: &Value) -> Finding {
+pub(super) fn with_positions(mut finding: Finding, root: &Node, defaults: &Value) -> Finding {
     let place = |path: &str| {
         let found = root.at_path(path)?;
         match found.entry {
@@ -52,7 +52,7 @@ pub(super) fn placed(mut finding: Finding, root: &Node, defaults: &Value) -> Fin
 
 /// Returns the position to report for a value. That is its key if the value is empty or starts on a
 /// later line.
-pub(crate) fn place_of(found: Found<'_>) -> Place {
+pub(crate) fn place_of(found: LookupResult<'_>) -> Place {
     match found.entry {
         Some(entry) if found.node.value().is_null() => entry.place,
         Some(entry)

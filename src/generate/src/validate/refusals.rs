@@ -12,7 +12,7 @@ use super::nearest::{is_alike, nearest};
 use super::places::{dotted, join, place_of};
 use super::unit;
 use crate::schema;
-use crate::yaml::{self, Found, Node, Scalar};
+use crate::yaml::{self, LookupResult, Node, Scalar};
 
 /// The ID and description of each generic check of fields and YAML syntax. A chart's own rules are
 /// in its rule table.
@@ -79,12 +79,12 @@ pub const CHECKS: &[(&str, &str)] = &[
 const SIZE_PATTERNS: [&str; 2] = [BYTES_PATTERN, BYTES_OR_ZERO_PATTERN];
 
 /// Converts the schema violations of one document into findings.
-pub(super) struct Refusals<'a> {
+pub(super) struct SchemaErrorReporter<'a> {
     pub(super) root: &'a Node,
     pub(super) schema: &'a Value,
 }
 
-impl Refusals<'_> {
+impl SchemaErrorReporter<'_> {
     /// Returns the findings for one schema error at the path `steps`.
     pub(super) fn of(&self, steps: &[String], error: &ValidationError<'_>) -> Vec<Finding> {
         let here = schema_at(self.schema, steps);
@@ -154,7 +154,7 @@ impl Refusals<'_> {
 
     /// Finds numbers that pass the schema, but that other YAML parsers read as different numbers or
     /// as strings.
-    pub(super) fn of_readers_that_differ(&self) -> Vec<Finding> {
+    pub(super) fn ambiguous_numbers(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
         self.differing(&mut Vec::new(), self.root, &mut findings);
         findings
@@ -162,21 +162,21 @@ impl Refusals<'_> {
 
     fn differing(&self, steps: &mut Vec<String>, node: &Node, findings: &mut Vec<Finding>) {
         match &node.content {
-            yaml::Content::Mapping(entries) => {
+            yaml::NodeContent::Mapping(entries) => {
                 for entry in entries {
                     steps.push(entry.key.clone());
                     self.differing(steps, &entry.node, findings);
                     steps.pop();
                 }
             }
-            yaml::Content::List(nodes) => {
+            yaml::NodeContent::List(nodes) => {
                 for (index, node) in nodes.iter().enumerate() {
                     steps.push(index.to_string());
                     self.differing(steps, node, findings);
                     steps.pop();
                 }
             }
-            yaml::Content::Scalar(scalar) => {
+            yaml::NodeContent::Scalar(scalar) => {
                 let here = schema_at(self.schema, steps);
                 if takes(here, "number") && is_read_differently(scalar) {
                     findings.push(Finding {
@@ -207,7 +207,7 @@ impl Refusals<'_> {
         written
     }
 
-    fn found(&self, steps: &[String]) -> Option<Found<'_>> {
+    fn found(&self, steps: &[String]) -> Option<LookupResult<'_>> {
         self.root.at(steps)
     }
 
@@ -308,7 +308,7 @@ impl Refusals<'_> {
     }
 
     /// Suggests nested keys for a top-level dotted key, unless the file already has that group.
-    fn nested(&self, entry: &yaml::Entry) -> Option<Suggestion> {
+    fn nested(&self, entry: &yaml::MappingEntry) -> Option<Suggestion> {
         let (first, _) = entry.key.split_once('.')?;
         let is_possible = entry.place.column == 1
             && entry.node.scalar().is_some()
@@ -391,7 +391,7 @@ impl Refusals<'_> {
                 ..Finding::default()
             };
         }
-        nothing(path, allowed, place)
+        null_finding(path, allowed, place)
     }
 
     fn wrong_type(
@@ -402,7 +402,7 @@ impl Refusals<'_> {
         kind: &TypeKind,
     ) -> Finding {
         if instance.is_null() {
-            return nothing(String::new(), described(here), None);
+            return null_finding(String::new(), described(here), None);
         }
         // Quotes would not help: a version field takes numbers.
         if instance.is_number()
@@ -465,7 +465,7 @@ impl Refusals<'_> {
                     finding.hint = format!("write the number: {number}");
                 }
             }
-            Value::String(text) if takes(here, "object") && is_stuck(text) => {
+            Value::String(text) if takes(here, "object") && lacks_space_after_colon(text) => {
                 finding.hint = String::from("write a space after the colon");
             }
             Value::String(text) => {
@@ -593,7 +593,7 @@ fn image_hint(group: &str, name: &str) -> Option<String> {
     }
 }
 
-fn nothing(path: String, allowed: String, place: Option<Place>) -> Finding {
+fn null_finding(path: String, allowed: String, place: Option<Place>) -> Finding {
     Finding {
         path,
         rule: "yaml-null".to_owned(),
@@ -676,7 +676,7 @@ fn number_before_unit(path: &str, text: &str) -> Option<u64> {
 }
 
 /// Whether text looks like `key:value`, without the space after the colon.
-fn is_stuck(text: &str) -> bool {
+fn lacks_space_after_colon(text: &str) -> bool {
     text.split_once(':')
         .is_some_and(|(key, _)| key.bytes().all(|byte| byte.is_ascii_alphanumeric()))
 }

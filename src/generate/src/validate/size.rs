@@ -23,17 +23,19 @@ fn length(value: &Value) -> usize {
 }
 
 /// The deepest path that holds more than half of `total` bytes.
-fn holder(values: &Value, total: usize) -> Option<String> {
+fn dominant_path(values: &Value, total: usize) -> Option<String> {
     let (name, value) = values
         .as_object()?
         .iter()
         .find(|field| 2 * length(field.1) > total)?;
-    Some(holder(value, total).map_or_else(|| name.clone(), |below| format!("{name}.{below}")))
+    Some(
+        dominant_path(value, total).map_or_else(|| name.clone(), |below| format!("{name}.{below}")),
+    )
 }
 
 /// The path to report, and how its size relates to the whole.
 fn largest(values: &Value) -> (String, &'static str) {
-    if let Some(path) = holder(values, length(values)) {
+    if let Some(path) = dominant_path(values, length(values)) {
         return (path, "most of them in this field");
     }
     let fields = values.as_object().into_iter().flatten();

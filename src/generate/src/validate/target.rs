@@ -11,9 +11,9 @@ use midships_model::rules::{Finding, Release};
 use serde_json::Value;
 use snafu::{OptionExt, ResultExt, Snafu};
 
-use super::judge::{Judged, judge};
-use crate::offering::completion::Completion;
-use crate::registry::{self, CHARTS, Entry};
+use super::judge::{SchemaValidation, validate_document};
+use crate::offering::completion::OfferingOverrides;
+use crate::registry::{self, CHARTS, ChartEntry};
 use crate::yaml::Node;
 
 /// An error that prevented values from being validated.
@@ -48,13 +48,13 @@ pub enum ValidateError {
 /// A chart's field descriptions with their compiled schema. It is kept, because compiling takes
 /// longer than validating.
 #[derive(Debug)]
-pub(crate) struct Fields {
+pub(crate) struct CompiledFields {
     /// The schema and defaults of the fields.
     pub description: Description,
     validator: Validator,
 }
 
-impl Fields {
+impl CompiledFields {
     /// Compiles the schema of a description.
     ///
     /// # Errors
@@ -68,9 +68,9 @@ impl Fields {
     }
 
     /// Merges a document over the defaults, and validates the result against the schema.
-    pub(crate) fn judge(&self, root: &Node, given: &Value) -> Judged {
+    pub(crate) fn validate_document(&self, root: &Node, given: &Value) -> SchemaValidation {
         let (schema, defaults) = (self.description.schema(), self.description.defaults());
-        judge(&self.validator, schema, defaults, root, given)
+        validate_document(&self.validator, schema, defaults, root, given)
     }
 }
 
@@ -86,18 +86,18 @@ pub(crate) fn compiled(schema: &Value) -> Result<Validator, ValidateError> {
 
 /// The built-in chart or offering that values are validated against.
 #[derive(Clone, Copy)]
-pub(crate) struct Target<'a> {
+pub(crate) struct ValidationTarget<'a> {
     /// The built-in chart whose rules apply.
-    pub entry: &'static Entry,
+    pub entry: &'static ChartEntry,
     /// The fields that can be set.
-    pub fields: &'a Fields,
+    pub fields: &'a CompiledFields,
     /// All fields of the base chart, to which the rules refer.
     pub base: &'a Description,
     /// The overrides that turn the settable values into values of the base chart.
-    pub completion: &'a Completion,
+    pub completion: &'a OfferingOverrides,
 }
 
-impl<'a> Target<'a> {
+impl<'a> ValidationTarget<'a> {
     /// Returns the target for a built-in chart.
     ///
     /// # Errors
@@ -109,7 +109,7 @@ impl<'a> Target<'a> {
             entry,
             fields,
             base: &fields.description,
-            completion: const { &Completion::NOTHING },
+            completion: const { &OfferingOverrides::NOTHING },
         })
     }
 
@@ -163,8 +163,9 @@ impl<'a> Target<'a> {
 }
 
 /// The fields of a chart, compiled once.
-fn fields(entry: &Entry) -> Result<&'static Fields, ValidateError> {
-    static KNOWN: [OnceLock<Fields>; CHARTS.len()] = [const { OnceLock::new() }; CHARTS.len()];
+fn fields(entry: &ChartEntry) -> Result<&'static CompiledFields, ValidateError> {
+    static KNOWN: [OnceLock<CompiledFields>; CHARTS.len()] =
+        [const { OnceLock::new() }; CHARTS.len()];
     let chart = entry.model.chart;
     let place = CHARTS.iter().position(|known| known.model.chart == chart);
     let known = place.and_then(|place| KNOWN.get(place));
@@ -173,6 +174,6 @@ fn fields(entry: &Entry) -> Result<&'static Fields, ValidateError> {
         return Ok(fields);
     }
     let description = entry.description(&[]).context(DescribeSnafu)?;
-    let fields = Fields::new(description)?;
+    let fields = CompiledFields::new(description)?;
     Ok(known.get_or_init(|| fields))
 }

@@ -9,14 +9,14 @@ use serde_yaml::granit_parser::{
     Event, Parser, ScalarStyle, ScanError, Span, StructureStyle, options,
 };
 
-use super::document::{Content, Entry, Lines, Node, Scalar};
+use super::document::{LineIndex, MappingEntry, Node, NodeContent, Scalar};
 use super::resolve;
 
 /// The maximum number of values in a document, including those that aliases repeat.
 const MOST_VALUES: usize = 100_000;
 
 /// A parsed YAML file, with its YAML errors.
-pub(crate) struct Composed {
+pub(crate) struct ParsedYaml {
     /// The first document, or a null node if the text is empty or cannot be parsed.
     pub root: Node,
     /// The later documents that are not empty.
@@ -28,8 +28,8 @@ pub(crate) struct Composed {
 }
 
 /// Parses YAML text. The caller must remove any byte order mark.
-pub(crate) fn compose(text: &str) -> Composed {
-    let lines = Lines::new(text);
+pub(crate) fn compose(text: &str) -> ParsedYaml {
+    let lines = LineIndex::new(text);
     let mut events = Vec::new();
     // Comment events are turned off, because a run of comments can be arbitrarily long.
     let parser = Parser::new_from_str_with_options(text, options! { emit_comments: false });
@@ -37,16 +37,16 @@ pub(crate) fn compose(text: &str) -> Composed {
         match next {
             Ok(event) => events.push(event),
             Err(error) => {
-                return Composed {
-                    root: nothing(lines.place(0, 0)),
+                return ParsedYaml {
+                    root: null_node(lines.place(0, 0)),
                     others: Vec::new(),
-                    findings: vec![broken(text, &lines, &error)],
+                    findings: vec![syntax_finding(text, &lines, &error)],
                     is_broken: true,
                 };
             }
         }
     }
-    let mut composer = Composer {
+    let mut composer = DocumentBuilder {
         text,
         lines: &lines,
         events: events.into_iter(),
@@ -57,8 +57,8 @@ pub(crate) fn compose(text: &str) -> Composed {
     };
     let mut others = Vec::new();
     let root = composer.documents(&mut others);
-    let root = root.unwrap_or_else(|| nothing(lines.place(0, 0)));
-    Composed {
+    let root = root.unwrap_or_else(|| null_node(lines.place(0, 0)));
+    ParsedYaml {
         root,
         others,
         findings: composer.findings,
@@ -66,9 +66,9 @@ pub(crate) fn compose(text: &str) -> Composed {
     }
 }
 
-struct Composer<'a> {
+struct DocumentBuilder<'a> {
     text: &'a str,
-    lines: &'a Lines<'a>,
+    lines: &'a LineIndex<'a>,
     events: std::vec::IntoIter<(Event<'a>, Span)>,
     anchors: BTreeMap<usize, (Node, usize)>,
     findings: Vec<Finding>,
@@ -76,7 +76,7 @@ struct Composer<'a> {
     is_broken: bool,
 }
 
-impl Composer<'_> {
+impl DocumentBuilder<'_> {
     fn documents(&mut self, others: &mut Vec<Node>) -> Option<Node> {
         let mut first = None;
         let mut number = 0;
@@ -123,7 +123,7 @@ impl Composer<'_> {
                 let tag = tag.map(|tag| tag.core_suffix().unwrap_or_default().to_owned());
                 let place = self.scalar_place(start, end, style);
                 let scalar = self.scalar(&text, style, tag.as_deref(), path, place);
-                let content = Content::Scalar(scalar);
+                let content = NodeContent::Scalar(scalar);
                 (Node { place, content }, anchor)
             }
             Event::SequenceStart(style, anchor, _) => {
@@ -137,13 +137,13 @@ impl Composer<'_> {
                     nodes.push(self.node(event, &span, &path)?);
                 };
                 let place = self.collection_place(style, start, end);
-                let content = Content::List(nodes);
+                let content = NodeContent::List(nodes);
                 (Node { place, content }, anchor)
             }
             Event::MappingStart(style, anchor, _) => {
                 let (entries, end) = self.entries(path)?;
                 let place = self.collection_place(style, start, end);
-                let content = Content::Mapping(entries);
+                let content = NodeContent::Mapping(entries);
                 (Node { place, content }, anchor)
             }
             Event::Alias(anchor) => (self.alias(anchor, start, end, path), 0),
@@ -179,7 +179,7 @@ impl Composer<'_> {
             place: Some(place),
             ..Finding::default()
         });
-        nothing(place)
+        null_node(place)
     }
 
     fn scalar_place(&self, start: usize, end: usize, style: ScalarStyle) -> Place {
@@ -232,8 +232,8 @@ impl Composer<'_> {
     }
 
     /// Parses the entries of a mapping, and returns them with the mapping's end offset.
-    fn entries(&mut self, path: &str) -> Option<(Vec<Entry>, usize)> {
-        let mut entries = Entries::default();
+    fn entries(&mut self, path: &str) -> Option<(Vec<MappingEntry>, usize)> {
+        let mut entries = MappingEntries::default();
         // Merged keys may be overridden; only keys written in this mapping can be duplicates.
         let mut explicit: BTreeMap<String, (String, Place)> = BTreeMap::new();
         loop {
@@ -267,7 +267,7 @@ impl Composer<'_> {
                 self.findings.push(no_break_space(key.place));
             }
             let written = key.scalar().map(|scalar| scalar.text.clone());
-            let entry = Entry {
+            let entry = MappingEntry {
                 written: written.unwrap_or_default(),
                 key: name,
                 place: key.place,
@@ -276,7 +276,8 @@ impl Composer<'_> {
             if let Some((written, place)) =
                 explicit.insert(entry.key.clone(), (entry.written.clone(), entry.place))
             {
-                self.findings.push(twice(&below, &written, place, &entry));
+                self.findings
+                    .push(duplicate_key(&below, &written, place, &entry));
             }
             entries.set(entry);
         }
@@ -284,14 +285,14 @@ impl Composer<'_> {
 
     /// Expands a merge key (`<<`) in place, as Helm does: merged entries replace earlier entries
     /// with the same key.
-    fn merge(&mut self, entries: &mut Entries, node: Node, path: &str, place: Place) {
+    fn merge(&mut self, entries: &mut MappingEntries, node: Node, path: &str, place: Place) {
         let mappings = match node.content {
-            Content::List(nodes) => nodes,
+            NodeContent::List(nodes) => nodes,
             _ => vec![node],
         };
         // Of several mappings, an earlier one wins.
         for mapping in mappings.into_iter().rev() {
-            if let Content::Mapping(merged) = mapping.content {
+            if let NodeContent::Mapping(merged) = mapping.content {
                 for entry in merged {
                     entries.set(entry);
                 }
@@ -332,13 +333,13 @@ impl Composer<'_> {
 
 /// The entries of a mapping in document order, indexed by key.
 #[derive(Default)]
-struct Entries {
-    list: Vec<Entry>,
+struct MappingEntries {
+    list: Vec<MappingEntry>,
     index: BTreeMap<String, usize>,
 }
 
-impl Entries {
-    fn set(&mut self, entry: Entry) {
+impl MappingEntries {
+    fn set(&mut self, entry: MappingEntry) {
         let index = *self
             .index
             .entry(entry.key.clone())
@@ -360,10 +361,10 @@ fn key_of(node: &Node) -> Option<String> {
     }
 }
 
-fn nothing(place: Place) -> Node {
+fn null_node(place: Place) -> Node {
     Node {
         place,
-        content: Content::Scalar(Scalar {
+        content: NodeContent::Scalar(Scalar {
             text: String::new(),
             value: Value::Null,
             is_plain: true,
@@ -371,7 +372,7 @@ fn nothing(place: Place) -> Node {
     }
 }
 
-fn twice(path: &str, first: &str, first_place: Place, second: &Entry) -> Finding {
+fn duplicate_key(path: &str, first: &str, first_place: Place, second: &MappingEntry) -> Finding {
     let found = if first == second.written {
         format!("duplicate key `{}`", second.written)
     } else {
@@ -417,7 +418,7 @@ fn no_break_space(place: Place) -> Finding {
 }
 
 /// Turns a YAML syntax error into a finding, with a specific hint for common causes.
-fn broken(text: &str, lines: &Lines<'_>, error: &ScanError) -> Finding {
+fn syntax_finding(text: &str, lines: &LineIndex<'_>, error: &ScanError) -> Finding {
     let at = error.marker().byte_offset().unwrap_or(text.len());
     let place = lines.character(at);
     let tabs = tabs(text, lines);
@@ -483,7 +484,7 @@ fn broken(text: &str, lines: &Lines<'_>, error: &ScanError) -> Finding {
 }
 
 /// Returns the positions of tabs in the indentation of lines that are not blank or comments.
-fn tabs(text: &str, lines: &Lines<'_>) -> Vec<Place> {
+fn tabs(text: &str, lines: &LineIndex<'_>) -> Vec<Place> {
     let mut start = 0;
     let mut places = Vec::new();
     for line in text.split_inclusive('\n') {

@@ -8,18 +8,18 @@ use serde_json::{Map, Value};
 pub(crate) struct Node {
     /// The source position. For a multi-line block, it covers only the first line.
     pub place: Place,
-    pub content: Content,
+    pub content: NodeContent,
 }
 
 /// The content of a YAML node.
 #[derive(Clone, Debug)]
-pub(crate) enum Content {
+pub(crate) enum NodeContent {
     /// A string, number, boolean or null.
     Scalar(Scalar),
     /// A YAML sequence.
     List(Vec<Node>),
     /// A YAML mapping, with its entries in source order.
-    Mapping(Vec<Entry>),
+    Mapping(Vec<MappingEntry>),
 }
 
 /// A YAML scalar, both as written and as Helm reads it.
@@ -35,7 +35,7 @@ pub(crate) struct Scalar {
 
 /// One key and value of a YAML mapping.
 #[derive(Clone, Debug)]
-pub(crate) struct Entry {
+pub(crate) struct MappingEntry {
     /// The key as Helm sees it.
     pub key: String,
     /// The key as it is written.
@@ -47,9 +47,9 @@ pub(crate) struct Entry {
 
 /// The result of looking up a path in a document.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Found<'a> {
+pub(crate) struct LookupResult<'a> {
     /// The mapping entry that holds the node; `None` for a list item or the root.
-    pub entry: Option<&'a Entry>,
+    pub entry: Option<&'a MappingEntry>,
     pub node: &'a Node,
 }
 
@@ -57,9 +57,9 @@ impl Node {
     /// The value as Helm reads it.
     pub(crate) fn value(&self) -> Value {
         match &self.content {
-            Content::Scalar(scalar) => scalar.value.clone(),
-            Content::List(nodes) => nodes.iter().map(Self::value).collect(),
-            Content::Mapping(entries) => entries
+            NodeContent::Scalar(scalar) => scalar.value.clone(),
+            NodeContent::List(nodes) => nodes.iter().map(Self::value).collect(),
+            NodeContent::Mapping(entries) => entries
                 .iter()
                 .map(|entry| (entry.key.clone(), entry.node.value()))
                 .collect::<Map<_, _>>()
@@ -70,9 +70,9 @@ impl Node {
     /// Counts this node and all nodes below it.
     pub(crate) fn count(&self) -> usize {
         match &self.content {
-            Content::Scalar(_) => 1,
-            Content::List(nodes) => 1 + nodes.iter().map(Self::count).sum::<usize>(),
-            Content::Mapping(entries) => {
+            NodeContent::Scalar(_) => 1,
+            NodeContent::List(nodes) => 1 + nodes.iter().map(Self::count).sum::<usize>(),
+            NodeContent::Mapping(entries) => {
                 1 + entries
                     .iter()
                     .map(|entry| entry.node.count())
@@ -84,47 +84,47 @@ impl Node {
     /// Returns the node's scalar, or `None` for a list or mapping.
     pub(crate) fn scalar(&self) -> Option<&Scalar> {
         match &self.content {
-            Content::Scalar(scalar) => Some(scalar),
+            NodeContent::Scalar(scalar) => Some(scalar),
             _ => None,
         }
     }
 
     /// Returns the entry for `key`, if this node is a mapping that has one.
-    pub(crate) fn entry(&self, key: &str) -> Option<&Entry> {
+    pub(crate) fn entry(&self, key: &str) -> Option<&MappingEntry> {
         match &self.content {
-            Content::Mapping(entries) => entries.iter().find(|entry| entry.key == key),
+            NodeContent::Mapping(entries) => entries.iter().find(|entry| entry.key == key),
             _ => None,
         }
     }
 
     /// Looks up a node by path segments, each a mapping key or a list index.
-    pub(crate) fn at(&self, steps: &[String]) -> Option<Found<'_>> {
-        let mut found = Found {
+    pub(crate) fn at(&self, steps: &[String]) -> Option<LookupResult<'_>> {
+        let mut found = LookupResult {
             entry: None,
             node: self,
         };
         for step in steps {
             found = match &found.node.content {
-                Content::Mapping(_) => {
+                NodeContent::Mapping(_) => {
                     let entry = found.node.entry(step)?;
-                    Found {
+                    LookupResult {
                         entry: Some(entry),
                         node: &entry.node,
                     }
                 }
-                Content::List(nodes) => Found {
+                NodeContent::List(nodes) => LookupResult {
                     entry: None,
                     node: nodes.get(step.parse::<usize>().ok()?)?,
                 },
-                Content::Scalar(_) => return None,
+                NodeContent::Scalar(_) => return None,
             };
         }
         Some(found)
     }
 
     /// The value at a path such as `a.b[0]`, in which keys may have dots of their own.
-    pub(crate) fn at_path(&self, path: &str) -> Option<Found<'_>> {
-        let found = Found {
+    pub(crate) fn at_path(&self, path: &str) -> Option<LookupResult<'_>> {
+        let found = LookupResult {
             entry: None,
             node: self,
         };
@@ -132,39 +132,39 @@ impl Node {
     }
 }
 
-fn below<'a>(found: Found<'a>, path: &str) -> Option<Found<'a>> {
+fn below<'a>(found: LookupResult<'a>, path: &str) -> Option<LookupResult<'a>> {
     if path.is_empty() {
         return Some(found);
     }
     match &found.node.content {
-        Content::Mapping(entries) => {
+        NodeContent::Mapping(entries) => {
             let path = path.strip_prefix('.').unwrap_or(path);
             entries.iter().find_map(|entry| {
                 let rest = path.strip_prefix(entry.key.as_str())?;
                 let ends = rest.is_empty() || rest.starts_with(['.', '[']);
-                let found = Found {
+                let found = LookupResult {
                     entry: Some(entry),
                     node: &entry.node,
                 };
                 ends.then(|| below(found, rest)).flatten()
             })
         }
-        Content::List(nodes) => {
+        NodeContent::List(nodes) => {
             let (number, rest) = path.strip_prefix('[')?.split_once(']')?;
             let node = nodes.get(number.parse::<usize>().ok()?)?;
-            below(Found { entry: None, node }, rest)
+            below(LookupResult { entry: None, node }, rest)
         }
-        Content::Scalar(_) => None,
+        NodeContent::Scalar(_) => None,
     }
 }
 
 /// A line index that converts byte ranges into line and column positions.
-pub(crate) struct Lines<'a> {
+pub(crate) struct LineIndex<'a> {
     text: &'a str,
     starts: Vec<usize>,
 }
 
-impl<'a> Lines<'a> {
+impl<'a> LineIndex<'a> {
     pub(crate) fn new(text: &'a str) -> Self {
         let ends = text.match_indices('\n').map(|(index, _)| index + 1);
         Self {

@@ -6,7 +6,7 @@ use midships_model::rules::{Finding, Place, Suggestion};
 use serde_json::Value;
 
 use super::compose::compose;
-use super::document::{Content, Entry, Node};
+use super::document::{MappingEntry, Node, NodeContent};
 use super::quote;
 
 /// Several values files as one document. Mappings are merged; otherwise the last file wins.
@@ -99,11 +99,11 @@ impl ValuesFiles {
         self.origins.insert(self.text.len(), (file, node.place));
         match &node.content {
             // Findings quote the user's spelling, such as `on` or `010`.
-            Content::Scalar(scalar) if scalar.is_plain && is_word(&scalar.text) => {
+            NodeContent::Scalar(scalar) if scalar.is_plain && is_word(&scalar.text) => {
                 self.text.push_str(&scalar.text);
             }
-            Content::Scalar(scalar) => self.text.push_str(&quote::json(&scalar.value)),
-            Content::List(items) => {
+            NodeContent::Scalar(scalar) => self.text.push_str(&quote::json(&scalar.value)),
+            NodeContent::List(items) => {
                 self.text.push('[');
                 for item in items {
                     self.write(&[(file, item)]);
@@ -111,7 +111,7 @@ impl ValuesFiles {
                 }
                 self.text.push(']');
             }
-            Content::Mapping(_) => {
+            NodeContent::Mapping(_) => {
                 let mut fields = BTreeMap::new();
                 // Anything but a mapping discards the layers below it.
                 for (file, entries) in layers
@@ -140,9 +140,9 @@ impl ValuesFiles {
     }
 }
 
-fn entries(node: &Node) -> Option<&[Entry]> {
+fn entries(node: &Node) -> Option<&[MappingEntry]> {
     match &node.content {
-        Content::Mapping(entries) => Some(entries),
+        NodeContent::Mapping(entries) => Some(entries),
         _ => None,
     }
 }

@@ -10,7 +10,7 @@ mod stream;
 use serde_json::Value;
 
 pub(crate) use compose::compose;
-pub(crate) use document::{Content, Entry, Found, Lines, Node, Scalar};
+pub(crate) use document::{LineIndex, LookupResult, MappingEntry, Node, NodeContent, Scalar};
 pub use layers::ValuesFiles;
 pub(crate) use resolve::plain;
 pub use stream::{read_yaml, write_yaml};
