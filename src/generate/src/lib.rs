@@ -10,6 +10,30 @@
 //! Start reading at `chart.rs`, which assembles a chart from its entry in `registry` and the
 //! sources in `templates`. For validation, start at `validate/mod.rs`.
 //!
+//! # Example
+//!
+//! Validate values for the `rabbitmq` chart, then preview a scale-out from three to five nodes:
+//!
+//! ```
+//! use midships_generate::{ChangePreview, change, validate};
+//!
+//! # fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! // Invalid values are findings. An `Err` means an unknown chart or a bug.
+//! let findings = validate("rabbitmq", "replicas: 100", None)?;
+//! assert!(findings.iter().any(|finding| finding.path == "replicas"));
+//! assert!(validate("rabbitmq", "replicas: 5", None)?.is_empty());
+//!
+//! let ChangePreview::Changes(upgrade) = change("rabbitmq", "replicas: 3", "replicas: 5")? else {
+//!     return Err("the values are invalid".into());
+//! };
+//! assert!(upgrade.changes.iter().any(|field| field.path == "replicas"));
+//! assert_eq!(upgrade.refused(), 0);
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! # Where to make a change
+//!
 //! | To change | Edit |
 //! | --- | --- |
 //! | The size limits of values | `validate/size.rs`, and the template `shared/values` |
