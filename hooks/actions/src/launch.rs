@@ -85,7 +85,7 @@ async fn launch(
     pods.retain(|pod| component_of(&pod.metadata).as_deref() != Some("hook"));
     let targets = names
         .iter()
-        .map(|name| find(&pods, place, name).map(ResourceExt::name_any))
+        .map(|name| find_pod(&pods, place, name).map(ResourceExt::name_any))
         .collect::<Result<BTreeSet<_>>>()?;
     require_no_upgrade(&client, place).await?;
     if matches!(action, Action::Reconcile | Action::Restart) && release.chart.starts_with("redis") {
@@ -161,7 +161,7 @@ async fn create_job_with(
     client: &Client,
     place: &Place,
     arguments: Vec<String>,
-    (need, rules): Rules,
+    (need, rules): ExtraRbacRules,
 ) -> Result<String> {
     let explain = |refusal: Refusal| Refusal {
         detail: format!("{need} and to create Roles and RoleBindings: {refusal}"),
@@ -170,10 +170,12 @@ async fn create_job_with(
     // Check first that the Role can be created. The Job starts before its Role exists, and could
     // run its first steps without it.
     let account = format!("{}-after", place.full_name);
-    let rules = lendable(client, &account, rules).await.map_err(explain)?;
+    let rules = grantable_rules(client, &account, rules)
+        .await
+        .map_err(explain)?;
     let job = create_job(client, place, arguments).await?;
     let metadata = json!({"name": job.name_any(), "ownerReferences": [job.owner_ref(&())]});
-    if let Err(refusal) = lend(client, &metadata, &account, &rules).await {
+    if let Err(refusal) = grant_rules(client, &metadata, &account, &rules).await {
         client.delete_job(&job.name_any()).await?;
         return Err(explain(refusal));
     }
@@ -182,9 +184,9 @@ async fn create_job_with(
 
 /// The RBAC rules that an action's Job needs beyond those of the release, preceded by the start of
 /// the error message for a caller who cannot grant them.
-type Rules = (&'static str, Value);
+type ExtraRbacRules = (&'static str, Value);
 
-fn rebuild_rules(pods: &BTreeSet<String>, probe: Option<String>) -> Rules {
+fn rebuild_rules(pods: &BTreeSet<String>, probe: Option<String>) -> ExtraRbacRules {
     let claims: Vec<_> = pods.iter().map(|pod| format!("data-{pod}")).collect();
     let needed = [
         json!({"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": claims, "verbs": ["delete", "patch"]}),
@@ -197,7 +199,7 @@ fn rebuild_rules(pods: &BTreeSet<String>, probe: Option<String>) -> Rules {
     ("a rebuild needs permission to delete the PVC", rules)
 }
 
-fn recovery_rules(release: &Desired<Value>, pods: &[Pod]) -> Result<Rules> {
+fn recovery_rules(release: &Desired<Value>, pods: &[Pod]) -> Result<ExtraRbacRules> {
     if release.values["controllers"]["enabled"] != true {
         return Err(Refusal::conflict(
             "this release has no RocketMQ controllers; use `reconcile` to repair it",
@@ -321,7 +323,7 @@ fn ends_upgrade(status: &str, created: Option<u64>, started: u64) -> bool {
 }
 
 /// Finds a pod by its name, with or without the release's prefix.
-fn find<'a>(pods: &'a [Pod], place: &Place, name: &str) -> Result<&'a Pod> {
+fn find_pod<'a>(pods: &'a [Pod], place: &Place, name: &str) -> Result<&'a Pod> {
     let names = [name.to_owned(), place.pod_name(name)];
     pods.iter()
         .find(|pod| names.contains(&pod.name_any()))
@@ -349,7 +351,7 @@ fn binding(metadata: &Value, account: &str, namespace: &str) -> Value {
 /// Returns `rules`, followed by smaller sets with which a rebuild still works. A rebuild needs the
 /// third rule only for a dry run of the new PVC, and `patch` only to expand the new PVC to the size
 /// of an expanded old one.
-fn alternatives(rules: Value) -> Vec<Value> {
+fn fallback_rule_sets(rules: Value) -> Vec<Value> {
     let mut without_dry_run = rules.clone();
     if let Some(rules) = without_dry_run.as_array_mut() {
         rules.truncate(2);
@@ -365,20 +367,20 @@ fn alternatives(rules: Value) -> Vec<Value> {
 
 /// Uses dry runs to find the largest set of `rules` that the caller may grant to the Job.
 /// Kubernetes lets callers grant only permissions that they hold.
-async fn lendable(client: &Client, account: &str, rules: Value) -> Result<Value> {
+async fn grantable_rules(client: &Client, account: &str, rules: Value) -> Result<Value> {
     let metadata = json!({"name": format!("{account}-dry-run")});
-    let mut lendable = Ok(Value::Null);
-    for rules in alternatives(rules) {
+    let mut granted = Ok(Value::Null);
+    for rules in fallback_rule_sets(rules) {
         let api = client.resources::<Role>().cast::<Value>();
-        lendable = api
+        granted = api
             .apply(role(&metadata, &rules), Apply::DryRun)
             .await
             .map(|_| rules);
-        if lendable.is_ok() {
+        if granted.is_ok() {
             break;
         }
     }
-    let (rules, bindings) = (lendable?, client.resources::<RoleBinding>().cast::<Value>());
+    let (rules, bindings) = (granted?, client.resources::<RoleBinding>().cast::<Value>());
     match bindings
         .apply(
             binding(&metadata, account, client.namespace()),
@@ -395,7 +397,12 @@ async fn lendable(client: &Client, account: &str, rules: Value) -> Result<Value>
 
 /// Grants `rules` to the Job's ServiceAccount, with a Role and a RoleBinding that are deleted with
 /// the owner in `metadata`.
-async fn lend(client: &Client, metadata: &Value, account: &str, rules: &Value) -> Result<()> {
+async fn grant_rules(
+    client: &Client,
+    metadata: &Value,
+    account: &str,
+    rules: &Value,
+) -> Result<()> {
     let api = client.resources::<Role>().cast::<Value>();
     api.apply(role(metadata, rules), Apply::Normal).await?;
     let bindings = client.resources::<RoleBinding>().cast::<Value>();

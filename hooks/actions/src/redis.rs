@@ -123,7 +123,7 @@ impl Protection {
         own
     }
 
-    fn spares(&self, client: &Connected) -> Option<&'static str> {
+    fn reason_to_skip(&self, client: &Connected) -> Option<&'static str> {
         if matches!(
             client.kind,
             ConnectionKind::Replica | ConnectionKind::Master
@@ -158,7 +158,7 @@ impl Protection {
 
 /// A connection, script or pause to end, with the Redis command that ends it.
 #[derive(Debug, Serialize)]
-struct Target {
+struct PlannedCommand {
     server: String,
     description: String,
     command: Vec<String>,
@@ -170,7 +170,7 @@ pub struct Plan {
     /// The wording for messages: the Event's reason, the summary's verb, and the plural noun for
     /// the targets.
     words: [&'static str; 3],
-    servers: Vec<(Connection, Vec<Target>)>,
+    servers: Vec<(Connection, Vec<PlannedCommand>)>,
     /// One message for each server or connection that is skipped, with the reason.
     skipped: Vec<String>,
 }
@@ -179,7 +179,7 @@ pub struct Plan {
 pub type Connect<'a> = &'a dyn Fn(&'a str) -> LocalBoxFuture<'a, Result<Connection, CallError>>;
 
 /// The targets found on one server, and the messages about those that are skipped.
-type Findings = (Vec<Target>, Vec<String>);
+type ServerFindings = (Vec<PlannedCommand>, Vec<String>);
 
 impl Intervention {
     /// Connects to `servers`, and finds the connections, scripts or pauses to end. Changes nothing.
@@ -233,10 +233,10 @@ impl Intervention {
         connection: &mut Connection,
         connect: Connect<'a>,
         protection: &Protection,
-    ) -> Result<Findings, CallError> {
-        let (mut targets, mut skipped) = Findings::default();
+    ) -> Result<ServerFindings, CallError> {
+        let (mut targets, mut skipped) = ServerFindings::default();
         let mut target = |description: String, command: &[&str]| {
-            targets.push(Target {
+            targets.push(PlannedCommand {
                 server: server.to_owned(),
                 description: printable(description),
                 command: command.iter().map(|word| (*word).to_owned()).collect(),
@@ -252,7 +252,7 @@ impl Intervention {
                     let [name, user] =
                         [&client.name, &client.user].map(|it| it.as_deref().unwrap_or("-"));
                     let description = format!("{} (name {name}, user {user})", client.address);
-                    match protection.spares(client) {
+                    match protection.reason_to_skip(client) {
                         Some(why) => {
                             skipped.push(printable(format!("{server}: {description} {why}")));
                         }
@@ -286,7 +286,7 @@ impl Intervention {
                     .filter(|client| client.kind == ConnectionKind::Blocked)
                     .count();
                 if !is_paused(connect(server).await?).await {
-                    return Ok(Findings::default());
+                    return Ok(ServerFindings::default());
                 }
                 if protection.may_have_paused(server, &clients) {
                     skipped.push(format!(

@@ -46,11 +46,11 @@ fn ids(is_wanted: impl Fn(&Connected) -> bool) -> Vec<u64> {
 #[test]
 fn own_connections_need_a_flag_and_replication_links_are_never_closed() {
     assert_eq!(
-        ids(|client| protection().spares(client).is_none()),
+        ids(|client| protection().reason_to_skip(client).is_none()),
         [1, 6, 7, 8]
     );
     assert_eq!(
-        ids(|client| Protection::default().spares(client).is_some()),
+        ids(|client| Protection::default().reason_to_skip(client).is_some()),
         [2, 9]
     );
 }

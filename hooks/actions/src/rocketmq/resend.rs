@@ -32,7 +32,7 @@ const ATTEMPTS: u32 = 24;
 const PAUSE: Duration = Duration::from_secs(5);
 /// The message properties to remove from a resent copy, because they would delay it, make it a
 /// transaction, or count its earlier failures.
-const SPENT: [&str; 13] = [
+const STALE_PROPERTIES: [&str; 13] = [
     "DELAY",
     "TRAN_MSG",
     "PGROUP",
@@ -47,7 +47,7 @@ const SPENT: [&str; 13] = [
     "MAX_OFFSET",
     "INNER_MULTI_DISPATCH",
 ];
-const SPENT_PREFIXES: [&str; 2] = ["TIMER_", "__CRC32#"];
+const STALE_PROPERTY_PREFIXES: [&str; 2] = ["TIMER_", "__CRC32#"];
 /// The JSON key that wraps a plan with a consumer type. A Job of version 0.4.0 would ignore the
 /// type, so the wrapper makes it fail to parse the plan instead.
 const WITH_CONSUMER_TYPE: &str = "withConsumerType";
@@ -84,7 +84,7 @@ struct Span {
 /// brokers, as committed offsets.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default)]
-pub(super) struct Checkpoint {
+pub(super) struct ResendCheckpoint {
     planned: String,
     /// The queues, as `BROKER/QUEUE`, whose offset a repeated resend has already rewound.
     rewound: BTreeSet<String>,
@@ -94,21 +94,21 @@ pub(super) struct Checkpoint {
 }
 
 /// The checkpoint, lease and logging functions that a resend needs from the Job that runs it.
-pub(super) trait Job {
-    fn checkpoint(&self) -> Checkpoint;
-    fn save(&self, checkpoint: &Checkpoint) -> Result<(), Failure>;
+pub(super) trait JobControl {
+    fn checkpoint(&self) -> ResendCheckpoint;
+    fn save(&self, checkpoint: &ResendCheckpoint) -> Result<(), Failure>;
     /// Fails unless the Job still holds the lease.
     fn permit(&self) -> Result<(), Failure>;
     fn report(&self, text: &str);
     fn pause(&self) -> Result<(), Failure>;
 }
 
-impl Job for Control {
-    fn checkpoint(&self) -> Checkpoint {
+impl JobControl for Control {
+    fn checkpoint(&self) -> ResendCheckpoint {
         Self::checkpoint(self).unwrap_or_default()
     }
 
-    fn save(&self, checkpoint: &Checkpoint) -> Result<(), Failure> {
+    fn save(&self, checkpoint: &ResendCheckpoint) -> Result<(), Failure> {
         Self::save(self, checkpoint)
     }
 
@@ -126,19 +126,19 @@ impl Job for Control {
 }
 
 /// The error that ended one attempt of a resend.
-enum Stop {
+enum AttemptError {
     /// A broker has failed; the next attempt may succeed.
     Broker(Problem),
     Job(Failure),
 }
 
-impl From<Problem> for Stop {
+impl From<Problem> for AttemptError {
     fn from(problem: Problem) -> Self {
         Self::Broker(problem)
     }
 }
 
-impl From<Failure> for Stop {
+impl From<Failure> for AttemptError {
     fn from(failure: Failure) -> Self {
         Self::Job(failure)
     }
@@ -328,9 +328,9 @@ impl Resend {
         &self,
         brokers: &dyn Brokers,
         scope: &Scope,
-        job: &dyn Job,
+        job: &dyn JobControl,
     ) -> Result<String, Failure> {
-        let mut run = Run {
+        let mut run = ResendRun {
             resend: self,
             job,
             checkpoint: job.checkpoint(),
@@ -354,8 +354,8 @@ impl Resend {
                     ));
                     return Ok(summary);
                 }
-                Err(Stop::Job(failure)) => return Err(failure),
-                Err(Stop::Broker(problem)) => problem,
+                Err(AttemptError::Job(failure)) => return Err(failure),
+                Err(AttemptError::Broker(problem)) => problem,
             };
             failures = if run.sent > before { 1 } else { failures + 1 };
             if failures == ATTEMPTS {
@@ -395,10 +395,10 @@ async fn is_ordered(master: &Master<'_>, group: &str) -> Result<bool, Problem> {
     Ok(reply == Ok(MessageReply::IsOrdered(true)))
 }
 
-struct Run<'a> {
+struct ResendRun<'a> {
     resend: &'a Resend,
-    job: &'a dyn Job,
-    checkpoint: Checkpoint,
+    job: &'a dyn JobControl,
+    checkpoint: ResendCheckpoint,
     /// How many messages this pod has sent and committed.
     sent: u64,
     /// How many dead letters have expired since the plan was made, by index into the plan's
@@ -408,8 +408,12 @@ struct Run<'a> {
     prepared: BTreeSet<(String, String)>,
 }
 
-impl Run<'_> {
-    async fn attempt(&mut self, brokers: &dyn Brokers, scope: &Scope) -> Result<String, Stop> {
+impl ResendRun<'_> {
+    async fn attempt(
+        &mut self,
+        brokers: &dyn Brokers,
+        scope: &Scope,
+    ) -> Result<String, AttemptError> {
         let Resend { group, queues, .. } = self.resend;
         let (found, mut problems) = masters(brokers, scope).await;
         let mut waiting = 0;
@@ -468,7 +472,7 @@ impl Run<'_> {
         master: &Master<'_>,
         index: usize,
         span: &Span,
-    ) -> Result<(), Stop> {
+    ) -> Result<(), AttemptError> {
         let (group, queue) = (&self.resend.group, span.queue);
         let topic = topic_of(group);
         let commit = |offset| {
@@ -532,7 +536,7 @@ impl Run<'_> {
                 let retry_topic = self.retry_topic(master, &mut groups, &letter).await?;
                 self.job.permit()?;
                 master
-                    .call_for_messages(MessageRequest::Send(Box::new(copy(
+                    .call_for_messages(MessageRequest::Send(Box::new(retry_message(
                         letter,
                         retry_topic,
                         group,
@@ -560,7 +564,7 @@ impl Run<'_> {
         master: &Master<'_>,
         groups: &mut BTreeMap<String, SubscriptionGroup>,
         letter: &StoredMessage,
-    ) -> Result<String, Stop> {
+    ) -> Result<String, AttemptError> {
         let (group, original) = (
             &self.resend.group,
             original_topic(letter, &self.resend.group),
@@ -611,7 +615,7 @@ impl Run<'_> {
     }
 
     /// Ensures that pop consumers will read a retry topic from its first message, as a broker does before its own first retry.
-    async fn prepare(&mut self, master: &Master<'_>, topic: &str) -> Result<(), Stop> {
+    async fn prepare(&mut self, master: &Master<'_>, topic: &str) -> Result<(), AttemptError> {
         let key = (master.name.clone(), topic.to_owned());
         if self.prepared.contains(&key) {
             return Ok(());
@@ -643,11 +647,13 @@ impl Run<'_> {
 
 /// Converts a dead letter into a new message for a retry topic. The copy keeps its ID, keys, tag
 /// and user properties.
-fn copy(mut letter: StoredMessage, retry_topic: String, group: &str) -> StoredMessage {
+fn retry_message(mut letter: StoredMessage, retry_topic: String, group: &str) -> StoredMessage {
     let original = original_topic(&letter, group).to_owned();
     letter.properties.retain(|name, _| {
-        !SPENT.contains(&name.as_str())
-            && !SPENT_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
+        !STALE_PROPERTIES.contains(&name.as_str())
+            && !STALE_PROPERTY_PREFIXES
+                .iter()
+                .any(|prefix| name.starts_with(prefix))
     });
     // Clients report `RETRY_TOPIC` to the application as the message's topic.
     letter.properties.insert("RETRY_TOPIC".to_owned(), original);

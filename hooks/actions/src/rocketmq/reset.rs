@@ -84,7 +84,7 @@ impl FromStr for Position {
 
 /// The planned change of the group's offset in one queue.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
-struct Move {
+struct OffsetChange {
     #[serde(flatten)]
     to: Position,
     /// The committed offset before the reset, or `None` if the group has never committed one.
@@ -99,7 +99,7 @@ struct Move {
 #[derive(Clone, Debug)]
 pub struct Reset {
     group: String,
-    moves: Vec<Move>,
+    moves: Vec<OffsetChange>,
 }
 
 impl Reset {
@@ -129,10 +129,11 @@ impl Reset {
                 .map_err(unanswered)?;
             let queues: Vec<_> = queues.into_iter().flatten().collect();
             if let Target::Offsets(positions) = target {
-                let fits = |it: &&Position| {
+                let fits = |position: &&Position| {
                     queues.iter().any(|(master, topic, queue, held)| {
-                        (&master.name, *topic, *queue) == (&it.broker, &it.topic, it.queue)
-                            && it.offset <= held.end
+                        (&master.name, *topic, *queue)
+                            == (&position.broker, &position.topic, position.queue)
+                            && position.offset <= held.end
                     })
                 };
                 if let Some(wrong) = positions.iter().find(|it| !fits(it)) {
@@ -150,8 +151,9 @@ impl Reset {
                     Target::Time(time) => {
                         master.first_at(topic, queue, held.clone(), *time).await?
                     }
-                    Target::Offsets(positions) => match positions.iter().find(|it| {
-                        (&it.broker, &*it.topic, it.queue) == (&master.name, topic, queue)
+                    Target::Offsets(positions) => match positions.iter().find(|position| {
+                        (&position.broker, &*position.topic, position.queue)
+                            == (&master.name, topic, queue)
                     }) {
                         Some(named) => named.offset.max(held.start),
                         None => return Ok(None),
@@ -167,7 +169,7 @@ impl Reset {
                 // The pop service keeps its own position, which cannot be read, so reset it even if
                 // the committed offset already matches.
                 let may_differ = from != Some(offset) || with_pop_service.contains(&master.name);
-                Ok(may_differ.then_some(Move {
+                Ok(may_differ.then_some(OffsetChange {
                     to,
                     from,
                     effective,
@@ -188,7 +190,7 @@ impl Reset {
     /// Returns the positions to reset to in order to undo this reset.
     #[must_use]
     pub fn undo(&self) -> Vec<Position> {
-        let before = |it: &Move| Position {
+        let before = |it: &OffsetChange| Position {
             offset: it.effective,
             ..it.to.clone()
         };
@@ -221,7 +223,7 @@ impl Reset {
             Column::Number("FROM"),
             Column::Number("TO"),
         ];
-        let row = |Move { to, from, .. }: &Move| {
+        let row = |OffsetChange { to, from, .. }: &OffsetChange| {
             [
                 printable(&to.topic),
                 to.broker.clone(),
@@ -274,7 +276,7 @@ impl Reset {
                 .await
                 .map_err(|refusal| partly(&refusal))?;
             match self.differs(&masters, |it| Some(it.to.offset)) {
-                Some(Move { to, .. }) => Err(partly(&format!(
+                Some(OffsetChange { to, .. }) => Err(partly(&format!(
                     "the broker did not keep {to}: a consumer is running, or an earlier reset by mqadmin is pending, which only mqadmin can change until a consumer reads"
                 ))),
                 None => Ok(format!(
@@ -312,11 +314,17 @@ impl Reset {
     }
 
     /// The first queue whose stored offset is not the expected one.
-    fn differs(&self, masters: &[Master<'_>], expected: fn(&Move) -> Option<u64>) -> Option<&Move> {
-        self.moves.iter().find(|it| {
-            let master = masters.iter().find(|master| master.name == it.to.broker);
+    fn differs(
+        &self,
+        masters: &[Master<'_>],
+        expected: fn(&OffsetChange) -> Option<u64>,
+    ) -> Option<&OffsetChange> {
+        self.moves.iter().find(|change| {
+            let master = masters
+                .iter()
+                .find(|master| master.name == change.to.broker);
             master.is_none_or(|master| {
-                master.offset(&self.group, &it.to.topic, it.to.queue) != expected(it)
+                master.offset(&self.group, &change.to.topic, change.to.queue) != expected(change)
             })
         })
     }

@@ -18,7 +18,7 @@ use midships_questions_rocketmq::masters::Brokers;
 use midships_questions_rocketmq::search::{Consumption, Found, Messages, Search};
 
 use super::destination::ConsumerType;
-use super::resend::{Checkpoint, Job, Resend};
+use super::resend::{JobControl, Resend, ResendCheckpoint};
 use super::reset::{Reset, Target};
 
 const DEAD: &str = "%DLQ%billing";
@@ -45,7 +45,7 @@ struct Broker {
     lost: Cell<usize>,
     /// Whether that also kills the Job.
     kills: Cell<bool>,
-    checkpoint: RefCell<Checkpoint>,
+    checkpoint: RefCell<ResendCheckpoint>,
 }
 
 fn done<T>(work: impl Future<Output = T>) -> T {
@@ -334,12 +334,12 @@ impl Brokers for Broker {
     }
 }
 
-impl Job for Broker {
-    fn checkpoint(&self) -> Checkpoint {
+impl JobControl for Broker {
+    fn checkpoint(&self) -> ResendCheckpoint {
         self.checkpoint.borrow().clone()
     }
 
-    fn save(&self, checkpoint: &Checkpoint) -> Result<(), Problem> {
+    fn save(&self, checkpoint: &ResendCheckpoint) -> Result<(), Problem> {
         self.checkpoint.replace(checkpoint.clone());
         Ok(())
     }

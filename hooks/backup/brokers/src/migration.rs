@@ -23,12 +23,12 @@ use midships_backup::Result;
 use midships_engine::task::Control;
 use midships_model::rabbitmq::Values;
 
-use self::cluster::Cluster;
-use self::record::Record;
+use self::cluster::ManagementApi;
+use self::record::MigrationState;
 use self::report::Report;
-use self::session::Session;
+use self::session::MigrationSession;
 pub use self::source::Mounts;
-use self::source::Source;
+use self::source::SourceCluster;
 use crate::block_on;
 use crate::rabbitmq::Rabbitmq;
 
@@ -44,18 +44,18 @@ pub fn run(
     deadline: Instant,
     publish: &dyn Fn(&str) -> Result<()>,
 ) -> Result<String> {
-    let target = Cluster::target(target);
+    let target = ManagementApi::target(target);
     control.permit()?;
     // Remove the shovels that a killed Job left, because they may have outdated settings.
     block_on(shovels::remove_all(&target))?;
-    let record = block_on(Record::read(&target, &values.migration))?;
+    let record = block_on(MigrationState::read(&target, &values.migration))?;
     if record.is_finished(&values.migration) {
         return Ok("the migration has already finished; nothing to do".to_owned());
     }
-    let mut session = Session {
+    let mut session = MigrationSession {
         control,
         values,
-        source: Source::new(&values.migration, mounts)?,
+        source: SourceCluster::new(&values.migration, mounts)?,
         target,
         record,
         report: Report::default(),
@@ -84,7 +84,7 @@ pub fn run(
     Ok(summary)
 }
 
-async fn migrate(session: &mut Session<'_>, deadline: Instant) -> Result<String> {
+async fn migrate(session: &mut MigrationSession<'_>, deadline: Instant) -> Result<String> {
     session.control.begin("checking both clusters", 0);
     preflight::check(session).await?;
     session.control.begin("copying definitions", 0);
@@ -109,15 +109,15 @@ async fn cancellation(control: &Control) -> Result<String> {
 /// # Errors
 /// When a request fails.
 pub fn clean_up(target: &Rabbitmq, forgets: bool) -> Result<usize> {
-    let target = Cluster::target(target);
+    let target = ManagementApi::target(target);
     block_on(async {
-        if !Record::exists(&target).await? {
+        if !MigrationState::exists(&target).await? {
             return Ok(0);
         }
         let count = shovels::remove_all(&target).await?;
         if forgets {
             shovels::remove_exchanges(&target).await?;
-            target.delete(&Record::id()).await?;
+            target.delete(&MigrationState::id()).await?;
         }
         Ok(count)
     })

@@ -43,7 +43,7 @@ impl Rabbitmq {
     /// restored virtual hosts.
     #[must_use]
     pub fn with_administrator(self, name: String) -> impl Metadata {
-        Administered(self, name)
+        RabbitmqWithAdministrator(self, name)
     }
 
     /// Exports the definitions from the first node that responds. Returns that node's address and
@@ -136,9 +136,9 @@ impl Metadata for Rabbitmq {
     }
 }
 
-struct Administered(Rabbitmq, String);
+struct RabbitmqWithAdministrator(Rabbitmq, String);
 
-impl Metadata for Administered {
+impl Metadata for RabbitmqWithAdministrator {
     fn export(&self) -> Result<Export> {
         self.0.export()
     }

@@ -8,7 +8,7 @@ use midships_model::fields::quantity::thousandths;
 use crate::objects::spec;
 
 /// Resource requirements by container name.
-pub type Resources = BTreeMap<String, ResourceRequirements>;
+pub type ResourcesByContainer = BTreeMap<String, ResourceRequirements>;
 
 /// Returns each quantity in thousandths, keyed by whether it is a limit and by resource name. Do
 /// not treat a missing entry as zero: a missing limit means unlimited.
@@ -25,7 +25,10 @@ pub fn amounts(resources: &ResourceRequirements) -> BTreeMap<(bool, &str), Optio
 
 /// Whether each container has the `wanted` quantities. Additional ones are ignored, because a
 /// `LimitRange` may have added them.
-fn has<'a>(wanted: &Resources, actual: impl Fn(&str) -> Option<&'a ResourceRequirements>) -> bool {
+fn has_amounts<'a>(
+    wanted: &ResourcesByContainer,
+    actual: impl Fn(&str) -> Option<&'a ResourceRequirements>,
+) -> bool {
     wanted.iter().all(|(name, wanted)| {
         actual(name).map(amounts).is_some_and(|own| {
             amounts(wanted)
@@ -37,8 +40,8 @@ fn has<'a>(wanted: &Resources, actual: impl Fn(&str) -> Option<&'a ResourceRequi
 
 /// Whether the pod's spec has the `wanted` resources, which means that the resize has been
 /// requested.
-pub fn is_requested(pod: &Pod, wanted: &Resources) -> bool {
-    has(wanted, |name| {
+pub fn is_requested(pod: &Pod, wanted: &ResourcesByContainer) -> bool {
+    has_amounts(wanted, |name| {
         spec(pod)
             .containers
             .iter()
@@ -50,8 +53,8 @@ pub fn is_requested(pod: &Pod, wanted: &Resources) -> bool {
 
 /// Whether the pod's status has the `wanted` resources, which means that the kubelet has finished
 /// the resize.
-pub fn is_applied(pod: &Pod, wanted: &Resources) -> bool {
-    has(wanted, |name| {
+pub fn is_applied(pod: &Pod, wanted: &ResourcesByContainer) -> bool {
+    has_amounts(wanted, |name| {
         pod.status
             .as_ref()?
             .container_statuses

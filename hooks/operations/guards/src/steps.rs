@@ -12,7 +12,7 @@ use midships_operations_workloads::verdict::{act, remembering, wait};
 use serde::{Deserialize, Serialize};
 
 use crate::objects::{Object, REVISION};
-use crate::resources::{Resources, is_applied, is_requested};
+use crate::resources::{ResourcesByContainer, is_applied, is_requested};
 use crate::snapshot::{Scope, Snapshot};
 
 /// The annotation on the PVC of a pod that the pre-upgrade Job has drained.
@@ -59,7 +59,7 @@ pub struct Target {
     pub owners: Option<Vec<OwnerReference>>,
     /// The new resources of a pod's containers.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub resources: Resources,
+    pub resources: ResourcesByContainer,
 }
 
 impl Target {
@@ -73,7 +73,7 @@ impl Target {
             removed_labels: Vec::new(),
             annotations: BTreeMap::new(),
             owners: None,
-            resources: Resources::new(),
+            resources: ResourcesByContainer::new(),
         }
     }
 

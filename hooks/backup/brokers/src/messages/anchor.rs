@@ -6,9 +6,9 @@ use midships_client_rocketmq::{CallError, Client, MessageReply, MessageRequest};
 /// Identifies a message by its commit log offset, timestamps and queue position. It is stored as
 /// the ID of the group's cursor, and is empty until the first message is recorded.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(super) struct Anchor(pub String);
+pub(super) struct MessageAnchor(pub String);
 
-impl Anchor {
+impl MessageAnchor {
     fn new(position: u64, (stored, born): (i64, i64), queue: u32, offset: u64) -> Self {
         Self(format!("{position}:{stored}:{born}:{queue}:{offset}"))
     }
@@ -37,8 +37,13 @@ impl Anchor {
             .call_for_messages(address, &MessageRequest::View { log_offset })
             .await
         {
-            Ok(MessageReply::Messages(found)) => Ok(found.iter().any(|it| {
-                Self::new(log_offset, (it.stored, it.born), it.queue, it.offset) == *self
+            Ok(MessageReply::Messages(found)) => Ok(found.iter().any(|message| {
+                Self::new(
+                    log_offset,
+                    (message.stored, message.born),
+                    message.queue,
+                    message.offset,
+                ) == *self
             })),
             Ok(_) => Ok(false),
             Err(error) if error.is_no_record() => Ok(false),

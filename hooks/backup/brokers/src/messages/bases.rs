@@ -13,8 +13,8 @@ use midships_backup::waiting::{locked, poll};
 use midships_engine::step::Problem;
 use midships_engine::task::{Control, Task};
 
-use super::format::{Ends, FORMAT, GroupOrigin, Origin, PRODUCT, Sample};
-use super::session::Session;
+use super::format::{BaseDocument, BaseGroupState, FORMAT, PRODUCT, QueueEndsByTopic, Sample};
+use super::session::RecorderSession;
 use super::survey::{Brokers, Member};
 use super::topic_table::TopicTable;
 use crate::block_on;
@@ -25,7 +25,7 @@ const RETRY: Duration = Duration::from_secs(10);
 const ACCOUNTS_INTERVAL: Duration = Duration::from_mins(1);
 
 /// Creates a base whenever one is due, until the recording chain ends or is closed.
-pub(super) fn run(session: &Session) {
+pub(super) fn run(session: &RecorderSession) {
     let (writer, settings) = (session.writer, session.writer.reporter.settings());
     let task = Task {
         name: "take_base",
@@ -36,7 +36,7 @@ pub(super) fn run(session: &Session) {
     // A new recorder process always creates a base, because it does not know which accounts the
     // earlier bases contain.
     let (mut last, mut next_attempt, mut next_comparison) =
-        (None::<Origin>, Instant::now(), Instant::now());
+        (None::<BaseDocument>, Instant::now(), Instant::now());
     loop {
         sleep(POLL);
         let state = writer.queue.state();
@@ -58,8 +58,8 @@ pub(super) fn run(session: &Session) {
             .max()
             .unwrap_or(0);
         drop(state);
-        let mut is_due = last.as_ref().is_none_or(|it| {
-            changed > it.time || now() - it.time > microseconds(settings.base_interval)
+        let mut is_due = last.as_ref().is_none_or(|base| {
+            changed > base.time || now() - base.time > microseconds(settings.base_interval)
         });
         if !is_due && Instant::now() >= next_comparison {
             next_comparison = Instant::now() + ACCOUNTS_INTERVAL;
@@ -75,7 +75,7 @@ pub(super) fn run(session: &Session) {
         let taken = OnceLock::new();
         let outcome = task.run_detached(&|control| {
             control.begin("taking a base", 0);
-            let (id, ready, origin) = take(control, session)?;
+            let (id, ready, origin) = create_base(control, session)?;
             taken.get_or_init(|| (ready, origin));
             Ok(format!("created base {id}"))
         });
@@ -85,7 +85,7 @@ pub(super) fn run(session: &Session) {
         if let Some((ready, origin)) = taken.into_inner() {
             writer.queue.state().ready.get_or_insert(ready);
             (newest, trimming) = (Some(ready), Trimming::default());
-            last = Some(Origin {
+            last = Some(BaseDocument {
                 groups: Vec::new(),
                 ..origin
             });
@@ -97,11 +97,14 @@ pub(super) fn run(session: &Session) {
 }
 
 /// Creates a base. Returns its ID, the earliest time that it can restore, and its document.
-fn take(control: &Control, session: &Session) -> Result<(String, i64, Origin)> {
-    let (mut origin, first_segment) = list_groups(session).ok_or_else(scaling)?;
+fn create_base(
+    control: &Control,
+    session: &RecorderSession,
+) -> Result<(String, i64, BaseDocument)> {
+    let (mut origin, first_segment) = list_groups(session).ok_or_else(scaling_problem)?;
     let brokers = session.site.brokers()?;
     if brokers.groups.len() != origin.groups.len() {
-        return Err(scaling());
+        return Err(scaling_problem());
     }
     for (number, group) in origin.groups.iter_mut().enumerate() {
         group.ends = block_on(queue_ends(&brokers, number, &group.sample))?;
@@ -133,7 +136,7 @@ fn take(control: &Control, session: &Session) -> Result<(String, i64, Origin)> {
 
 /// Waits until the recording has every message that the base refers to. After a failover, messages
 /// that the old master had when it was sampled may never arrive.
-fn await_logs(control: &Control, session: &Session, origin: &Origin) -> Result<()> {
+fn await_logs(control: &Control, session: &RecorderSession, origin: &BaseDocument) -> Result<()> {
     let mut is_covered = || {
         let state = session.writer.queue.state();
         let mut groups = origin.groups.iter().zip(&state.head.cursors);
@@ -153,7 +156,7 @@ fn await_logs(control: &Control, session: &Session, origin: &Origin) -> Result<(
         })
 }
 
-fn scaling() -> Problem {
+fn scaling_problem() -> Problem {
     Problem::new(
         "base",
         "the broker groups have just changed",
@@ -163,13 +166,13 @@ fn scaling() -> Problem {
 
 /// Builds a base document without queue end offsets, and finds the first segment that it needs.
 /// Returns `None` while a broker group has no sample, or the copy of its log has not started.
-fn list_groups(session: &Session) -> Option<(Origin, u64)> {
+fn list_groups(session: &RecorderSession) -> Option<(BaseDocument, u64)> {
     let (groups, state) = (locked(&session.groups), &mut *session.writer.queue.state());
     state.head.last_frame = now().max(state.head.last_frame);
-    let mut origin = Origin {
+    let mut origin = BaseDocument {
         format: FORMAT,
         time: state.head.last_frame,
-        ..Origin::default()
+        ..BaseDocument::default()
     };
     let mut first_segment = state.head.segments;
     for (group, log) in groups
@@ -185,12 +188,12 @@ fn list_groups(session: &Session) -> Option<(Origin, u64)> {
         log.marks.drain(..needed.unwrap_or(0));
         let &(offset, segment) = log.marks.first()?;
         first_segment = first_segment.min(segment);
-        origin.groups.push(GroupOrigin {
+        origin.groups.push(BaseGroupState {
             since: log.since,
             start: sample.first_file(offset),
             sampled,
             sample,
-            ends: Ends::new(),
+            ends: QueueEndsByTopic::new(),
         });
     }
     Some((origin, first_segment))
@@ -198,8 +201,8 @@ fn list_groups(session: &Session) -> Option<(Origin, u64)> {
 
 /// Reads the end offset of every queue from the group's master. Queues come from both the topic
 /// table and the consumer offsets, because some system queues have offsets but no topic.
-async fn queue_ends(brokers: &Brokers, number: usize, sample: &Sample) -> Result<Ends> {
-    let mut ends = Ends::new();
+async fn queue_ends(brokers: &Brokers, number: usize, sample: &Sample) -> Result<QueueEndsByTopic> {
+    let mut ends = QueueEndsByTopic::new();
     for (name, count) in TopicTable::of(&sample.tables)?.queues {
         ends.insert(name, (0..count).map(|queue| (queue, 0)).collect());
     }

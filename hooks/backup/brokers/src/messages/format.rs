@@ -23,7 +23,7 @@ pub(super) const SKEW: i64 = 30_000_000;
 /// The next offset of each queue of a topic.
 pub(super) type QueueEnds = BTreeMap<u32, u64>;
 /// The next offset of each queue, by topic name and queue ID.
-pub(super) type Ends = BTreeMap<String, QueueEnds>;
+pub(super) type QueueEndsByTopic = BTreeMap<String, QueueEnds>;
 
 pub(super) fn has_messages(ends: &QueueEnds) -> bool {
     ends.values().any(|end| *end > 0)
@@ -79,7 +79,7 @@ pub(super) struct Sample {
     pub deleted: BTreeMap<String, u64>,
     /// The queue ends of the topics that may have been deleted, or have lost a queue.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub probes: Ends,
+    pub probes: QueueEndsByTopic,
     #[serde(skip_serializing_if = "Coverage::is_unknown")]
     pub coverage: Coverage,
     /// The sample's position among the samples that a restore reads, starting at 1.
@@ -142,11 +142,11 @@ impl Sample {
 /// The JSON document of a base: the state of all broker groups from which a restore starts.
 #[derive(Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Origin {
+pub(super) struct BaseDocument {
     pub format: u32,
     /// When the broker groups were listed. Only later frames can add a group.
     pub time: i64,
-    pub groups: Vec<GroupOrigin>,
+    pub groups: Vec<BaseGroupState>,
     /// A metadata document with the users, the ACLs and the name server values.
     pub accounts: Option<String>,
 }
@@ -154,7 +154,7 @@ pub(super) struct Origin {
 /// The state of one broker group in a base.
 #[derive(Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct GroupOrigin {
+pub(super) struct BaseGroupState {
     /// Frames up to this time belong to an earlier copy of the commit log, and are ignored.
     pub since: i64,
     /// The first commit log offset that the recording has.
@@ -164,5 +164,5 @@ pub(super) struct GroupOrigin {
     pub sample: Sample,
     /// The next offset of each queue, by topic. This is the only record of a queue whose messages
     /// have all expired.
-    pub ends: Ends,
+    pub ends: QueueEndsByTopic,
 }

@@ -14,15 +14,15 @@ use midships_operations_rocketmq::copies::queue_ends::Queue;
 use serde_json::{Map, Value, json};
 
 use super::format::Sample;
-use super::numbering::Numbering;
-use super::scan::{Scan, damaged};
+use super::numbering::QueueRenumbering;
+use super::scan::{GroupScan, damaged};
 use super::survey::{Member, hours};
 use super::tables::{
-    DELAY_LEVELS, GROUPS, MEANINGFUL, OFFSETS, Offsets, RETENTION, SETTINGS, TIMER_WHEEL, TOPICS,
-    Tables, TimerProgress, has_simple_queues, offsets_file,
+    ConsumerOffsets, DELAY_LEVELS, GROUPS, OFFSETS, RETENTION, SCHEDULING_SETTINGS, SETTINGS,
+    TIMER_WHEEL, TOPICS, Tables, TimerProgress, has_simple_queues, offsets_file,
 };
-use super::timers::{self, Timers};
-use super::topics::Topics;
+use super::timers::{self, ObsoleteTimers};
+use super::topics::RestoredTopics;
 
 /// The system topic that holds delayed messages, in one queue per delay level.
 const DELAYED: &str = "SCHEDULE_TOPIC_XXXX";
@@ -30,13 +30,13 @@ const DELAYED: &str = "SCHEDULE_TOPIC_XXXX";
 /// The restored messages of a queue.
 #[derive(Debug, Default)]
 pub(super) struct RestoredQueue {
-    pub numbering: Numbering,
+    pub numbering: QueueRenumbering,
     /// The lowest committed offset among the queue's consumer groups, if it has any.
     pub read_before: Option<u64>,
 }
 
 /// The restored queues, by topic name and queue ID.
-type Queues = BTreeMap<String, BTreeMap<u32, RestoredQueue>>;
+type RestoredQueues = BTreeMap<String, BTreeMap<u32, RestoredQueue>>;
 
 /// The planned contents of one broker group's store after a restore.
 #[derive(Debug)]
@@ -58,17 +58,17 @@ pub struct GroupPlan {
     /// expired by then.
     pub(super) recorded: u64,
     pub(super) expired: u64,
-    pub(super) queues: Queues,
-    pub(super) timers: (Timers, TimerProgress),
+    pub(super) queues: RestoredQueues,
+    pub(super) timers: (ObsoleteTimers, TimerProgress),
     pub(super) topics: Map<String, Value>,
     pub(super) warnings: Vec<String>,
     settings: BTreeMap<String, String>,
-    offsets: Offsets,
+    offsets: ConsumerOffsets,
     tables: Tables,
 }
 
 impl GroupPlan {
-    pub(super) fn of(mut scan: Scan) -> Result<Self> {
+    pub(super) fn of(mut scan: GroupScan) -> Result<Self> {
         scan.review_base()?;
         let mut sample = std::mem::take(&mut scan.origin.sample);
         if sample.file_size == 0 {
@@ -90,7 +90,7 @@ impl GroupPlan {
         if sample.file_size == 0 || scan.end < start.max(scan.base_end) {
             return Err(damaged("it lacks a part of a broker group"));
         }
-        let mut topics = Topics::of(&scan, &sample)?;
+        let mut topics = RestoredTopics::of(&scan, &sample)?;
         let mut queues = restored_queues(&scan, start, &mut topics)?;
         let (ends, padded) = queue_ends(&scan, start, &topics, &queues);
         let mut offsets = sample.tables.offsets()?;
@@ -146,7 +146,7 @@ impl GroupPlan {
 
     /// The recorded settings that a broker needs to deliver these messages at the right time.
     pub fn required_settings(&self) -> impl Iterator<Item = (&str, &str)> {
-        let recorded = MEANINGFUL
+        let recorded = SCHEDULING_SETTINGS
             .into_iter()
             .filter_map(|key| Some((key, self.settings.get(key)?.as_str())));
         // Without a timer wheel, there are no timer messages.
@@ -242,8 +242,12 @@ impl GroupPlan {
 /// Selects and numbers the messages to restore in each queue. Omits the messages of deleted topics
 /// and those that expired before the commit log offset `start`, because the source no longer had
 /// them.
-fn restored_queues(scan: &Scan, start: u64, topics: &mut Topics) -> Result<Queues> {
-    let mut restored = Queues::new();
+fn restored_queues(
+    scan: &GroupScan,
+    start: u64,
+    topics: &mut RestoredTopics,
+) -> Result<RestoredQueues> {
+    let mut restored = RestoredQueues::new();
     for (name, topic) in &scan.topics {
         let deleted_before = topics.deletions.get(name).map_or(0, |it| it.before);
         let (is_system, queues) = (
@@ -254,7 +258,7 @@ fn restored_queues(scan: &Scan, start: u64, topics: &mut Topics) -> Result<Queue
             let kept = runs
                 .iter()
                 .filter(|it| it.first.position >= deleted_before && it.last.position >= start);
-            let mut numbering = Numbering::of(kept, start > 0);
+            let mut numbering = QueueRenumbering::of(kept, start > 0);
             if is_system || !topics.table.get(name).is_none_or(has_simple_queues) {
                 if numbering.has_overlap() && !is_system {
                     return Err(damaged(format!(
@@ -284,10 +288,10 @@ fn restored_queues(scan: &Scan, start: u64, topics: &mut Topics) -> Result<Queue
 /// Returns the end offset of each queue, and the padding for queues that have no message from the
 /// commit log offset `start` on.
 fn queue_ends(
-    scan: &Scan,
+    scan: &GroupScan,
     start: u64,
-    topics: &Topics,
-    queues: &Queues,
+    topics: &RestoredTopics,
+    queues: &RestoredQueues,
 ) -> (BTreeMap<Queue, u64>, BTreeMap<Queue, Range<u64>>) {
     let deletion = |name: &str| topics.deletions.get(name).copied().unwrap_or_default();
     let mut last = BTreeMap::new();

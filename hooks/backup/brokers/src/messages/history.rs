@@ -8,13 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_backup::Result;
 use serde_json::Value;
 
-use super::format::{Coverage, Ends, QueueEnds, Sample};
+use super::format::{Coverage, QueueEnds, QueueEndsByTopic, Sample};
 use super::tables::{TOPICS, Tables};
-use super::topic_table::{TopicTable, Version};
+use super::topic_table::{TableVersion, TopicTable};
 
 /// A change of the topic table that may include a deletion.
 #[derive(Debug, Default)]
-pub(super) struct Change {
+pub(super) struct TopicTableChange {
     /// The sequence number of the first sample that shows the change.
     pub sequence: u64,
     /// Messages before this commit log offset were stored before the change.
@@ -32,13 +32,13 @@ pub(super) struct Change {
     pub suspects: Option<BTreeSet<String>>,
 }
 
-impl Change {
+impl TopicTableChange {
     /// Whether the recorder found `topic` intact after this change.
     ///
     /// The recorder checked the topic only if its message at commit log offset `first` preceded the
     /// change. `restart` is the commit log offset at which a queue restarted from 0. If that
     /// precedes the check, new messages may have refilled the queue, so the check proves nothing.
-    pub fn has_spared(&self, topic: &str, first: u64, restart: Option<u64>) -> bool {
+    pub fn left_topic_intact(&self, topic: &str, first: u64, restart: Option<u64>) -> bool {
         self.suspects.as_ref().is_some_and(|suspects| {
             first < self.after
                 && !suspects.contains(topic)
@@ -49,7 +49,7 @@ impl Change {
 
 /// The end offsets of a topic's queues, as a master reported them in one sample.
 #[derive(Debug)]
-pub(super) struct Probe {
+pub(super) struct QueueProbe {
     pub sequence: u64,
     /// The end of the master's commit log before the queues were read.
     pub before: u64,
@@ -61,8 +61,8 @@ pub(super) struct Probe {
 /// The disappearance of a topic from the topic table, when the recorder did not find its queues
 /// empty.
 #[derive(Debug)]
-pub(super) struct Removal {
-    pub change: Change,
+pub(super) struct TopicRemoval {
+    pub change: TopicTableChange,
     /// The topic's last entry in the topic table.
     pub settings: Value,
     /// Whether a failover happened. The new master may never have replicated the topic's entry.
@@ -71,14 +71,14 @@ pub(super) struct Removal {
 
 /// The extent of a topic deletion, which determines the messages that a restore omits.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Deletion {
+pub(super) struct TopicDeletion {
     /// The deletion removed the runs of messages that began before this commit log offset.
     pub before: u64,
     /// Queue probes from samples before this sequence number describe the deleted topic.
     pub sequence: u64,
 }
 
-impl Deletion {
+impl TopicDeletion {
     pub fn include(&mut self, other: Self) {
         self.before = self.before.max(other.before);
         self.sequence = self.sequence.max(other.sequence);
@@ -87,27 +87,27 @@ impl Deletion {
 
 /// The evidence that the samples hold about one topic, oldest first.
 #[derive(Debug, Default)]
-pub(super) struct Trace {
-    pub probes: Vec<Probe>,
-    pub removals: Vec<Removal>,
+pub(super) struct TopicEvidence {
+    pub probes: Vec<QueueProbe>,
+    pub removals: Vec<TopicRemoval>,
     /// The samples in which a new master lacked the topic, each with the topic's last table entry.
     /// For a topic without messages, this looks like a deletion.
     pub forgotten: Vec<(u64, Value)>,
     /// The deletions that the recorder observed directly.
-    pub deletions: Vec<Deletion>,
+    pub deletions: Vec<TopicDeletion>,
     /// Messages from this commit log offset on were stored after the last of `deletions`.
     pub deleted_by: Option<u64>,
 }
 
 /// The evidence of topic deletions in all samples of one broker group.
 #[derive(Debug, Default)]
-pub(super) struct History {
+pub(super) struct TopicHistory {
     /// The newest topic table, even if it was sampled after the restore point.
     pub last_topics: Tables,
     /// The topic table changes. Includes those sampled after the restore point, because a sample
     /// lags a change by a few seconds.
-    pub changes: Vec<Change>,
-    pub traces: BTreeMap<String, Trace>,
+    pub changes: Vec<TopicTableChange>,
+    pub traces: BTreeMap<String, TopicEvidence>,
     table: Option<TopicTable>,
     count: u64,
     /// The commit log's end in the first sample. `last_before` is the `before` of the latest
@@ -116,7 +116,7 @@ pub(super) struct History {
     last_before: u64,
 }
 
-impl History {
+impl TopicHistory {
     /// Assigns the next sequence number to `sample`, and moves its evidence into the history.
     pub fn review(&mut self, sample: &mut Sample) -> Result<()> {
         self.count += 1;
@@ -135,7 +135,7 @@ impl History {
         }
         for (name, before) in std::mem::take(&mut sample.deleted) {
             let (trace, sequence) = (self.traces.entry(name).or_default(), self.count);
-            trace.deletions.push(Deletion { before, sequence });
+            trace.deletions.push(TopicDeletion { before, sequence });
             trace.deleted_by = Some(sample.end);
         }
         let probes = std::mem::take(&mut sample.probes);
@@ -150,7 +150,7 @@ impl History {
 
     /// Like [`Self::review`], for a base. A base repeats the last sample with all its tables, and
     /// adds the end offsets of all queues.
-    pub fn review_base(&mut self, sample: &mut Sample, ends: Ends) -> Result<()> {
+    pub fn review_base(&mut self, sample: &mut Sample, ends: QueueEndsByTopic) -> Result<()> {
         // The base repeats the last sample, so no topic was deleted in between.
         (sample.coverage, self.last_before) = (Coverage::Probed, sample.end);
         self.review(sample)?;
@@ -158,19 +158,23 @@ impl History {
         Ok(())
     }
 
-    fn note_probes(&mut self, probes: Ends, before: u64, follows_restart: bool) {
+    fn note_probes(&mut self, probes: QueueEndsByTopic, before: u64, follows_restart: bool) {
         let (sequence, epoch) = (
             self.count,
             self.table.as_ref().and_then(|it| it.version?.epoch),
         );
         for (name, ends) in probes {
-            self.traces.entry(name).or_default().probes.push(Probe {
-                sequence,
-                before,
-                epoch,
-                follows_restart,
-                ends,
-            });
+            self.traces
+                .entry(name)
+                .or_default()
+                .probes
+                .push(QueueProbe {
+                    sequence,
+                    before,
+                    epoch,
+                    follows_restart,
+                    ends,
+                });
         }
     }
 
@@ -185,14 +189,14 @@ impl History {
         }
     }
 
-    fn change(&self, version: Option<Version>, sample: &Sample) -> Change {
-        Change {
+    fn change(&self, version: Option<TableVersion>, sample: &Sample) -> TopicTableChange {
+        TopicTableChange {
             sequence: self.count,
             after: self.last_before,
             before: sample.end,
             time: version.map_or(i64::MAX, |it| it.time),
             epoch: version.and_then(|it| it.epoch),
-            ..Change::default()
+            ..TopicTableChange::default()
         }
     }
 
@@ -202,7 +206,7 @@ impl History {
         };
         if earlier.is_none() {
             // This entry represents all changes before the first sample.
-            self.changes.push(Change {
+            self.changes.push(TopicTableChange {
                 sequence: 0,
                 after: 0,
                 before: self.first_end,
@@ -213,7 +217,7 @@ impl History {
             && sample.coverage != Coverage::Restarted
             && earlier.is_none_or(|it| table.may_hide_deletion(it))
         {
-            self.changes.push(Change {
+            self.changes.push(TopicTableChange {
                 is_exact: earlier.is_some_and(|it| table.fits_one_recreation(it)),
                 suspects: (sample.coverage == Coverage::Probed)
                     .then(|| sample.probes.keys().cloned().collect()),
@@ -226,7 +230,7 @@ impl History {
         let Some(earlier) = &self.table else {
             return Ok(());
         };
-        let removed: Vec<_> = earlier.beyond(table).cloned().collect();
+        let removed: Vec<_> = earlier.topics_missing_from(table).cloned().collect();
         if removed.is_empty() {
             return Ok(());
         }
@@ -243,8 +247,8 @@ impl History {
             if sample.deleted.contains_key(&name) {
                 continue;
             }
-            let removal = Removal {
-                change: Change {
+            let removal = TopicRemoval {
+                change: TopicTableChange {
                     after: sample.before,
                     ..self.change(table.version, sample)
                 },

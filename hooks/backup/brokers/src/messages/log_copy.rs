@@ -21,7 +21,7 @@ const TIMER_ROLL: Duration = Duration::from_hours(48);
 
 /// The times that determine when a restored commit log file may expire.
 #[derive(Clone, Copy, Debug, Default)]
-struct File {
+struct LogFileTimes {
     /// The store time of the file's last message, in Unix milliseconds.
     written: i64,
     /// How long the file must be kept after the restore.
@@ -41,7 +41,7 @@ pub struct Ledger {
     pub expired: u64,
     /// The offsets of the restored messages, by topic and queue.
     pub(super) queues: BTreeMap<String, BTreeMap<u32, Range<u64>>>,
-    files: BTreeMap<u64, File>,
+    files: BTreeMap<u64, LogFileTimes>,
     /// The time of the restore point, in Unix milliseconds.
     time: i64,
     /// The commit log retention of the recorded broker.
@@ -54,7 +54,7 @@ impl Ledger {
     /// while it is needed, and for at least as long as the source would have.
     pub fn ages(&self, retention: Duration) -> impl Iterator<Item = (u64, Duration)> {
         self.files.iter().map(move |(offset, file)| {
-            let age = match (span(file.written, self.time), self.retention) {
+            let age = match (duration_between(file.written, self.time), self.retention) {
                 // The source would have deleted so old a file, unless stopping the release had
                 // extended its retention. Treat the file as new.
                 (age, Some(recorded)) if age > recorded.saturating_add(TIME_TO_READ) => {
@@ -75,19 +75,19 @@ impl Ledger {
     }
 }
 
-fn span(from: i64, to: i64) -> Duration {
+fn duration_between(from: i64, to: i64) -> Duration {
     Duration::from_millis(to.saturating_sub(from).try_into().unwrap_or(0))
 }
 
 /// Rewrites one broker group's recorded commit log for the restored store.
-pub(super) struct LogCopy<'a> {
+pub(super) struct CommitLogRewriter<'a> {
     group: &'a GroupPlan,
     log: Splitter,
     pending_timers: u64,
     ledger: Ledger,
 }
 
-impl<'a> LogCopy<'a> {
+impl<'a> CommitLogRewriter<'a> {
     /// `time` is the time of the restore point, in Unix milliseconds.
     pub fn new(group: &'a GroupPlan, time: i64) -> Self {
         Self {
@@ -124,7 +124,8 @@ impl<'a> LogCopy<'a> {
             } else if group.timers.0.is_pending(&record, group.timers.1) {
                 Record::renumber(bytes, self.pending_timers);
                 self.pending_timers += 1;
-                needed = TIME_TO_READ + span(ledger.time, timers::due(&record)).min(TIMER_ROLL);
+                needed = TIME_TO_READ
+                    + duration_between(ledger.time, timers::due(&record)).min(TIMER_ROLL);
             } else {
                 Record::hide(bytes);
             }

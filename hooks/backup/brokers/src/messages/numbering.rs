@@ -6,11 +6,11 @@
 
 use std::ops::Range;
 
-use super::runs::Run;
+use super::runs::MessageRun;
 
 /// Maps a run of consecutive messages from its recorded queue offsets to its restored ones.
 #[derive(Clone, Debug, Hash)]
-struct Placement {
+struct RunPlacement {
     /// The commit log offset of the run's first message.
     position: u64,
     recorded: Range<u64>,
@@ -18,7 +18,7 @@ struct Placement {
     restored: u64,
 }
 
-impl Placement {
+impl RunPlacement {
     fn moved(&self, offset: u64) -> u64 {
         self.restored
             .saturating_add(offset.saturating_sub(self.recorded.start))
@@ -27,16 +27,16 @@ impl Placement {
 
 /// Maps the recorded offsets of one queue to the restored offsets.
 #[derive(Clone, Debug, Default, Hash)]
-pub(super) struct Numbering(Vec<Placement>);
+pub(super) struct QueueRenumbering(Vec<RunPlacement>);
 
-impl Numbering {
+impl QueueRenumbering {
     /// Assigns consecutive offsets to `runs`, which must be neither deleted nor expired. If
     /// `has_history` is false, the commit log starts at offset 0, so every queue must start at 0
     /// too.
-    pub fn of<'a>(runs: impl Iterator<Item = &'a Run>, has_history: bool) -> Self {
+    pub fn of<'a>(runs: impl Iterator<Item = &'a MessageRun>, has_history: bool) -> Self {
         let mut next = (!has_history).then_some(0);
-        let place = |run: &Run| {
-            let placement = Placement {
+        let place = |run: &MessageRun| {
+            let placement = RunPlacement {
                 position: run.first.position,
                 recorded: run.offsets.clone(),
                 restored: next.unwrap_or(run.offsets.start),

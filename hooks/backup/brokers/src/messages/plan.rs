@@ -12,10 +12,10 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use serde::{Deserialize, Serialize};
 
-use super::format::{FORMAT, Origin, PRODUCT, SAMPLE, SKEW, Sample};
+use super::format::{BaseDocument, FORMAT, PRODUCT, SAMPLE, SKEW, Sample};
 use super::group::GroupPlan;
-use super::log_copy::{Ledger, LogCopy};
-use super::scan::{Scan, damaged};
+use super::log_copy::{CommitLogRewriter, Ledger};
+use super::scan::{GroupScan, damaged};
 use super::survey::Brokers;
 use super::tables::is_compacted;
 use crate::document;
@@ -150,7 +150,7 @@ impl Recording {
         })
     }
 
-    fn origin(&self, control: &Control, point: Point) -> Result<(&Chain, &Base, Origin)> {
+    fn origin(&self, control: &Control, point: Point) -> Result<(&Chain, &Base, BaseDocument)> {
         let (chain, base) = self.timeline.origin(&self.release, point.time)?;
         let source = Source::backup(
             &chain.base_store(),
@@ -158,7 +158,8 @@ impl Recording {
             self.identities.clone(),
         )?;
         source.require_product(&[PRODUCT])?;
-        let origin = Origin::deserialize(document::parse(&metadata::read(control, &source)?)?);
+        let origin =
+            BaseDocument::deserialize(document::parse(&metadata::read(control, &source)?)?);
         // Discard the parser's error message, because it could quote a password.
         let origin =
             origin.map_err(|_| damaged(format!("base {} is invalid", base.manifest.id)))?;
@@ -197,7 +198,7 @@ impl Recording {
             &format!("verifying the recording up to {}", point.time()),
             0,
         );
-        let mut reader = Reader::new(origin, point);
+        let mut reader = FrameDispatcher::new(origin, point);
         chain.read_log(control, &self.identities, base, horizon, &mut |frame| {
             reader.add(&frame)
         })?;
@@ -227,22 +228,22 @@ impl Recording {
 
 /// Reassembles samples from frames, and passes samples and log bytes to the scan of their broker
 /// group.
-pub(super) struct Reader {
+pub(super) struct FrameDispatcher {
     point: Point,
     /// When the base listed the broker groups. Only later frames can add a group.
     listed: i64,
-    scans: BTreeMap<u32, Scan>,
+    scans: BTreeMap<u32, GroupScan>,
     /// The chunks of the sample being reassembled. Chunks of different samples never interleave.
     pieces: Vec<u8>,
 }
 
-impl Reader {
-    pub fn new(origin: Origin, point: Point) -> Self {
+impl FrameDispatcher {
+    pub fn new(origin: BaseDocument, point: Point) -> Self {
         Self {
             point,
             listed: origin.time,
             scans: (0..)
-                .zip(origin.groups.into_iter().map(Scan::of_base))
+                .zip(origin.groups.into_iter().map(GroupScan::of_base))
                 .collect(),
             pieces: Vec::new(),
         }
@@ -257,7 +258,7 @@ impl Reader {
         if frame.time > self.listed {
             self.scans
                 .entry(group)
-                .or_insert_with(|| Scan::added(frame.time - 1));
+                .or_insert_with(|| GroupScan::added(frame.time - 1));
         }
         if frame.shard < SAMPLE {
             let limit = if is_end { i64::MAX } else { time / 1_000 };
@@ -291,10 +292,10 @@ impl Reader {
     pub fn finish(mut self) -> Result<Vec<GroupPlan>> {
         // Drop the broker groups that were added after the restore point. They have neither a
         // message nor a sample before it.
-        while let Some(last) = self.scans.last_entry().filter(|it| {
-            it.get().origin.sample.file_size == 0
-                && it.get().topics.is_empty()
-                && it.get().end == it.get().origin.start
+        while let Some(last) = self.scans.last_entry().filter(|entry| {
+            entry.get().origin.sample.file_size == 0
+                && entry.get().topics.is_empty()
+                && entry.get().end == entry.get().origin.start
         }) {
             last.remove();
         }
@@ -340,7 +341,7 @@ impl Plan<'_> {
         control: &Control,
         write: &mut dyn FnMut(usize, &[u8]) -> Result<()>,
     ) -> Result<Vec<Ledger>> {
-        let copy = |group| LogCopy::new(group, self.point.time / 1_000);
+        let copy = |group| CommitLogRewriter::new(group, self.point.time / 1_000);
         let (mut copies, mut output): (Vec<_>, _) =
             (self.groups.iter().map(copy).collect(), Vec::new());
         self.chain.read_log(
@@ -361,6 +362,6 @@ impl Plan<'_> {
                 }
             },
         )?;
-        copies.into_iter().map(LogCopy::finish).collect()
+        copies.into_iter().map(CommitLogRewriter::finish).collect()
     }
 }

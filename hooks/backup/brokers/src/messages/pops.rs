@@ -9,7 +9,7 @@ use std::collections::HashMap;
 use midships_client_rocketmq::commit_log::Record;
 use serde::Deserialize;
 
-use super::tables::Offsets;
+use super::tables::ConsumerOffsets;
 
 pub(super) const REVIVE_PREFIX: &str = "rmq_sys_REVIVE_LOG_";
 const REVIVE_GROUP: &str = "CID_RMQ_SYS_REVIVE_GROUP";
@@ -17,7 +17,7 @@ const REVIVE_GROUP: &str = "CID_RMQ_SYS_REVIVE_GROUP";
 /// The JSON body of a pop checkpoint or acknowledgement message.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Body {
+struct PopMessageBody {
     #[serde(rename = "t")]
     topic: String,
     #[serde(rename = "c")]
@@ -40,7 +40,7 @@ struct Body {
     all_acknowledged: Vec<i64>,
 }
 
-impl Body {
+impl PopMessageBody {
     fn open_offsets(&self) -> Vec<i64> {
         let distance = |index: u8| {
             self.distances
@@ -55,7 +55,7 @@ impl Body {
 }
 
 #[derive(Debug)]
-struct Checkpoint {
+struct PopCheckpoint {
     offsets: Vec<i64>,
     /// The checkpoint's queue ID and offset in the revive topic, once its invisible time has
     /// passed.
@@ -65,9 +65,9 @@ struct Checkpoint {
 /// The pop checkpoints with unacknowledged messages, by `TOPIC@GROUP`, queue ID, first offset and
 /// pop time.
 #[derive(Debug, Default)]
-pub(super) struct Pops(HashMap<(String, u32, i64, i64), Checkpoint>);
+pub(super) struct OpenPopCheckpoints(HashMap<(String, u32, i64, i64), PopCheckpoint>);
 
-impl Pops {
+impl OpenPopCheckpoints {
     pub fn count(&self) -> usize {
         self.0.len()
     }
@@ -79,7 +79,7 @@ impl Pops {
         if !has_expired && !record.property("REAL_TOPIC").starts_with(REVIVE_PREFIX) {
             return;
         }
-        let Ok(body) = serde_json::from_slice::<Body>(record.body) else {
+        let Ok(body) = serde_json::from_slice::<PopMessageBody>(record.body) else {
             return;
         };
         let key = (
@@ -92,7 +92,7 @@ impl Pops {
         if is_checkpoint && record.property("TIMER_DEQUEUE_MS").is_empty() {
             self.0.insert(
                 key.clone(),
-                Checkpoint {
+                PopCheckpoint {
                     offsets: body.open_offsets(),
                     expired: None,
                 },
@@ -114,7 +114,7 @@ impl Pops {
 
     /// Drops the checkpoints whose messages the broker has already moved to a retry topic, from
     /// which they are redelivered anyway.
-    pub fn forget_revived(&mut self, cluster: &str, offsets: &Offsets) {
+    pub fn forget_revived(&mut self, cluster: &str, offsets: &ConsumerOffsets) {
         let revived = offsets.get(&format!("{REVIVE_PREFIX}{cluster}@{REVIVE_GROUP}"));
         let is_revived = |(queue, offset): (u32, u64)| {
             revived
@@ -126,7 +126,7 @@ impl Pops {
     }
 
     /// Rewinds each consumer group's offsets to its first unacknowledged message.
-    pub fn rewind(&self, offsets: &mut Offsets) {
+    pub fn rewind(&self, offsets: &mut ConsumerOffsets) {
         for ((key, queue, ..), checkpoint) in &self.0 {
             let committed = offsets
                 .get_mut(key)

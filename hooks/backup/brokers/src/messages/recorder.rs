@@ -11,7 +11,7 @@ use midships_backup::continuous::{Head, now};
 use midships_engine::task::Control;
 
 use super::bases;
-use super::session::Session;
+use super::session::RecorderSession;
 use super::survey::Site;
 
 const RETRY: Duration = Duration::from_secs(1);
@@ -34,7 +34,7 @@ pub fn record(control: &Control, host: impl Host, site: &dyn Site) {
             thread::sleep(RETRY);
             continue;
         };
-        let session = Session {
+        let session = RecorderSession {
             writer: &writer,
             site,
             groups: Mutex::default(),

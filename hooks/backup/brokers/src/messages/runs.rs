@@ -10,43 +10,43 @@ use std::ops::Range;
 
 use midships_client_rocketmq::commit_log::Record;
 
-use super::history::{Change, Deletion, Probe};
+use super::history::{QueueProbe, TopicDeletion, TopicTableChange};
 
 /// The commit log offset and the store time of a message.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Stored {
+pub(super) struct MessageLocation {
     pub position: u64,
     pub time: i64,
 }
 
 /// Messages of one queue with consecutive offsets.
 #[derive(Clone, Debug)]
-pub(super) struct Run {
-    pub first: Stored,
-    pub last: Stored,
+pub(super) struct MessageRun {
+    pub first: MessageLocation,
+    pub last: MessageLocation,
     pub offsets: Range<u64>,
 }
 
 /// The recorded messages of one topic, as runs of consecutive offsets by queue ID.
 #[derive(Debug, Default)]
-pub(super) struct Topic {
-    pub queues: BTreeMap<u32, Vec<Run>>,
+pub(super) struct TopicRuns {
+    pub queues: BTreeMap<u32, Vec<MessageRun>>,
 }
 
 /// Evidence that a queue was emptied after `run`, either by a deletion or by a loss.
-struct Reset<'a> {
-    run: &'a Run,
+struct QueueReset<'a> {
+    run: &'a MessageRun,
     /// The commit log offset of the message with which the queue restarts at offset 0.
     restart: Option<u64>,
     /// The first probe that found the queue empty.
-    emptied: Option<&'a Probe>,
+    emptied: Option<&'a QueueProbe>,
 }
 
-impl Topic {
+impl TopicRuns {
     /// Adds a message to its queue's last run, or starts a new run. A gap in a system topic starts
     /// no run, because the broker's own delivery progress refers to the recorded offsets.
     pub fn note(&mut self, record: &Record, is_system: bool, deleted_by: Option<u64>) {
-        let stored = Stored {
+        let stored = MessageLocation {
             position: record.log_offset,
             time: record.stored,
         };
@@ -56,14 +56,14 @@ impl Topic {
         );
         // A replica misses a topic deletion, so after a failover it continues the deleted queue's
         // offsets. Start a new run anyway.
-        let is_recreated = |run: &Run| {
+        let is_recreated = |run: &MessageRun| {
             deleted_by.is_some_and(|it| run.first.position < it && it <= stored.position)
         };
         match runs.last_mut() {
             Some(run) if (is_system || run.offsets.end == record.offset) && !is_recreated(run) => {
                 (run.last, run.offsets.end) = (stored, end);
             }
-            _ => runs.push(Run {
+            _ => runs.push(MessageRun {
                 first: stored,
                 last: stored,
                 offsets: record.offset..end,
@@ -71,28 +71,28 @@ impl Topic {
         }
     }
 
-    pub fn runs(&self) -> impl Iterator<Item = &Run> {
+    pub fn runs(&self) -> impl Iterator<Item = &MessageRun> {
         self.queues.values().flatten()
     }
 
-    fn resets<'a>(&'a self, probes: &'a [Probe]) -> Vec<Reset<'a>> {
+    fn resets<'a>(&'a self, probes: &'a [QueueProbe]) -> Vec<QueueReset<'a>> {
         let mut resets = Vec::new();
         for (id, runs) in &self.queues {
             for (index, run) in runs.iter().enumerate() {
                 let next = runs.get(index + 1);
                 let until = next.map_or(u64::MAX, |it| it.first.position);
-                let emptied = probes.iter().find(|it| {
-                    run.last.position < it.before
-                        && it.before <= until
-                        && it.ends.get(id) == Some(&0)
+                let emptied = probes.iter().find(|probe| {
+                    run.last.position < probe.before
+                        && probe.before <= until
+                        && probe.ends.get(id) == Some(&0)
                 });
                 match next.map(|it| it.offsets.start) {
-                    Some(0) => resets.push(Reset {
+                    Some(0) => resets.push(QueueReset {
                         run,
                         restart: Some(until),
                         emptied,
                     }),
-                    None if emptied.is_some() => resets.push(Reset {
+                    None if emptied.is_some() => resets.push(QueueReset {
                         run,
                         restart: None,
                         emptied,
@@ -109,10 +109,10 @@ impl Topic {
     /// old run continues after the change, or the `next` probe found an old queue intact.
     pub fn deletion_by(
         &self,
-        change: &Change,
+        change: &TopicTableChange,
         from: u64,
-        next: Option<&Probe>,
-    ) -> Option<Deletion> {
+        next: Option<&QueueProbe>,
+    ) -> Option<TopicDeletion> {
         let mut runs: Vec<_> = self.runs().collect();
         runs.sort_by_key(|run| run.first.position);
         let mut before = change.after.max(from);
@@ -134,7 +134,7 @@ impl Topic {
             })
         });
         let sequence = change.sequence;
-        (!has_survivor).then_some(Deletion { before, sequence })
+        (!has_survivor).then_some(TopicDeletion { before, sequence })
     }
 
     /// Extends `deletion` with the deletions that no sampled topic table shows, because the topic
@@ -147,7 +147,7 @@ impl Topic {
     /// these conditions:
     ///
     /// 1. The change can have happened before the reset was noticed, so it can be the cause.
-    /// 2. The recorder did not find the topic intact after the change ([`Change::has_spared`]).
+    /// 2. The recorder did not find the topic intact after the change ([`TopicTableChange::left_topic_intact`]).
     /// 3. No queue of the topic survived the change, because a deletion empties all queues
     ///    ([`Self::deletion_by`]).
     /// 4. The deletion ends before the queue's first new message, which must be kept.
@@ -175,13 +175,13 @@ impl Topic {
     pub fn add_hidden_deletions(
         &self,
         name: &str,
-        changes: &[Change],
-        probes: &[Probe],
-        deletion: &mut Deletion,
+        changes: &[TopicTableChange],
+        probes: &[QueueProbe],
+        deletion: &mut TopicDeletion,
     ) {
         let mut resets = self.resets(probes);
         resets.sort_by_key(|it| it.run.first.position);
-        for Reset {
+        for QueueReset {
             run,
             restart,
             emptied,
@@ -196,20 +196,25 @@ impl Topic {
             let noticed = emptied.map(|it| it.before).or(restart).unwrap_or(0);
             // Without table versions, a queue that restarts at offset 0 is the only evidence, so
             // assume a change just before that message.
-            let unversioned = restart.filter(|_| changes.is_empty()).map(|before| Change {
-                sequence: emptied
-                    .or(probes.iter().find(|it| it.before > before))
-                    .map_or(u64::MAX, |it| it.sequence),
-                before,
-                time: i64::MAX,
-                ..Change::default()
-            });
+            let unversioned =
+                restart
+                    .filter(|_| changes.is_empty())
+                    .map(|before| TopicTableChange {
+                        sequence: emptied
+                            .or(probes.iter().find(|it| it.before > before))
+                            .map_or(u64::MAX, |it| it.sequence),
+                        before,
+                        time: i64::MAX,
+                        ..TopicTableChange::default()
+                    });
             let from = run.last.position.saturating_add(1);
-            let judge = |change: &Change| {
+            let evaluate = |change: &TopicTableChange| {
                 // A replica keeps the queues of a deleted topic. If the reset showed before a
                 // failover, a probe of the new master therefore does not disprove the deletion.
-                let is_elected = |it: &Change| {
-                    it.sequence > change.sequence && it.epoch != change.epoch && it.after <= noticed
+                let is_elected = |later: &TopicTableChange| {
+                    later.sequence > change.sequence
+                        && later.epoch != change.epoch
+                        && later.after <= noticed
                 };
                 let has_shown_earlier = emptied.map_or_else(
                     || !changes.iter().any(is_elected),
@@ -226,12 +231,13 @@ impl Topic {
             };
             let found = changes
                 .iter()
-                .filter(|it| {
-                    it.after <= noticed && emptied.is_none_or(|probe| it.sequence <= probe.sequence)
+                .filter(|change| {
+                    change.after <= noticed
+                        && emptied.is_none_or(|probe| change.sequence <= probe.sequence)
                 })
-                .filter(|it| !it.has_spared(name, run.first.position, restart))
+                .filter(|it| !it.left_topic_intact(name, run.first.position, restart))
                 .chain(&unversioned)
-                .filter_map(judge)
+                .filter_map(evaluate)
                 .find(|it| restart.is_none_or(|position| it.before <= position));
             deletion.include(found.unwrap_or_default());
         }

@@ -9,12 +9,12 @@ use midships_client_rocketmq::commit_log::{Record, Splitter};
 use midships_client_rocketmq::system::is_system_topic;
 use midships_engine::step::Problem;
 
-use super::format::{GroupOrigin, Sample};
-use super::history::History;
-use super::pops::Pops;
-use super::runs::Topic;
+use super::format::{BaseGroupState, Sample};
+use super::history::TopicHistory;
+use super::pops::OpenPopCheckpoints;
+use super::runs::TopicRuns;
 use super::tables::OFFSETS;
-use super::timers::{self, Timers};
+use super::timers::{self, ObsoleteTimers};
 
 /// The maximum number of samples that wait for the commit log to catch up. Further samples are
 /// merged, which bounds memory use.
@@ -51,16 +51,16 @@ pub(super) fn extend(log: &mut Splitter, frame: &Frame) -> Result<()> {
 
 /// The state of one broker group, built up frame by frame until the restore point.
 #[derive(Debug, Default)]
-pub(super) struct Scan {
+pub(super) struct GroupScan {
     /// The group's state in the base. Its `sample` is updated with each later sample that is
     /// applied.
-    pub origin: GroupOrigin,
+    pub origin: BaseGroupState,
     /// The commit log offset after the last message before the restore point.
     pub end: u64,
-    pub topics: BTreeMap<String, Topic>,
-    pub timers: Timers,
-    pub pops: Pops,
-    pub history: History,
+    pub topics: BTreeMap<String, TopicRuns>,
+    pub timers: ObsoleteTimers,
+    pub pops: OpenPopCheckpoints,
+    pub history: TopicHistory,
     /// The number of messages before the restore point, excluding those of system topics.
     pub messages: u64,
     /// The value of `messages` at the start of each commit log file, by file offset.
@@ -76,8 +76,8 @@ pub(super) struct Scan {
     waiting: VecDeque<Sample>,
 }
 
-impl Scan {
-    pub fn of_base(origin: GroupOrigin) -> Self {
+impl GroupScan {
+    pub fn of_base(origin: BaseGroupState) -> Self {
         Self {
             end: origin.start,
             base_end: origin.sample.end,
@@ -90,10 +90,10 @@ impl Scan {
     /// Starts the scan of a broker group that was added after the time `since`.
     pub fn added(since: i64) -> Self {
         Self {
-            origin: GroupOrigin {
+            origin: BaseGroupState {
                 since,
                 sampled: since,
-                ..GroupOrigin::default()
+                ..BaseGroupState::default()
             },
             ..Self::default()
         }
@@ -142,7 +142,7 @@ impl Scan {
         }
         if !self.topics.contains_key(&*record.topic) {
             self.topics
-                .insert(record.topic.to_string(), Topic::default());
+                .insert(record.topic.to_string(), TopicRuns::default());
         }
         if let Some(topic) = self.topics.get_mut(&*record.topic) {
             let trace = self.history.traces.get(&*record.topic);
@@ -156,7 +156,7 @@ impl Scan {
         if std::mem::replace(&mut self.has_reviewed_base, true) {
             return Ok(());
         }
-        let GroupOrigin { sample, ends, .. } = &mut self.origin;
+        let BaseGroupState { sample, ends, .. } = &mut self.origin;
         if sample.file_size == 0 {
             return Ok(());
         }

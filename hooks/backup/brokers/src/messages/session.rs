@@ -12,12 +12,12 @@ use midships_backup::waiting::{locked, poll};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::anchor::Anchor;
-use super::format::{Coverage, Ends, SKEW, Sample};
+use super::anchor::MessageAnchor;
+use super::format::{Coverage, QueueEndsByTopic, SKEW, Sample};
 use super::survey::{Brokers, Member, Site, unavailable};
 use super::tables::{TOPICS, Tables, is_compacted};
-use super::tap::{Source, Tap};
-use super::watch::{Interval, Watch};
+use super::tap::{CommitLogTap, ReplicationSource};
+use super::watch::{DeletionWatcher, SampleInterval};
 use crate::block_on;
 
 /// How long a tick waits for the recording to reach the offsets that the masters had when the tick
@@ -30,21 +30,21 @@ const SCATTERED_SEGMENTS: u64 = 100_000;
 const SCATTERED_BYTES: u64 = 32 << 10;
 
 /// The recorder's in-memory state for one broker group.
-pub(super) struct Group {
-    pub tap: Tap,
+pub(super) struct GroupState {
+    pub tap: CommitLogTap,
     /// The time of the last recorded sample, and all recorded samples merged into one.
     pub sample: Mutex<Option<(i64, Sample)>>,
     /// The last recorded message of each earlier tick, until a master confirms that it has the
     /// message.
-    unverified: Mutex<Vec<Anchor>>,
-    verified: Mutex<Option<Anchor>>,
+    unverified: Mutex<Vec<MessageAnchor>>,
+    verified: Mutex<Option<MessageAnchor>>,
     /// The brokers that responded at the last tick.
     members: Mutex<Vec<Member>>,
     /// The master from which the last sample was read.
-    sampled: Mutex<Option<Sampled>>,
+    sampled: Mutex<Option<SampledMaster>>,
 }
 
-struct Sampled {
+struct SampledMaster {
     address: String,
     boot: u64,
     /// Whether a tick has found no master since the sample. The boot time alone does not prove a
@@ -53,34 +53,38 @@ struct Sampled {
 }
 
 /// The state that the recorder's threads share while they write one chain.
-pub(super) struct Session<'a> {
+pub(super) struct RecorderSession<'a> {
     pub writer: &'a Writer<'a>,
     pub site: &'a dyn Site,
     /// The broker groups, indexed by number. A removed group stays, because a scale-out can reuse
     /// its number.
-    pub groups: Mutex<Vec<Arc<Group>>>,
+    pub groups: Mutex<Vec<Arc<GroupState>>>,
 }
 
 /// Starts a new copy of a group's commit log. Restores from later bases ignore the group's earlier
 /// frames.
-fn start_over(state: &mut State, group: usize) {
+fn restart_log_copy(state: &mut State, group: usize) {
     state.head.last_frame = now().max(state.head.last_frame);
     let mut log = LogIndex::default();
     log.since = state.head.last_frame;
     (state.head.logs_mut()[group], state.head.cursors[group]) = (log, Cursor::default());
 }
 
-impl Session<'_> {
+impl RecorderSession<'_> {
     /// Runs one tick, and returns whether the recording has every message stored before this call.
     /// `start` spawns the log reader of a new broker group.
-    pub fn confirm(&self, control: &Control, start: &mut dyn FnMut(Arc<Group>)) -> Result<bool> {
+    pub fn confirm(
+        &self,
+        control: &Control,
+        start: &mut dyn FnMut(Arc<GroupState>),
+    ) -> Result<bool> {
         let (time, brokers) = (now(), self.site.brokers()?);
-        let groups = self.follow_scaling(brokers.groups.len(), start);
+        let groups = self.sync_group_count(brokers.groups.len(), start);
         self.writer.queue.state().head.until = time;
         let examined = groups
             .iter()
             .enumerate()
-            .map(|(number, group)| self.examine(&brokers, number, group));
+            .map(|(number, group)| self.verify_and_sample(&brokers, number, group));
         let goals: Vec<_> = block_on(async { join_all(examined).await.into_iter().collect() })?;
         let Some(goals) = goals.into_iter().collect::<Option<Vec<u64>>>() else {
             return Ok(false);
@@ -120,17 +124,21 @@ impl Session<'_> {
 
     /// Adds and removes broker groups to match `count`, and returns the current groups. Scaling
     /// always affects the highest group numbers.
-    fn follow_scaling(&self, count: usize, start: &mut dyn FnMut(Arc<Group>)) -> Vec<Arc<Group>> {
+    fn sync_group_count(
+        &self,
+        count: usize,
+        start: &mut dyn FnMut(Arc<GroupState>),
+    ) -> Vec<Arc<GroupState>> {
         let (mut groups, state) = (locked(&self.groups), &mut *self.writer.queue.state());
         for number in 0..count.max(state.head.cursors.len()) {
             if number == state.head.cursors.len() {
                 state.head.cursors.push(Cursor::default());
                 state.head.logs_mut().push(LogIndex::default());
-                start_over(state, number);
+                restart_log_copy(state, number);
             }
             if number == groups.len() {
-                let group = Arc::new(Group {
-                    tap: Tap::new(number),
+                let group = Arc::new(GroupState {
+                    tap: CommitLogTap::new(number),
                     sample: Mutex::default(),
                     unverified: Mutex::default(),
                     verified: Mutex::default(),
@@ -141,7 +149,7 @@ impl Session<'_> {
                 start(group);
             }
             match (state.head.logs()[number].is_removed, number < count) {
-                (true, true) => start_over(state, number),
+                (true, true) => restart_log_copy(state, number),
                 (false, false) => {
                     Sample {
                         is_removed: true,
@@ -154,7 +162,7 @@ impl Session<'_> {
                     locked(&groups[number].tap.link).source = None;
                     locked(&groups[number].unverified).clear();
                     *locked(&groups[number].sample) = None;
-                    *locked(&groups[number].tap.watch) = Watch::default();
+                    *locked(&groups[number].tap.watch) = DeletionWatcher::default();
                 }
                 _ => {}
             }
@@ -164,14 +172,14 @@ impl Session<'_> {
 
     /// Verifies and samples one broker group. Returns the end offset of its master's commit log, or
     /// `None` if no sample was recorded.
-    async fn examine(
+    async fn verify_and_sample(
         &self,
         brokers: &Brokers,
         number: usize,
-        group: &Group,
+        group: &GroupState,
     ) -> Result<Option<u64>> {
         let cursor = self.writer.queue.state().head.cursors[number].clone();
-        let anchor = Anchor(cursor.id.clone());
+        let anchor = MessageAnchor(cursor.id.clone());
         if locked(&group.verified).as_ref() != Some(&anchor)
             && locked(&group.unverified).last() != Some(&anchor)
         {
@@ -208,7 +216,7 @@ impl Session<'_> {
             *locked(&group.verified) = Some(anchor);
             self.start_copy(number, group, &members, master);
         }
-        let offered = self.offer(number, group, &members, master.as_ref().ok().copied());
+        let offered = self.choose_source(number, group, &members, master.as_ref().ok().copied());
         if let Some(sampled) = locked(&group.sampled).as_mut() {
             sampled.was_down |= master.is_err();
         }
@@ -234,7 +242,7 @@ impl Session<'_> {
         &self,
         brokers: &Brokers,
         number: usize,
-        group: &Group,
+        group: &GroupState,
         cursor: &Cursor,
         master: &Member,
     ) -> Result<Option<&'static str>> {
@@ -273,14 +281,14 @@ impl Session<'_> {
     fn start_copy(
         &self,
         number: usize,
-        group: &Group,
+        group: &GroupState,
         members: &[Result<Member>],
         master: &Member,
     ) {
         let whole = members
             .iter()
             .flatten()
-            .filter(|it| it.may_be_followed() && it.is_whole(master));
+            .filter(|it| it.may_be_followed() && it.has_all_retained_messages(master));
         // Use the highest start offset, so that the recorder can switch between any of these
         // brokers.
         let Some(start) = whole.map(|it| it.log.start.max(master.log.start)).max() else {
@@ -301,7 +309,7 @@ impl Session<'_> {
                 return;
             }
             locked(&group.tap.link).source = None;
-            start_over(state, number);
+            restart_log_copy(state, number);
         }
         let segment = state.head.segments;
         state.head.logs_mut()[number].marks = vec![(start, segment)];
@@ -310,10 +318,10 @@ impl Session<'_> {
 
     /// Chooses the broker from which the commit log is read. Prefers a replica that keeps up, and
     /// otherwise uses the master if it would not count the recorder as a replica.
-    fn offer(
+    fn choose_source(
         &self,
         number: usize,
-        group: &Group,
+        group: &GroupState,
         members: &[Result<Member>],
         master: Option<&Member>,
     ) -> Result<()> {
@@ -323,26 +331,28 @@ impl Session<'_> {
             !state.head.logs()[number].marks.is_empty(),
         );
         drop(state);
-        let from = Anchor(cursor.id).position().unwrap_or(cursor.offset);
+        let from = MessageAnchor(cursor.id).position().unwrap_or(cursor.offset);
         let earlier_end = locked(&group.sample)
             .as_ref()
             .map_or(0, |(_, sample)| sample.end);
         let mut link = locked(&group.tap.link);
-        let usable = members.iter().flatten().filter(|it| {
-            has_started && it.may_be_followed() && (it.log.start..it.log.end).contains(&from)
+        let usable = members.iter().flatten().filter(|member| {
+            has_started
+                && member.may_be_followed()
+                && (member.log.start..member.log.end).contains(&from)
         });
-        let best = usable.min_by_key(|it| {
-            let address = Some(it.ha_address());
+        let best = usable.min_by_key(|member| {
+            let address = Some(member.ha_address());
             let has_failed = link.failure.as_ref().map(|(address, _)| address) == address.as_ref();
             let is_current = link.source.as_ref().map(|source| &source.address) == address.as_ref();
             (
                 has_failed,
-                it.log.end < earlier_end,
-                it.is_master(),
+                member.log.end < earlier_end,
+                member.is_master(),
                 !is_current,
             )
         });
-        link.source = best.map(|it| Source {
+        link.source = best.map(|it| ReplicationSource {
             address: it.ha_address(),
             has_controllers: it.has_controllers(),
             awaits_confirmation: it.has_controllers() && members.len() > 2,
@@ -373,7 +383,7 @@ impl Session<'_> {
         &self,
         brokers: &Brokers,
         number: usize,
-        group: &Group,
+        group: &GroupState,
         master: &Member,
     ) -> Result<bool> {
         let tables = brokers.tables(master).await?;
@@ -389,11 +399,11 @@ impl Session<'_> {
             Some(it)
                 if it.address == master.address && it.was_down && it.boot != master.log.boot =>
             {
-                Interval::Restart
+                SampleInterval::Restart
             }
-            _ if is_behind => Interval::Behind,
-            Some(it) if it.address != master.address => Interval::Failover,
-            _ => Interval::Ordinary,
+            _ if is_behind => SampleInterval::Behind,
+            Some(it) if it.address != master.address => SampleInterval::Failover,
+            _ => SampleInterval::Ordinary,
         };
         let mut sample = Sample {
             start: master.log.start,
@@ -404,8 +414,10 @@ impl Session<'_> {
             tables: changes,
             ..Sample::default()
         };
-        let read = async |ends: &mut Ends| brokers.read_ends(&master.address, ends).await;
-        let findings = Watch::probe(&group.tap.watch, interval, read, &tables, &mut sample).await?;
+        let read =
+            async |ends: &mut QueueEndsByTopic| brokers.read_ends(&master.address, ends).await;
+        let findings =
+            DeletionWatcher::probe(&group.tap.watch, interval, read, &tables, &mut sample).await?;
         let log = brokers
             .log(&master.address, master.version, Some(&master.log))
             .await?;
@@ -423,7 +435,7 @@ impl Session<'_> {
         sample.deleted.clear();
         sample.probes.clear();
         sample.coverage = Coverage::Unknown;
-        *locked(&group.sampled) = Some(Sampled {
+        *locked(&group.sampled) = Some(SampledMaster {
             address: master.address.clone(),
             boot: log.boot,
             was_down: false,

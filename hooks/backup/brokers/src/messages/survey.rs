@@ -14,7 +14,7 @@ use midships_engine::step::Problem;
 use midships_model::rocketmq::recording::is_recordable;
 use midships_operations_rocketmq::view::{BrokerSettings, ID_SETTING};
 
-use super::format::Ends;
+use super::format::QueueEndsByTopic;
 use super::tables::{RETENTION, Tables};
 
 /// How many queues are read concurrently.
@@ -128,8 +128,8 @@ impl Brokers {
         // Never use a cached start offset for the master, because it determines which messages have
         // expired.
         let is_master = settings.get(ID_SETTING).is_some_and(|id| id == "0");
-        let recent = earlier.iter().find(|it| {
-            !is_master && it.address == address && it.start_expires > Some(Instant::now())
+        let recent = earlier.iter().find(|member| {
+            !is_master && member.address == address && member.start_expires > Some(Instant::now())
         });
         let log = self.log(address, version, recent.map(|it| &it.log)).await?;
         let start_expires = match log.transferred {
@@ -193,7 +193,7 @@ impl Brokers {
     }
 
     /// Overwrites each entry of `ends` with the end offset that the broker reports for that queue.
-    pub(super) async fn read_ends(&self, address: &str, ends: &mut Ends) -> Result<()> {
+    pub(super) async fn read_ends(&self, address: &str, ends: &mut QueueEndsByTopic) -> Result<()> {
         let queues = ends.iter_mut().flat_map(|(topic, queues)| {
             queues
                 .iter_mut()
@@ -285,7 +285,7 @@ impl Member {
 
     /// Whether this broker has every unexpired message of `master`. Start offsets alone do not show
     /// that, because brokers delete expired files independently.
-    pub(super) fn is_whole(&self, master: &Self) -> bool {
+    pub(super) fn has_all_retained_messages(&self, master: &Self) -> bool {
         let retention = self.retention().unwrap_or(Duration::MAX);
         self.log
             .retained_start(retention, now().unsigned_abs() / 1_000)

@@ -16,12 +16,12 @@ const DELAYS: &str = "delayOffset.json";
 const MODES: &str = "messageRequestMode.json";
 /// The key of the [`TimerProgress`] table. Unlike the other tables, it is not a broker file.
 pub(super) const TIMERS: &str = "timers";
-/// The key of the table with the [`MEANINGFUL`] and [`RETENTION`] settings, which is not a broker
+/// The key of the table with the [`SCHEDULING_SETTINGS`] and [`RETENTION`] settings, which is not a broker
 /// file. Recordings made by version 0.5.0 lack it.
 pub(super) const SETTINGS: &str = "settings";
 /// The broker settings that must match the recording. Otherwise scheduled messages are delivered at
 /// the wrong time, or never.
-pub(super) const MEANINGFUL: [&str; 2] = [DELAY_LEVELS, TIMER_WHEEL];
+pub(super) const SCHEDULING_SETTINGS: [&str; 2] = [DELAY_LEVELS, TIMER_WHEEL];
 pub(super) const DELAY_LEVELS: &str = "messageDelayLevel";
 pub(super) const TIMER_WHEEL: &str = "timerWheelEnable";
 pub(super) const RETENTION: &str = "fileReservedTime";
@@ -38,7 +38,7 @@ const REQUESTS: [(&str, i32); 6] = [
 ];
 
 /// Consumer offsets by `TOPIC@GROUP` and queue ID.
-pub(super) type Offsets = BTreeMap<String, BTreeMap<u32, i64>>;
+pub(super) type ConsumerOffsets = BTreeMap<String, BTreeMap<u32, i64>>;
 
 /// How far a master has delivered timer messages.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Serialize)]
@@ -79,7 +79,7 @@ impl Tables {
         version: ProductVersion,
         settings: &BTreeMap<String, String>,
     ) -> std::result::Result<Self, CallError> {
-        let keys = MEANINGFUL.into_iter().chain([RETENTION]);
+        let keys = SCHEDULING_SETTINGS.into_iter().chain([RETENTION]);
         let recorded: BTreeMap<_, _> = keys.filter_map(|key| settings.get_key_value(key)).collect();
         let mut tables = BTreeMap::from([(SETTINGS.to_owned(), json!(recorded).to_string())]);
         for (name, code) in REQUESTS {
@@ -140,10 +140,10 @@ impl Tables {
         }
     }
 
-    pub(super) fn offsets(&self) -> Result<Offsets> {
+    pub(super) fn offsets(&self) -> Result<ConsumerOffsets> {
         match self.json(OFFSETS)?.get("offsetTable") {
-            Some(table) => Offsets::deserialize(table).map_err(|_| invalid(OFFSETS)),
-            None => Ok(Offsets::new()),
+            Some(table) => ConsumerOffsets::deserialize(table).map_err(|_| invalid(OFFSETS)),
+            None => Ok(ConsumerOffsets::new()),
         }
     }
 
@@ -180,7 +180,7 @@ impl Tables {
 }
 
 /// The text of `consumerOffset.json`, with the unquoted queue IDs that brokers write.
-pub(super) fn offsets_file(offsets: &Offsets) -> String {
+pub(super) fn offsets_file(offsets: &ConsumerOffsets) -> String {
     let entry = |(id, offset): (&u32, &i64)| {
         (
             Key::Integer((*id).into()),

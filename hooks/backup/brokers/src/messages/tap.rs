@@ -12,8 +12,8 @@ use midships_backup::waiting::locked;
 use midships_client_rocketmq::commit_log::{Record, Splitter};
 use midships_client_rocketmq::follower::Follower;
 
-use super::anchor::Anchor;
-use super::watch::Watch;
+use super::anchor::MessageAnchor;
+use super::watch::DeletionWatcher;
 
 const POLL: Duration = Duration::from_millis(50);
 /// The pause between reads, so that small messages are batched into one frame.
@@ -30,7 +30,7 @@ const MAX_MARKS: usize = 128;
 
 /// The broker from which a commit log is replicated.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(super) struct Source {
+pub(super) struct ReplicationSource {
     /// The `HOST:PORT` of the broker's replication (HA) listener.
     pub address: String,
     pub has_controllers: bool,
@@ -41,28 +41,28 @@ pub(super) struct Source {
 
 /// The broker that a tap should read from, and the tap's last connection failure.
 #[derive(Default)]
-pub(super) struct Link {
-    pub source: Option<Source>,
+pub(super) struct ReplicationLink {
+    pub source: Option<ReplicationSource>,
     /// The address of the last broker whose connection failed, and the error message.
     pub failure: Option<(String, String)>,
 }
 
 /// Streams one broker group's commit log into the recording, using RocketMQ's replication protocol.
-pub(super) struct Tap {
+pub(super) struct CommitLogTap {
     group: usize,
-    pub link: Mutex<Link>,
-    pub watch: Mutex<Watch>,
+    pub link: Mutex<ReplicationLink>,
+    pub watch: Mutex<DeletionWatcher>,
 }
 
 /// The position at which a connection appends: `since` identifies the copy of the commit log, and
 /// `offset` is its end.
 #[derive(Eq, PartialEq)]
-struct Place {
+struct AppendPosition {
     since: i64,
     offset: u64,
 }
 
-impl Tap {
+impl CommitLogTap {
     pub fn new(group: usize) -> Self {
         Self {
             group,
@@ -71,8 +71,8 @@ impl Tap {
         }
     }
 
-    fn place(&self, state: &State) -> Place {
-        Place {
+    fn place(&self, state: &State) -> AppendPosition {
+        AppendPosition {
             since: state.head.logs()[self.group].since,
             offset: state.head.cursors[self.group].offset,
         }
@@ -104,7 +104,7 @@ impl Tap {
                 }
                 // The next tick chooses a broker again, because the roles may have changed.
                 Err(error) => {
-                    *locked(&self.link) = Link {
+                    *locked(&self.link) = ReplicationLink {
                         source: None,
                         failure: Some((source.address, error.to_string())),
                     }
@@ -113,17 +113,17 @@ impl Tap {
         }
     }
 
-    fn read(&self, queue: &Queue, source: &Source) -> io::Result<()> {
+    fn read(&self, queue: &Queue, source: &ReplicationSource) -> io::Result<()> {
         let state = queue.state();
         let (mut place, recorded) = (
             self.place(&state),
-            Anchor(state.head.cursors[self.group].id.clone()),
+            MessageAnchor(state.head.cursors[self.group].id.clone()),
         );
         drop(state);
         let mut log = Splitter::new(recorded.position().unwrap_or(place.offset));
         let mut follower = Follower::connect(&source.address, source.has_controllers, &mut log)?;
         let (mut expected, mut batch) = (recorded.position().map(|_| recorded), Vec::new());
-        while locked(&self.link).source.as_ref() == Some(source) && await_room(queue) {
+        while locked(&self.link).source.as_ref() == Some(source) && await_buffer_space(queue) {
             let count = follower.receive(&mut log)?;
             let is_waiting =
                 source.awaits_confirmation && log.end() - log.position() < MAX_UNCONFIRMED;
@@ -138,7 +138,7 @@ impl Tap {
             {
                 if expected
                     .take()
-                    .is_some_and(|anchor| record.as_ref().map(Anchor::of) != Some(anchor))
+                    .is_some_and(|anchor| record.as_ref().map(MessageAnchor::of) != Some(anchor))
                 {
                     return Err(io::Error::other(
                         "its commit log differs from the recorded one",
@@ -158,7 +158,7 @@ impl Tap {
             }
             drop(watch);
             let anchor =
-                last.and_then(|range| Record::parse(&batch[range]).as_ref().map(Anchor::of));
+                last.and_then(|range| Record::parse(&batch[range]).as_ref().map(MessageAnchor::of));
             if !self.append(&mut queue.state(), &mut place, &batch, anchor) {
                 break;
             }
@@ -176,9 +176,9 @@ impl Tap {
     fn append(
         &self,
         state: &mut State,
-        place: &mut Place,
+        place: &mut AppendPosition,
         records: &[u8],
-        anchor: Option<Anchor>,
+        anchor: Option<MessageAnchor>,
     ) -> bool {
         if self.place(state) != *place || !state.is_recording() {
             return false;
@@ -212,14 +212,14 @@ impl Tap {
         }
         let cursor = &mut state.head.cursors[self.group];
         cursor.offset = place.offset;
-        if let Some(Anchor(id)) = anchor {
+        if let Some(MessageAnchor(id)) = anchor {
             cursor.id = id;
         }
         true
     }
 }
 
-fn await_room(queue: &Queue) -> bool {
+fn await_buffer_space(queue: &Queue) -> bool {
     let began = Instant::now();
     while !queue.has_room() {
         if began.elapsed() > PATIENCE {

@@ -8,8 +8,8 @@ use midships_backup::continuous::recorder::MAX_TEST_BYTES;
 use midships_client_rocketmq::commit_log::Record;
 use midships_client_rocketmq::system::is_temporary;
 
-use super::anchor::Anchor;
-use super::format::Ends;
+use super::anchor::MessageAnchor;
+use super::format::QueueEndsByTopic;
 use super::group::GroupPlan;
 use super::log_copy::Ledger;
 use super::survey::{Brokers, Member, unavailable};
@@ -27,7 +27,7 @@ impl Brokers {
             let bytes = bytes.map_err(|error| unavailable(&member.address, &error))?;
             match Record::parse(&bytes) {
                 Some(record) if record.log_offset == position && is_temporary(&record.topic) => {
-                    anchors.insert(Anchor::of(&record).0)
+                    anchors.insert(MessageAnchor::of(&record).0)
                 }
                 _ => return Ok(None),
             };
@@ -56,7 +56,7 @@ impl Brokers {
         plan: &GroupPlan,
         ledger: Option<&Ledger>,
     ) -> Result<Option<String>> {
-        let mut ends = Ends::new();
+        let mut ends = QueueEndsByTopic::new();
         for (topic, id) in plan.ends.keys() {
             ends.entry(topic.clone()).or_default().insert(*id, 0);
         }

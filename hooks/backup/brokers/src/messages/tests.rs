@@ -10,10 +10,10 @@ use midships_backup::continuous::Frame;
 use midships_client_rocketmq::commit_log::Splitter;
 use serde_json::{Value, json};
 
-use super::format::{GroupOrigin, Origin, SAMPLE, Sample};
+use super::format::{BaseDocument, BaseGroupState, SAMPLE, Sample};
 use super::group::GroupPlan;
-use super::log_copy::{Ledger, LogCopy};
-use super::plan::{Point, Reader};
+use super::log_copy::{CommitLogRewriter, Ledger};
+use super::plan::{FrameDispatcher, Point};
 use super::survey::Member;
 use super::tables::{OFFSETS, SETTINGS, TIMERS, TOPICS, Tables};
 use super::timers;
@@ -137,27 +137,27 @@ impl Broker {
     }
 }
 
-fn origin(start: u64, ends: BTreeMap<String, BTreeMap<u32, u64>>) -> Origin {
-    let group = GroupOrigin {
+fn origin(start: u64, ends: BTreeMap<String, BTreeMap<u32, u64>>) -> BaseDocument {
+    let group = BaseGroupState {
         start,
         ends,
         sample: Broker::default().sample(),
-        ..GroupOrigin::default()
+        ..BaseGroupState::default()
     };
-    Origin {
+    BaseDocument {
         groups: vec![group],
-        ..Origin::default()
+        ..BaseDocument::default()
     }
 }
 
 /// The plan of each group, and what a broker would queue from its log.
-fn restore(origin: Origin, frames: &Frames, second: i64) -> Result<Vec<(GroupPlan, Queues)>> {
+fn restore(origin: BaseDocument, frames: &Frames, second: i64) -> Result<Vec<(GroupPlan, Queues)>> {
     let groups = restore_with_ledgers(origin, frames, second)?.into_iter();
     Ok(groups.map(|(plan, queues, _)| (plan, queues)).collect())
 }
 
 fn restore_with_ledgers(
-    origin: Origin,
+    origin: BaseDocument,
     frames: &Frames,
     second: i64,
 ) -> Result<Vec<(GroupPlan, Queues, Ledger)>> {
@@ -169,7 +169,7 @@ fn restore_with_ledgers(
             bytes,
         })
     };
-    let mut reader = Reader::new(
+    let mut reader = FrameDispatcher::new(
         origin,
         Point {
             time: second * 1_000_000 + 999_999,
@@ -179,7 +179,7 @@ fn restore_with_ledgers(
     frames().try_for_each(|frame| reader.add(&frame))?;
     let mut groups = Vec::new();
     for (number, plan) in (0..).zip(reader.finish()?) {
-        let (mut copy, mut bytes) = (LogCopy::new(&plan, second * 1_000), Vec::new());
+        let (mut copy, mut bytes) = (CommitLogRewriter::new(&plan, second * 1_000), Vec::new());
         frames()
             .filter(|frame| frame.shard == number)
             .try_for_each(|frame| copy.add(&frame, &mut bytes))?;

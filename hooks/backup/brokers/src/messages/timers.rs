@@ -16,7 +16,7 @@ pub(super) const TOPIC: &str = "rmq_sys_wheel_timer";
 
 /// Tracks the timer messages that a later record has replaced or cancelled.
 #[derive(Debug, Default)]
-pub(super) struct Timers {
+pub(super) struct ObsoleteTimers {
     /// Maps the hash of a topic and a message ID to the commit log offset before which that
     /// message's records are obsolete.
     obsolete_before: HashMap<u64, u64>,
@@ -45,7 +45,7 @@ pub(super) fn due(record: &Record) -> i64 {
     record.property("TIMER_OUT_MS").parse().unwrap_or(i64::MAX)
 }
 
-impl Timers {
+impl ObsoleteTimers {
     /// Processes a record of the timer topic. A broker rewrites a distant timer every few days,
     /// which makes the earlier record obsolete. A recall makes both itself and the recalled message
     /// obsolete.

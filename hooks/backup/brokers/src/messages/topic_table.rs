@@ -14,7 +14,7 @@ const RECREATION: i64 = 2;
 
 /// The `dataVersion` of a topic table.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Version {
+pub(super) struct TableVersion {
     counter: i64,
     /// The time of the last change, in Unix milliseconds.
     pub time: i64,
@@ -25,7 +25,7 @@ pub(super) struct Version {
 /// The version, topic names and queue counts of a master's topic table.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TopicTable {
-    pub version: Option<Version>,
+    pub version: Option<TableVersion>,
     /// The number of queues of each topic.
     pub queues: BTreeMap<String, u32>,
 }
@@ -38,7 +38,7 @@ impl TopicTable {
             .as_i64()
             .zip(version["timestamp"].as_i64());
         Ok(Self {
-            version: numbers.map(|(counter, time)| Version {
+            version: numbers.map(|(counter, time)| TableVersion {
                 counter,
                 time,
                 epoch: version["stateVersion"].as_i64(),
@@ -52,7 +52,7 @@ impl TopicTable {
     }
 
     /// Returns the topics that this table has and `other` lacks.
-    pub fn beyond<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a String> {
+    pub fn topics_missing_from<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a String> {
         self.queues
             .keys()
             .filter(|name| !other.queues.contains_key(*name))
@@ -68,7 +68,8 @@ impl TopicTable {
 
     /// Whether a topic that both tables list may have been deleted and recreated in between.
     pub fn may_hide_deletion(&self, earlier: &Self) -> bool {
-        let visible = self.beyond(earlier).count() + earlier.beyond(self).count();
+        let visible =
+            self.topics_missing_from(earlier).count() + earlier.topics_missing_from(self).count();
         let hidden = self.changes_since(earlier).zip(i64::try_from(visible).ok());
         hidden.is_none_or(|(all, visible)| !(0..RECREATION).contains(&(all - visible)))
     }

@@ -8,9 +8,9 @@ use midships_client_rocketmq::system::{is_system_topic, is_temporary};
 use serde_json::{Map, Value, json};
 
 use super::format::{Sample, has_messages};
-use super::history::{Deletion, Trace};
-use super::runs::Topic;
-use super::scan::Scan;
+use super::history::{TopicDeletion, TopicEvidence};
+use super::runs::TopicRuns;
+use super::scan::GroupScan;
 
 /// The bit of a topic's permission that allows sends.
 const WRITE: u64 = 2;
@@ -19,15 +19,15 @@ const NAMED: usize = 20;
 
 /// The topics to restore in a broker group, and the deletions that exclude messages from the
 /// restore.
-pub(super) struct Topics {
+pub(super) struct RestoredTopics {
     pub table: Map<String, Value>,
-    pub deletions: BTreeMap<String, Deletion>,
+    pub deletions: BTreeMap<String, TopicDeletion>,
     pub warnings: Vec<String>,
 }
 
-impl Topics {
-    pub fn of(scan: &Scan, sample: &Sample) -> Result<Self> {
-        let (history, untraced) = (&scan.history, Trace::default());
+impl RestoredTopics {
+    pub fn of(scan: &GroupScan, sample: &Sample) -> Result<Self> {
+        let (history, untraced) = (&scan.history, TopicEvidence::default());
         let seen = history
             .traces
             .iter()
@@ -67,7 +67,7 @@ impl Topics {
                 continue;
             }
             if topic.runs().all(|run| run.last.position < sample.before) {
-                own.judge_unlisted(name, (topic, trace), sample);
+                own.evaluate_unlisted_topic(name, (topic, trace), sample);
             } else {
                 // The topic has messages newer than the sample, so it was created after the sample.
                 let queues = topic
@@ -106,7 +106,7 @@ impl Topics {
 
     /// Restores the topics without recorded messages that disappeared from the topic table only
     /// because of a failover.
-    fn keep_forgotten(&mut self, scan: &Scan) {
+    fn keep_forgotten(&mut self, scan: &GroupScan) {
         let mut names = Vec::new();
         for (name, trace) in &scan.history.traces {
             let Some((since, settings)) = trace.forgotten.last() else {
@@ -134,7 +134,12 @@ impl Topics {
     /// messages precede that sample. Its messages are omitted if it is a temporary topic, its
     /// queues were found empty, or there is neither a probe nor a failover that explains its
     /// absence.
-    fn judge_unlisted(&mut self, name: &str, (topic, trace): (&Topic, &Trace), sample: &Sample) {
+    fn evaluate_unlisted_topic(
+        &mut self,
+        name: &str,
+        (topic, trace): (&TopicRuns, &TopicEvidence),
+        sample: &Sample,
+    ) {
         let deletion = self.deletions.entry(name.to_owned()).or_default();
         let positions = topic.runs().map(|run| run.first.position);
         let Some(first) = positions.filter(|it| *it >= deletion.before).min() else {
@@ -154,7 +159,7 @@ impl Topics {
             None => removal.is_some_and(|it| it.has_new_master),
         };
         match removal {
-            _ if !is_kept => deletion.include(Deletion {
+            _ if !is_kept => deletion.include(TopicDeletion {
                 before: sample.before,
                 sequence: sample.sequence,
             }),

@@ -9,7 +9,7 @@ use midships_backup::waiting::locked;
 use midships_client_rocketmq::commit_log::Record;
 use midships_client_rocketmq::system::{is_system_topic, is_temporary};
 
-use super::format::{Coverage, Ends, QueueEnds, Sample, has_messages};
+use super::format::{Coverage, QueueEnds, QueueEndsByTopic, Sample, has_messages};
 use super::tables::{TOPICS, Tables};
 use super::topic_table::TopicTable;
 
@@ -19,7 +19,7 @@ const TICKS: u32 = 100;
 
 /// The recorder's expectations and recent observations for one topic.
 #[derive(Default)]
-struct Watched {
+struct WatchedTopic {
     /// The expected end offset of each queue, according to the recorded messages and the last base.
     expected: QueueEnds,
     /// The commit log offset of each queue's last recorded message.
@@ -32,7 +32,7 @@ struct Watched {
     was_unlisted: bool,
 }
 
-impl Watched {
+impl WatchedTopic {
     fn is_short(&self, ends: &QueueEnds) -> bool {
         ends.iter()
             .any(|(id, end)| self.expected.get(id).is_some_and(|it| end < it))
@@ -42,8 +42,8 @@ impl Watched {
 /// Tracks the topics of one broker group that have had messages, to detect deletions and lost
 /// queues.
 #[derive(Default)]
-pub(super) struct Watch {
-    topics: HashMap<String, Watched>,
+pub(super) struct DeletionWatcher {
+    topics: HashMap<String, WatchedTopic>,
     /// The last recorded topic table.
     table: Option<Arc<TopicTable>>,
     /// Whether `topics` is complete, including the topics whose messages an earlier recorder
@@ -53,7 +53,7 @@ pub(super) struct Watch {
 
 /// The state of a broker group between the previous sample and this one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Interval {
+pub(super) enum SampleInterval {
     Ordinary,
     /// The recording has not reached the commit log offset of the previous sample.
     Behind,
@@ -63,12 +63,12 @@ pub(super) enum Interval {
 
 /// The topic table and queue end offsets read in one tick. They take effect only once the tick's
 /// sample is recorded.
-pub(super) struct Findings {
+pub(super) struct ProbeResults {
     table: Arc<TopicTable>,
-    ends: Ends,
+    ends: QueueEndsByTopic,
 }
 
-impl Watch {
+impl DeletionWatcher {
     /// Updates the expected end of a queue from a recorded message.
     pub fn note(&mut self, record: &Record) {
         if !record.is_queued() || is_system_topic(&record.topic, |_| false) {
@@ -76,7 +76,7 @@ impl Watch {
         }
         if !self.topics.contains_key(&*record.topic) {
             self.topics
-                .insert(record.topic.to_string(), Watched::default());
+                .insert(record.topic.to_string(), WatchedTopic::default());
         }
         if let Some(topic) = self.topics.get_mut(&*record.topic) {
             let end = record.offset.saturating_add(record.count());
@@ -89,7 +89,7 @@ impl Watch {
 
     /// Adds the queue end offsets of a base, which cover the messages that an earlier recorder
     /// process recorded.
-    pub fn learn(&mut self, ends: &Ends) {
+    pub fn learn(&mut self, ends: &QueueEndsByTopic) {
         self.has_learned = true;
         for (name, queues) in ends
             .iter()
@@ -120,8 +120,8 @@ impl Watch {
     /// and otherwise each topic's least recently written queue. That suffices to detect a deletion:
     /// if this queue is not empty, every old queue has restarted at offset 0, which the recorded
     /// messages show.
-    fn witnesses(&self, interval: Interval) -> Ends {
-        let queues = |(name, topic): (&String, &Watched)| {
+    fn witnesses(&self, interval: SampleInterval) -> QueueEndsByTopic {
+        let queues = |(name, topic): (&String, &WatchedTopic)| {
             let quietest = topic
                 .expected
                 .keys()
@@ -129,7 +129,7 @@ impl Watch {
             let all = topic
                 .expected
                 .keys()
-                .filter(|_| interval == Interval::Restart);
+                .filter(|_| interval == SampleInterval::Restart);
             (
                 name.clone(),
                 all.chain(quietest).map(|id| (*id, 0)).collect(),
@@ -140,8 +140,8 @@ impl Watch {
 
     /// Selects all queues of the topics that may have been deleted: those that are missing from the
     /// topic table, and those whose offsets went back.
-    fn suspects(&self, table: &TopicTable, witnesses: &Ends) -> Ends {
-        let is_suspect = |(name, topic): &(&String, &Watched)| {
+    fn suspects(&self, table: &TopicTable, witnesses: &QueueEndsByTopic) -> QueueEndsByTopic {
+        let is_suspect = |(name, topic): &(&String, &WatchedTopic)| {
             topic.ticks > 0
                 || (!topic.was_unlisted && !table.queues.contains_key(*name))
                 || witnesses
@@ -154,7 +154,7 @@ impl Watch {
             .iter()
             .filter(is_suspect)
             .map(|(name, _)| name)
-            .chain(earlier.beyond(table))
+            .chain(earlier.topics_missing_from(table))
             .collect();
         let queues = |name: &String| {
             let count = table.queues.get(name).max(earlier.queues.get(name));
@@ -173,11 +173,11 @@ impl Watch {
     /// evidence to `sample`. `read` overwrites each entry with the end offset of its queue.
     pub async fn probe(
         watch: &Mutex<Self>,
-        interval: Interval,
-        read: impl AsyncFn(&mut Ends) -> Result<()>,
+        interval: SampleInterval,
+        read: impl AsyncFn(&mut QueueEndsByTopic) -> Result<()>,
         tables: &Tables,
         sample: &mut Sample,
-    ) -> Result<Findings> {
+    ) -> Result<ProbeResults> {
         let earlier = locked(watch).table.clone();
         let (table, is_changed) = match &earlier {
             Some(table) if !sample.tables.0.contains_key(TOPICS) => (table.clone(), false),
@@ -187,19 +187,22 @@ impl Watch {
             && earlier
                 .as_ref()
                 .is_some_and(|it| table.may_hide_deletion(it));
-        let mut witnesses = Ends::new();
+        let mut witnesses = QueueEndsByTopic::new();
         // Skip this after a failover: a new master has all queues of its predecessor, including
         // deleted ones.
-        if interval == Interval::Restart || (may_hide_deletion && interval != Interval::Failover) {
+        if interval == SampleInterval::Restart
+            || (may_hide_deletion && interval != SampleInterval::Failover)
+        {
             witnesses = locked(watch).witnesses(interval);
             read(&mut witnesses).await?;
         }
         let mut ends = locked(watch).suspects(&table, &witnesses);
         read(&mut ends).await?;
         let own = locked(watch);
-        let is_informed = !may_hide_deletion || (own.has_learned && interval != Interval::Behind);
+        let is_informed =
+            !may_hide_deletion || (own.has_learned && interval != SampleInterval::Behind);
         sample.coverage = match interval {
-            Interval::Restart => Coverage::Restarted,
+            SampleInterval::Restart => Coverage::Restarted,
             _ if is_changed && is_informed && earlier.is_some() => Coverage::Probed,
             _ => Coverage::Unknown,
         };
@@ -218,12 +221,12 @@ impl Watch {
                 sample.probes.insert(name.clone(), ends.clone());
             }
         }
-        Ok(Findings { table, ends })
+        Ok(ProbeResults { table, ends })
     }
 
     /// Updates the expectations with the result of [`Self::probe`], once its sample has been
     /// recorded.
-    pub fn accept(&mut self, Findings { table, ends }: Findings) {
+    pub fn accept(&mut self, ProbeResults { table, ends }: ProbeResults) {
         for (name, ends) in ends {
             let is_unlisted = !table.queues.contains_key(&name);
             if is_unlisted && !has_messages(&ends) {

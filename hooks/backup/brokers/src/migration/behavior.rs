@@ -4,17 +4,17 @@ use midships_backup::Result;
 
 use super::queues::{Queue, Queues};
 use super::report::listed;
-use super::session::Session;
+use super::session::MigrationSession;
 use crate::rabbitmq::text;
 
 /// The description of a behavior change, and a predicate on the source and target queue that says
 /// whether the change applies.
-type Change = (&'static str, fn(&Queue, &Queue) -> bool);
+type BehaviorChange = (&'static str, fn(&Queue, &Queue) -> bool);
 
 const DELIVERY_LIMIT: &str = "these quorum queues get RabbitMQ 4's default delivery limit, and drop or dead-letter a message after 20 \
     redeliveries. To keep retrying, add `delivery-limit: -1` to their policy before you move the consumers";
 
-const CHANGES: [Change; 5] = [
+const CHANGES: [BehaviorChange; 5] = [
     ("moved messages get their whole TTL again in", |old, _| {
         old.limit("message-ttl").is_some()
     }),
@@ -82,7 +82,7 @@ fn describe(source: &Queues, target: &Queues, majors: [u32; 2]) -> Vec<String> {
 }
 
 /// Adds the behavior changes to the report, and logs them before any message moves.
-pub(super) async fn report(session: &mut Session<'_>) -> Result<()> {
+pub(super) async fn report(session: &mut MigrationSession<'_>) -> Result<()> {
     let (source, mut target) = session.queues().await?;
     super::queues::resolve_policies(&session.target, &mut target).await?;
     let mut majors = [0; 2];
@@ -112,11 +112,11 @@ pub(super) async fn report(session: &mut Session<'_>) -> Result<()> {
 mod tests {
     use serde_json::{Value, json};
 
-    use super::super::queues::Key;
+    use super::super::queues::QueueKey;
     use super::*;
 
     fn queues(kind: &str, policy: Value) -> Queues {
-        let key = Key::of(&json!({"vhost": "/", "name": "jobs"}));
+        let key = QueueKey::of(&json!({"vhost": "/", "name": "jobs"}));
         Queues::from([(
             key,
             Queue {

@@ -15,7 +15,7 @@ use crate::rabbitmq::Rabbitmq;
 /// disabled.
 pub(super) const CURRENT: (&str, &str) = ("disable_stats", "true");
 
-pub(super) struct Cluster {
+pub(super) struct ManagementApi {
     client: Client,
     addresses: Vec<String>,
     /// The index of the node in use. Requests stay on one node while it responds, so that reads see
@@ -24,7 +24,7 @@ pub(super) struct Cluster {
     explain: fn(&Error) -> Problem,
 }
 
-impl Cluster {
+impl ManagementApi {
     pub fn new(client: Client, addresses: Vec<String>, explain: fn(&Error) -> Problem) -> Self {
         Self {
             client,

@@ -2,12 +2,12 @@
 
 use midships_model::rabbitmq::migration::Migration;
 
-use super::queues::{Key, Queue};
+use super::queues::{Queue, QueueKey};
 use super::shovels::prefetch;
 
 /// Whether the messages of one source queue can move to the target now.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Decision {
+pub(super) enum MoveDecision {
     Move,
     /// Move only this many messages, because the target has a length limit.
     Batch(u64),
@@ -24,7 +24,7 @@ pub(super) enum Decision {
     Skip,
 }
 
-impl Decision {
+impl MoveDecision {
     pub fn obstacle(self) -> Option<&'static str> {
         Some(match self {
             Self::Move | Self::Batch(_) => return None,
@@ -45,38 +45,38 @@ impl Decision {
 
 pub(super) fn decide(
     settings: &Migration,
-    key: &Key,
+    key: &QueueKey,
     source: &Queue,
     target: Option<&Queue>,
-) -> Decision {
+) -> MoveDecision {
     if settings.skips(&key.name) {
-        return Decision::Skip;
+        return MoveDecision::Skip;
     }
     if let Some(why) = source.temporary {
-        return Decision::Never(why);
+        return MoveDecision::Never(why);
     }
     if !matches!(&*source.kind, "classic" | "quorum") {
-        return Decision::Never("a stream or a plugin's queue cannot be drained");
+        return MoveDecision::Never("a stream or a plugin's queue cannot be drained");
     }
     let Some(target) = target else {
-        return Decision::Missing;
+        return MoveDecision::Missing;
     };
     if target.temporary.is_some() || target.kind == "stream" {
-        return Decision::Never("the queue is exclusive, auto-delete or a stream here");
+        return MoveDecision::Never("the queue is exclusive, auto-delete or a stream here");
     }
     if target.kind != source.kind && !settings.allow_type_change {
-        return Decision::Never(
+        return MoveDecision::Never(
             "the queue has another type here; set migration.allowTypeChange=true",
         );
     }
     let Some(waiting) = source.messages else {
-        return Decision::Wait("the queue does not respond on the source");
+        return MoveDecision::Wait("the queue does not respond on the source");
     };
     let Some(held) = target.messages.filter(|_| !target.policy.is_null()) else {
-        return Decision::Wait("the queue reports no statistics here");
+        return MoveDecision::Wait("the queue reports no statistics here");
     };
     if target.limit("expires").is_some() && !target.has_consumers {
-        return Decision::Wait(
+        return MoveDecision::Wait(
             "the queue would expire here with its messages; start its consumers",
         );
     }
@@ -85,30 +85,32 @@ pub(super) fn decide(
             .limit("message-ttl")
             .is_none_or(|original| ttl < original)
         {
-            return Decision::Never("the queue has a shorter message TTL here; change its policy");
+            return MoveDecision::Never(
+                "the queue has a shorter message TTL here; change its policy",
+            );
         }
         if source.setting("dead-letter-exchange").is_some()
             && target.setting("dead-letter-exchange").is_none()
         {
-            return Decision::Never(
+            return MoveDecision::Never(
                 "the queue has no dead-letter exchange here; change its policy",
             );
         }
     }
-    fit(source, waiting, target, held)
+    fit_to_length_limits(source, waiting, target, held)
 }
 
 /// Limits the move to the messages that fit within the target's length limits. An overflow loses
 /// messages in either mode: `drop-head` discards the excess, and `reject-publish` makes the shovel
 /// requeue it until the source's delivery limit discards it.
-fn fit(source: &Queue, waiting: u64, target: &Queue, held: u64) -> Decision {
+fn fit_to_length_limits(source: &Queue, waiting: u64, target: &Queue, held: u64) -> MoveDecision {
     let incoming = [source.bytes(), source.limit("max-length-bytes")]
         .into_iter()
         .flatten()
         .min();
     let (most, most_bytes) = (target.limit("max-length"), target.limit("max-length-bytes"));
     if most_bytes.is_some() && incoming.is_none() {
-        return Decision::Wait(
+        return MoveDecision::Wait(
             "the queue has a length limit in bytes here, and the source reports no message sizes",
         );
     }
@@ -123,11 +125,11 @@ fn fit(source: &Queue, waiting: u64, target: &Queue, held: u64) -> Decision {
     let is_oversized = most_bytes.is_some_and(|limit| incoming > Some(limit))
         || (source.has_low_delivery_limit() && most.is_some_and(|limit| waiting > limit));
     match by_count.into_iter().chain(by_size).min() {
-        None => Decision::Move,
-        Some(room) if room >= waiting => Decision::Batch(waiting),
-        Some(_) if is_oversized => Decision::Oversized,
-        Some(room) if room == 0 || source.has_low_delivery_limit() => Decision::Full,
-        Some(room) => Decision::Batch(room),
+        None => MoveDecision::Move,
+        Some(room) if room >= waiting => MoveDecision::Batch(waiting),
+        Some(_) if is_oversized => MoveDecision::Oversized,
+        Some(room) if room == 0 || source.has_low_delivery_limit() => MoveDecision::Full,
+        Some(room) => MoveDecision::Batch(room),
     }
 }
 
@@ -172,10 +174,10 @@ mod tests {
         }
     }
 
-    fn decided(source: &Queue, target: &Queue) -> Decision {
+    fn decided(source: &Queue, target: &Queue) -> MoveDecision {
         decide(
             &Migration::default(),
-            &Key::of(&Value::Null),
+            &QueueKey::of(&Value::Null),
             source,
             Some(target),
         )
@@ -184,16 +186,16 @@ mod tests {
     #[test]
     fn a_limited_queue_receives_only_what_fits() {
         for (held, policy, expected) in [
-            (9, json!({}), Decision::Move),
-            (0, json!({"max-length": 50}), Decision::Batch(20)),
-            (45, json!({"max-length": 50}), Decision::Batch(5)),
-            (51, json!({"max-length": 50}), Decision::Full),
-            (5, json!({"max-length-bytes": 250}), Decision::Batch(20)),
-            (0, json!({"max-length-bytes": 199}), Decision::Oversized),
+            (9, json!({}), MoveDecision::Move),
+            (0, json!({"max-length": 50}), MoveDecision::Batch(20)),
+            (45, json!({"max-length": 50}), MoveDecision::Batch(5)),
+            (51, json!({"max-length": 50}), MoveDecision::Full),
+            (5, json!({"max-length-bytes": 250}), MoveDecision::Batch(20)),
+            (0, json!({"max-length-bytes": 199}), MoveDecision::Oversized),
             (
                 6,
                 json!({"max-length-bytes": 250, "max-length": 50}),
-                Decision::Full,
+                MoveDecision::Full,
             ),
         ] {
             assert_eq!(
@@ -202,7 +204,9 @@ mod tests {
             );
         }
         let fragile = queue(20, json!({"delivery-limit": 1}));
-        for (held, limit, expected) in [(0, 5, Decision::Oversized), (9, 25, Decision::Full)] {
+        for (held, limit, expected) in
+            [(0, 5, MoveDecision::Oversized), (9, 25, MoveDecision::Full)]
+        {
             let target = queue(held, json!({"max-length": limit}));
             assert_eq!(decided(&fragile, &target), expected);
         }
@@ -230,12 +234,12 @@ mod tests {
             has_consumers: true,
             ..queue(0, json!({"expires": 1}))
         };
-        assert_eq!(decided(&source, &used), Decision::Move);
-        assert_eq!(decided(&source, &queue(0, settings)), Decision::Move);
+        assert_eq!(decided(&source, &used), MoveDecision::Move);
+        assert_eq!(decided(&source, &queue(0, settings)), MoveDecision::Move);
         let down = Queue {
             messages: None,
             ..source
         };
-        assert!(matches!(decided(&down, &used), Decision::Wait(_)));
+        assert!(matches!(decided(&down, &used), MoveDecision::Wait(_)));
     }
 }

@@ -12,13 +12,13 @@ use midships_model::rabbitmq::Values;
 use midships_model::rabbitmq::migration::Migration;
 use serde_json::{Value, json};
 
-use super::queues::{self, Key, Queues, temporary};
-use super::session::Session;
+use super::queues::{self, QueueKey, Queues, temporary};
+use super::session::MigrationSession;
 use crate::rabbitmq::{
     SECTIONS, check_plugins, conflicts, count, entries, parse, remove_existing, text,
 };
 
-pub(super) async fn copy(session: &mut Session<'_>) -> Result<()> {
+pub(super) async fn copy(session: &mut MigrationSession<'_>) -> Result<()> {
     let (values, source, target) = (session.values, &session.source.cluster, &session.target);
     let json = source.export().await?;
     let mut file = parse(json.as_bytes())?;
@@ -130,7 +130,7 @@ fn remove_immovable(file: &mut Export<'_>, values: &Values) -> Vec<String> {
     skipped.extend(owned.first().map(|first| {
         format!(
             "auto-delete and other temporary queues, such as {}",
-            Key::of(first)
+            QueueKey::of(first)
         )
     }));
     if !values
@@ -250,7 +250,7 @@ mod tests {
                 messages: Some(messages),
                 ..Queue::default()
             };
-            let target = [(Key::of(&json!({"vhost": vhost})), queue)].into();
+            let target = [(QueueKey::of(&json!({"vhost": vhost})), queue)].into();
             assert_eq!(check_policies(&file, &target).is_ok(), is_accepted);
         }
     }

@@ -8,10 +8,10 @@ use midships_engine::step::Problem;
 use serde_json::Value;
 
 use super::cluster::CURRENT;
-use super::decision::{Decision, decide};
-use super::queues::{Key, Queue, Queues};
+use super::decision::{MoveDecision, decide};
+use super::queues::{Queue, QueueKey, Queues};
 use super::report::listed;
-use super::session::Session;
+use super::session::MigrationSession;
 use super::shovels::{SETTLE, Shovels};
 use super::{definitions, preflight};
 use crate::rabbitmq::text;
@@ -22,20 +22,20 @@ const PATIENCE: Duration = Duration::from_mins(2);
 /// Each shovel has two connections and a buffer.
 const MOST_SHOVELS: usize = 32;
 
-fn amount(queue: Option<&Queue>) -> String {
+fn format_message_count(queue: Option<&Queue>) -> String {
     queue
         .map_or(Some(0), |queue| queue.messages)
         .map_or_else(|| "unknown".to_owned(), |count| count.to_string())
 }
 
 /// Reports which messages could move and which could not, without moving any.
-pub(super) async fn preview(session: &mut Session<'_>) -> Result<String> {
+pub(super) async fn preview(session: &mut MigrationSession<'_>) -> Result<String> {
     let (source, target) = session.queues().await?;
     let mut total = 0;
     for (key, queue) in &source {
         let decision = decide(&session.values.migration, key, queue, target.get(key));
-        let line = format!("{key}: {} messages", amount(Some(queue)));
-        if let (Decision::Never(_) | Decision::Missing | Decision::Skip, Some(why)) =
+        let line = format!("{key}: {} messages", format_message_count(Some(queue)));
+        if let (MoveDecision::Never(_) | MoveDecision::Missing | MoveDecision::Skip, Some(why)) =
             (decision, decision.obstacle())
         {
             session.report.remaining.push(format!("{line}: {why}"));
@@ -52,7 +52,7 @@ pub(super) async fn preview(session: &mut Session<'_>) -> Result<String> {
 
 /// The remaining messages, obstacles and clients that one poll found on the source.
 #[derive(Default)]
-struct Status {
+struct DrainStatus {
     /// The number of queues that can still move. `messages` is their total backlog.
     queues: usize,
     messages: u64,
@@ -62,7 +62,7 @@ struct Status {
     has_failed_shovel: bool,
 }
 
-impl Status {
+impl DrainStatus {
     fn describe(&self) -> String {
         let parts = [
             (self.queues > 0).then(|| {
@@ -112,8 +112,8 @@ impl Status {
     }
 }
 
-pub(super) async fn run(session: &mut Session<'_>, deadline: Instant) -> Result<String> {
-    let mut drain = Drain::default();
+pub(super) async fn run(session: &mut MigrationSession<'_>, deadline: Instant) -> Result<String> {
+    let mut drain = DrainState::default();
     let [mut responded, mut progressed, mut was_busy] = [Instant::now(); 3];
     let (mut messages, mut has_final_copy) = (0, false);
     loop {
@@ -162,7 +162,7 @@ pub(super) async fn run(session: &mut Session<'_>, deadline: Instant) -> Result<
     }
 }
 
-fn summary(session: &Session<'_>) -> String {
+fn summary(session: &MigrationSession<'_>) -> String {
     let record = &session.record;
     let rest = match session.report.remaining.len() {
         0 => "no messages remain".to_owned(),
@@ -178,14 +178,14 @@ fn summary(session: &Session<'_>) -> String {
 
 /// The state that the message move keeps between polls.
 #[derive(Default)]
-struct Drain {
+struct DrainState {
     shovels: Shovels,
     /// The queues that were missing on the target when the definitions were last copied.
-    missing: BTreeSet<Key>,
+    missing: BTreeSet<QueueKey>,
 }
 
-impl Drain {
-    async fn poll(&mut self, session: &mut Session<'_>) -> Result<Status> {
+impl DrainState {
+    async fn poll(&mut self, session: &mut MigrationSession<'_>) -> Result<DrainStatus> {
         let settings = &session.values.migration;
         let alarm = preflight::alarm(&preflight::check_nodes(session).await?);
         self.shovels.refresh(session).await?;
@@ -198,8 +198,8 @@ impl Drain {
         let mut ready = Vec::new();
         for (key, queue) in source.iter().filter(|(_, queue)| queue.messages > Some(0)) {
             let batch = match decisions[key] {
-                Decision::Move => None,
-                Decision::Batch(count) => Some(count),
+                MoveDecision::Move => None,
+                MoveDecision::Batch(count) => Some(count),
                 _ => continue,
             };
             let backlog = session.record.backlog.entry(key.to_string()).or_default();
@@ -217,8 +217,8 @@ impl Drain {
                 .active
                 .iter()
                 .filter(|(key, shovel)| match decisions.get(key) {
-                    Some(Decision::Move) => source[key].messages == Some(0) && !keeps_idle,
-                    Some(Decision::Batch(count)) => !shovel.is_batch || *count == 0,
+                    Some(MoveDecision::Move) => source[key].messages == Some(0) && !keeps_idle,
+                    Some(MoveDecision::Batch(count)) => !shovel.is_batch || *count == 0,
                     _ => true,
                 });
         for key in unwanted.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
@@ -242,14 +242,14 @@ impl Drain {
 
     /// Reads the queues of both clusters. If the source has new queues with messages, copies the
     /// definitions first.
-    async fn queues(&mut self, session: &mut Session<'_>) -> Result<(Queues, Queues)> {
+    async fn queues(&mut self, session: &mut MigrationSession<'_>) -> Result<(Queues, Queues)> {
         let (mut source, mut target) = session.queues().await?;
-        let missing: BTreeSet<Key> = source
+        let missing: BTreeSet<QueueKey> = source
             .iter()
             .filter(|(key, queue)| {
                 queue.messages > Some(0)
                     && decide(&session.values.migration, key, queue, target.get(key))
-                        == Decision::Missing
+                        == MoveDecision::Missing
             })
             .map(|(key, _)| key.clone())
             .collect();
@@ -267,7 +267,7 @@ impl Drain {
 
     /// Describes the source's client connections, excluding the migration's shovels. All
     /// connections count, because an idle publisher looks like any other client.
-    async fn clients(&self, session: &Session<'_>) -> Result<Vec<String>> {
+    async fn clients(&self, session: &MigrationSession<'_>) -> Result<Vec<String>> {
         let settings = &session.values.migration;
         if settings.ignore_clients {
             return Ok(Vec::new());
@@ -303,12 +303,20 @@ impl Drain {
     }
 
     /// Counts the messages that remain on the source, and updates the report.
-    fn assess(&self, session: &mut Session<'_>, source: &Queues, target: &Queues) -> Status {
-        let (mut status, report) = (Status::default(), &mut session.report);
+    fn assess(
+        &self,
+        session: &mut MigrationSession<'_>,
+        source: &Queues,
+        target: &Queues,
+    ) -> DrainStatus {
+        let (mut status, report) = (DrainStatus::default(), &mut session.report);
         report.counts.clear();
         report.remaining.clear();
         for (key, queue) in source {
-            let (left, here) = (amount(Some(queue)), amount(target.get(key)));
+            let (left, here) = (
+                format_message_count(Some(queue)),
+                format_message_count(target.get(key)),
+            );
             if let Some(backlog) = session.record.backlog.get(&key.to_string()) {
                 report.counts.push(format!(
                     "{key}: backlog {backlog}, now {left} on the source and {here} here"
@@ -324,13 +332,13 @@ impl Drain {
                 let line = format!("{key}: {left} messages: {why}");
                 status
                     .obstacles
-                    .extend((decision != Decision::Skip).then(|| line.clone()));
+                    .extend((decision != MoveDecision::Skip).then(|| line.clone()));
                 report.remaining.push(line);
             }
             if failure.is_none()
                 && !matches!(
                     decision,
-                    Decision::Skip | Decision::Never(_) | Decision::Missing
+                    MoveDecision::Skip | MoveDecision::Never(_) | MoveDecision::Missing
                 )
             {
                 status.queues += 1;

@@ -6,16 +6,16 @@ use midships_client_rabbitmq::{INTERNAL_USER, Node};
 use midships_engine::step::Problem;
 use serde_json::Value;
 
-use super::decision::{Decision, decide};
+use super::decision::{MoveDecision, decide};
 use super::queues::Queues;
 use super::report::listed;
-use super::session::Session;
+use super::session::MigrationSession;
 use crate::rabbitmq::text;
 
 /// An estimate of the disk space for a message's properties and index entry.
 const MESSAGE_OVERHEAD: u64 = 256;
 
-pub(super) async fn check(session: &Session<'_>) -> Result<()> {
+pub(super) async fn check(session: &MigrationSession<'_>) -> Result<()> {
     let settings = &session.values.migration;
     // Read the permissions first: for a user who is not an administrator, this request fails,
     // whereas most lists are silently incomplete.
@@ -46,7 +46,7 @@ pub(super) async fn check(session: &Session<'_>) -> Result<()> {
     }
     let needed = source
         .iter()
-        .filter(|(key, queue)| decide(settings, key, queue, None) == Decision::Missing)
+        .filter(|(key, queue)| decide(settings, key, queue, None) == MoveDecision::Missing)
         .map(|(_, queue)| {
             queue.bytes().unwrap_or(0) + queue.messages.unwrap_or(0) * MESSAGE_OVERHEAD
         });
@@ -56,7 +56,7 @@ pub(super) async fn check(session: &Session<'_>) -> Result<()> {
 /// Checks that all source nodes are up and that the source is not the target itself, and returns
 /// the target's nodes. The migration repeats this check, because the source's Service can be
 /// pointed at the target at any time.
-pub(super) async fn check_nodes(session: &Session<'_>) -> Result<Vec<Node>> {
+pub(super) async fn check_nodes(session: &MigrationSession<'_>) -> Result<Vec<Node>> {
     let (source, target) = (&session.source.cluster, &session.target);
     let (theirs, ours) = (source.nodes().await?, target.nodes().await?);
     // RabbitMQ clusters in different Kubernetes clusters can have the same node names, so also
@@ -90,7 +90,7 @@ pub(super) async fn check_nodes(session: &Session<'_>) -> Result<Vec<Node>> {
 }
 
 async fn check_access(
-    session: &Session<'_>,
+    session: &MigrationSession<'_>,
     vhosts: &[Value],
     permissions: &[Value],
 ) -> Result<()> {
@@ -131,7 +131,7 @@ async fn check_access(
 /// Refuses queue types that differ between the clusters. A client that declares an existing queue
 /// with a different type, explicitly or by default, gets `PRECONDITION_FAILED`.
 async fn check_types(
-    session: &Session<'_>,
+    session: &MigrationSession<'_>,
     vhosts: &[Value],
     source: &Queues,
     target: &Queues,

@@ -7,16 +7,16 @@ use midships_backup::Result;
 use midships_model::rabbitmq::migration::Migration;
 use serde_json::Value;
 
-use super::cluster::{CURRENT, Cluster};
+use super::cluster::{CURRENT, ManagementApi};
 use crate::rabbitmq::text;
 
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub(super) struct Key {
+pub(super) struct QueueKey {
     pub vhost: String,
     pub name: String,
 }
 
-impl Key {
+impl QueueKey {
     pub fn of(fields: &Value) -> Self {
         Self {
             vhost: text(fields, "vhost").to_owned(),
@@ -25,13 +25,13 @@ impl Key {
     }
 }
 
-impl fmt::Display for Key {
+impl fmt::Display for QueueKey {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "queue {:?} in vhost {:?}", self.name, self.vhost)
     }
 }
 
-pub(super) type Queues = BTreeMap<Key, Queue>;
+pub(super) type Queues = BTreeMap<QueueKey, Queue>;
 
 #[derive(Debug, Default)]
 pub(super) struct Queue {
@@ -111,7 +111,7 @@ impl Queue {
 
 /// Looks up each queue's policy by name, because a cluster with statistics disabled reports only
 /// the name. Operator policies stay unknown.
-pub(super) async fn resolve_policies(cluster: &Cluster, queues: &mut Queues) -> Result<()> {
+pub(super) async fn resolve_policies(cluster: &ManagementApi, queues: &mut Queues) -> Result<()> {
     let policies = cluster.list(&["policies"]).await?;
     for (key, queue) in queues
         .iter_mut()
@@ -129,7 +129,7 @@ pub(super) async fn resolve_policies(cluster: &Cluster, queues: &mut Queues) -> 
 
 /// Reads the queues in the migrated virtual hosts. This takes two requests, because the list with
 /// live message counts silently omits queues that respond slowly.
-pub(super) async fn read(cluster: &Cluster, settings: &Migration) -> Result<Queues> {
+pub(super) async fn read(cluster: &ManagementApi, settings: &Migration) -> Result<Queues> {
     let mut queues = Queues::new();
     let columns = "vhost,name,type,exclusive,auto_delete,arguments,effective_policy_definition,messages,message_bytes,consumers,message_stats";
     let mut add = |mut fields: Value| {
@@ -153,7 +153,7 @@ pub(super) async fn read(cluster: &Cluster, settings: &Migration) -> Result<Queu
                 .map(|counters| counters.get("ack").and_then(Value::as_u64).unwrap_or(0)),
         };
         if settings.includes(text(&fields, "vhost")) {
-            queues.insert(Key::of(&fields), queue);
+            queues.insert(QueueKey::of(&fields), queue);
         }
     };
     cluster
@@ -162,7 +162,7 @@ pub(super) async fn read(cluster: &Cluster, settings: &Migration) -> Result<Queu
     let mut count = |fields: Value| {
         // A quorum queue without a leader reports 0 messages.
         let is_up = midships_client_rabbitmq::Queue::is_up_in(text(&fields, "state"));
-        if is_up && let Some(queue) = queues.get_mut(&Key::of(&fields)) {
+        if is_up && let Some(queue) = queues.get_mut(&QueueKey::of(&fields)) {
             queue.messages = queue.messages.max(fields["messages"].as_u64());
             text(&fields, "policy").clone_into(&mut queue.policy_name);
         }

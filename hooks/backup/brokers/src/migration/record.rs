@@ -9,14 +9,14 @@ use midships_model::rabbitmq::migration::Migration;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::cluster::Cluster;
+use super::cluster::ManagementApi;
 use crate::rabbitmq::text;
 
 const NAME: &str = "midships-migration";
 
 #[derive(Default, Deserialize, Serialize)]
 #[serde(default)]
-pub(super) struct Record {
+pub(super) struct MigrationState {
     /// A hash of the source URL and the virtual hosts, which identifies the migration.
     request: String,
     has_definitions: bool,
@@ -28,18 +28,18 @@ pub(super) struct Record {
     pub backlog: BTreeMap<String, u64>,
 }
 
-impl Record {
+impl MigrationState {
     pub fn id() -> Id {
         Id::Parameter(NAME.to_owned())
     }
 
-    pub async fn exists(target: &Cluster) -> Result<bool> {
+    pub async fn exists(target: &ManagementApi) -> Result<bool> {
         Ok(!target.find(&["global-parameters", NAME]).await?.is_null())
     }
 
     /// Reads the stored state. Returns an empty state if there is none, or it belongs to another
     /// migration.
-    pub async fn read(target: &Cluster, settings: &Migration) -> Result<Self> {
+    pub async fn read(target: &ManagementApi, settings: &Migration) -> Result<Self> {
         let request = hash(&json!([settings.management_url, settings.vhosts]).to_string());
         let stored = target.find(&["global-parameters", NAME]).await?;
         Ok(match serde_json::from_str::<Self>(text(&stored, "value")) {
@@ -51,7 +51,7 @@ impl Record {
         })
     }
 
-    pub async fn write(&self, target: &Cluster) -> Result<()> {
+    pub async fn write(&self, target: &ManagementApi) -> Result<()> {
         target
             .declare(&Self::id(), &json!({"value": json!(self).to_string()}))
             .await

@@ -19,10 +19,10 @@ use midships_model::rabbitmq::migration::Migration;
 use midships_model::rabbitmq::version::Version;
 use serde::{Deserialize, Serialize};
 
-use self::tally::{Tally, Verdict};
-use super::cluster::Cluster;
-use super::decision::{Decision, decide, estimate};
-use super::queues::{self, Key, Queue};
+use self::tally::{BatchOutcome, MovedMessageCounter};
+use super::cluster::ManagementApi;
+use super::decision::{MoveDecision, decide, estimate};
+use super::queues::{self, Queue, QueueKey};
 use super::{preflight, shovels};
 use crate::block_on;
 use crate::rabbitmq::Rabbitmq;
@@ -60,7 +60,7 @@ pub struct Redrive {
 /// The progress that the journal keeps, so that a restarted Job can resume.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
-struct Checkpoint {
+struct RedriveCheckpoint {
     id: String,
     moved: u64,
     /// How many of the `moved` messages could not be confirmed to have left the source queue.
@@ -68,19 +68,19 @@ struct Checkpoint {
 }
 
 /// Why messages cannot move.
-enum Obstacle {
+enum MoveError {
     Temporary(Problem),
     Lasting(Problem),
 }
 
-impl From<Problem> for Obstacle {
+impl From<Problem> for MoveError {
     fn from(problem: Problem) -> Self {
         Self::Temporary(problem)
     }
 }
 
-fn cluster(release: &Rabbitmq) -> Cluster {
-    Cluster::new(release.client.clone(), release.addresses.clone(), |error| {
+fn cluster(release: &Rabbitmq) -> ManagementApi {
+    ManagementApi::new(release.client.clone(), release.addresses.clone(), |error| {
         Problem::new("RabbitMQ", without_uris(&error.to_string()), AGAIN)
     })
 }
@@ -95,7 +95,7 @@ fn has_shovels(release: &Rabbitmq) -> bool {
 
 /// Deletes the shovels and exchanges of all redrives, and returns the number of shovels. Shovels
 /// are deleted first, because they publish to the exchanges.
-async fn remove(cluster: &Cluster) -> Result<usize> {
+async fn remove(cluster: &ManagementApi) -> Result<usize> {
     let count = shovels::remove(cluster, "parameters", PREFIX).await?;
     shovels::remove(cluster, "exchanges", PREFIX).await?;
     Ok(count)
@@ -147,7 +147,7 @@ impl Redrive {
         let cluster = cluster(release);
         let (source, room) = Box::pin(plan.check(&cluster))
             .await
-            .map_err(|(Obstacle::Temporary(problem) | Obstacle::Lasting(problem))| problem)?;
+            .map_err(|(MoveError::Temporary(problem) | MoveError::Lasting(problem))| problem)?;
         (plan.count, plan.room) = (source.messages.unwrap_or(0), room);
         Ok(plan)
     }
@@ -157,7 +157,7 @@ impl Redrive {
     /// # Errors
     /// When the Job is cancelled, or messages stop moving.
     pub fn run(&self, control: &Control, release: &Rabbitmq, version: Version) -> Result<String> {
-        let run = Run {
+        let run = RedriveRun {
             plan: self,
             control,
             cluster: cluster(release),
@@ -167,7 +167,7 @@ impl Redrive {
         block_on(Box::pin(run.to_end()))
     }
 
-    fn summary(&self, checkpoint: &Checkpoint) -> String {
+    fn summary(&self, checkpoint: &RedriveCheckpoint) -> String {
         let Self {
             queue, to, count, ..
         } = self;
@@ -181,7 +181,7 @@ impl Redrive {
         }
     }
 
-    fn stopped_early(&self, checkpoint: &Checkpoint) -> Problem {
+    fn stopped_early(&self, checkpoint: &RedriveCheckpoint) -> Problem {
         let why = format!(
             "only {} of {} messages are known to have moved to {:?}; its shovel was deleted, or the target rejected messages",
             checkpoint.moved.saturating_sub(checkpoint.unconfirmed),
@@ -192,8 +192,8 @@ impl Redrive {
         Problem::new(self.key(&self.queue).to_string(), why, remedy)
     }
 
-    fn key(&self, name: &str) -> Key {
-        Key {
+    fn key(&self, name: &str) -> QueueKey {
+        QueueKey {
             vhost: self.vhost.clone(),
             name: name.to_owned(),
         }
@@ -206,7 +206,10 @@ impl Redrive {
     }
 
     /// Reads the source queue and the target queue, in that order.
-    async fn queues(&self, cluster: &Cluster) -> std::result::Result<(Queue, Queue), Obstacle> {
+    async fn queues(
+        &self,
+        cluster: &ManagementApi,
+    ) -> std::result::Result<(Queue, Queue), MoveError> {
         let mut queues = queues::read(cluster, &self.settings()).await?;
         let mut take = |flag: &str, name: &str| {
             let key = self.key(name);
@@ -215,7 +218,7 @@ impl Redrive {
                 format!("{key} does not exist"),
                 "pass names from `rabbitmq queues`",
             );
-            queues.remove(&key).ok_or(Obstacle::Lasting(absent))
+            queues.remove(&key).ok_or(MoveError::Lasting(absent))
         };
         Ok((take("--queue", &self.queue)?, take("--to", &self.to)?))
     }
@@ -224,8 +227,8 @@ impl Redrive {
     /// length limit, how many messages fit.
     async fn check(
         &self,
-        cluster: &Cluster,
-    ) -> std::result::Result<(Queue, Option<u64>), Obstacle> {
+        cluster: &ManagementApi,
+    ) -> std::result::Result<(Queue, Option<u64>), MoveError> {
         let (source, mut target) = self.queues(cluster).await?;
         if source.messages == Some(0) {
             return Ok((source, None));
@@ -241,7 +244,7 @@ impl Redrive {
             // A shovel requeues the messages that it prefetched beyond its batch, which counts as a
             // redelivery.
             let why = "the source has a delivery limit below 10, so it could drop the messages that a shovel returns";
-            return Err(Obstacle::Lasting(problem(
+            return Err(MoveError::Lasting(problem(
                 why,
                 "raise the limit in its policy, or declare a permanent shovel in topology.shovels",
             )));
@@ -268,8 +271,8 @@ impl Redrive {
             Some(&target),
         );
         let decision = match (decision, estimate(&source, &target)) {
-            (Decision::Full | Decision::Oversized, Some(0)) => Decision::Full,
-            (Decision::Full | Decision::Oversized, Some(room)) => Decision::Batch(room),
+            (MoveDecision::Full | MoveDecision::Oversized, Some(0)) => MoveDecision::Full,
+            (MoveDecision::Full | MoveDecision::Oversized, Some(room)) => MoveDecision::Batch(room),
             _ => decision,
         };
         let why = decision
@@ -277,13 +280,13 @@ impl Redrive {
             .unwrap_or_default()
             .replace(" here", " at the target");
         match decision {
-            Decision::Move => Ok((source, None)),
-            Decision::Batch(room) => Ok((source, Some(room))),
-            Decision::Never(_) => Err(Obstacle::Lasting(problem(
+            MoveDecision::Move => Ok((source, None)),
+            MoveDecision::Batch(room) => Ok((source, Some(room))),
+            MoveDecision::Never(_) => Err(MoveError::Lasting(problem(
                 &why,
                 "otherwise, choose other queues or let an application consume the messages",
             ))),
-            Decision::Oversized if !target.rejects_overflow() => Err(problem(
+            MoveDecision::Oversized if !target.rejects_overflow() => Err(problem(
                 &why,
                 "or set the target's overflow to reject-publish, so that they can move in parts; then run the command again",
             )
@@ -293,15 +296,15 @@ impl Redrive {
     }
 }
 
-struct Run<'a> {
+struct RedriveRun<'a> {
     plan: &'a Redrive,
     control: &'a Control,
-    cluster: Cluster,
+    cluster: ManagementApi,
     version: Version,
     poll: Duration,
 }
 
-impl Run<'_> {
+impl RedriveRun<'_> {
     async fn to_end(&self) -> Result<String> {
         let mut created = Vec::new();
         let mut result = self.move_all(&mut created).await;
@@ -337,12 +340,12 @@ impl Run<'_> {
             },
         ) = (self, self.plan);
         let saved = control
-            .checkpoint::<Checkpoint>()
+            .checkpoint::<RedriveCheckpoint>()
             .filter(|saved| saved.id == *id);
         let is_resumed = saved.is_some();
-        let mut checkpoint = saved.unwrap_or_else(|| Checkpoint {
+        let mut checkpoint = saved.unwrap_or_else(|| RedriveCheckpoint {
             id: id.clone(),
-            ..Checkpoint::default()
+            ..RedriveCheckpoint::default()
         });
         control.save(&checkpoint)?;
         control.permit()?;
@@ -389,18 +392,18 @@ impl Run<'_> {
             if !self.await_end(&shovel).await? {
                 return Ok(emptied);
             }
-            let counted = tally.get_or_insert_with(|| Tally::starting_at(&source));
+            let counted = tally.get_or_insert_with(|| MovedMessageCounter::starting_at(&source));
             counted.add(batch);
             match self.await_verdict(counted).await? {
                 None => return Ok(emptied),
-                Some(Verdict::Complete) => {}
-                Some(Verdict::Unconfirmed(missing)) => {
+                Some(BatchOutcome::Complete) => {}
+                Some(BatchOutcome::Unconfirmed(missing)) => {
                     // Repeating the batch could loop forever, so the summary reports these messages
                     // as unconfirmed instead.
                     checkpoint.unconfirmed += missing.min(batch);
                     tally = None;
                 }
-                Some(Verdict::Short(missing)) => {
+                Some(BatchOutcome::Short(missing)) => {
                     checkpoint.moved += batch.saturating_sub(missing);
                     control.save(&checkpoint)?;
                     return Err(self.plan.stopped_early(&checkpoint));
@@ -414,12 +417,12 @@ impl Run<'_> {
 
     /// Waits for the source queue's counts to reflect the last batch, and evaluates them. Returns
     /// `None` if the queue is empty because it had fewer messages than planned.
-    async fn await_verdict(&self, tally: &Tally) -> Result<Option<Verdict>> {
+    async fn await_verdict(&self, tally: &MovedMessageCounter) -> Result<Option<BatchOutcome>> {
         let mut polls = 0;
         loop {
             match self.plan.queues(&self.cluster).await {
                 Ok((source, _)) => match tally.verdict(&source) {
-                    Verdict::Complete => return Ok(Some(Verdict::Complete)),
+                    BatchOutcome::Complete => return Ok(Some(BatchOutcome::Complete)),
                     // Statistics are first emitted and then collected, so allow them twice as long
                     // as the message counts.
                     verdict if polls >= 2 * SETTLE => {
@@ -427,8 +430,8 @@ impl Run<'_> {
                     }
                     _ => {}
                 },
-                Err(Obstacle::Temporary(_)) if polls < PATIENCE => {}
-                Err(Obstacle::Temporary(problem) | Obstacle::Lasting(problem)) => {
+                Err(MoveError::Temporary(_)) if polls < PATIENCE => {}
+                Err(MoveError::Temporary(problem) | MoveError::Lasting(problem)) => {
                     return Err(problem);
                 }
             }
@@ -450,10 +453,10 @@ impl Run<'_> {
                 // so let them settle first.
                 Ok((source, room)) if polls >= SETTLE => return Ok(room.map(|room| (source, room))),
                 Ok(_) => {}
-                Err(Obstacle::Temporary(problem)) if polls < PATIENCE => {
+                Err(MoveError::Temporary(problem)) if polls < PATIENCE => {
                     self.control.begin(&format!("waiting: {}", problem.why), 0);
                 }
-                Err(Obstacle::Temporary(problem) | Obstacle::Lasting(problem)) => {
+                Err(MoveError::Temporary(problem) | MoveError::Lasting(problem)) => {
                     return Err(problem);
                 }
             }
@@ -483,8 +486,8 @@ impl Run<'_> {
                 Ok((false, _)) => return Ok(true),
                 Ok((_, Some(left))) if left < lowest => (lowest, polls) = (left, 0),
                 Ok((_, Some(0))) if polls >= SETTLE => return Ok(false),
-                Err(Obstacle::Lasting(problem)) => return Err(problem),
-                Err(Obstacle::Temporary(problem)) if polls >= PATIENCE => return Err(problem),
+                Err(MoveError::Lasting(problem)) => return Err(problem),
+                Err(MoveError::Temporary(problem)) if polls >= PATIENCE => return Err(problem),
                 Ok(_) if polls >= PATIENCE => {
                     let why = "its shovel makes no progress; a consumer may hold its messages, or a node may have an alarm or log an error";
                     return Err(Problem::new(

@@ -19,14 +19,14 @@ pub(super) struct Report {
     pub counts: Vec<String>,
 }
 
-fn first(items: &[String], most: usize) -> Vec<String> {
+fn truncate_list(items: &[String], most: usize) -> Vec<String> {
     let rest = (items.len() > most).then(|| format!("and {} more", items.len() - most));
     items.iter().take(most).cloned().chain(rest).collect()
 }
 
 /// Joins the first five items into one line, and appends the number of omitted items.
 pub(super) fn listed(items: &[String]) -> String {
-    first(items, 5).join("; ")
+    truncate_list(items, 5).join("; ")
 }
 
 impl Report {
@@ -46,7 +46,7 @@ impl Report {
             ("", &self.counts),
         ] {
             lines.extend(
-                first(part, MOST_LINES)
+                truncate_list(part, MOST_LINES)
                     .iter()
                     .map(|line| format!("{label}{line}")),
             );

@@ -4,22 +4,22 @@ use midships_backup::Result;
 use midships_engine::task::Control;
 use midships_model::rabbitmq::Values;
 
-use super::cluster::Cluster;
+use super::cluster::ManagementApi;
 use super::queues::{self, Queues};
-use super::record::Record;
+use super::record::MigrationState;
 use super::report::Report;
-use super::source::Source;
+use super::source::SourceCluster;
 
-pub(super) struct Session<'a> {
+pub(super) struct MigrationSession<'a> {
     pub control: &'a Control,
     pub values: &'a Values,
-    pub source: Source,
-    pub target: Cluster,
-    pub record: Record,
+    pub source: SourceCluster,
+    pub target: ManagementApi,
+    pub record: MigrationState,
     pub report: Report,
 }
 
-impl Session<'_> {
+impl MigrationSession<'_> {
     /// The queues of the source and of the target, in the migrated virtual hosts.
     pub async fn queues(&self) -> Result<(Queues, Queues)> {
         let settings = &self.values.migration;

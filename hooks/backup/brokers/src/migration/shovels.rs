@@ -9,9 +9,9 @@ use midships_engine::journal::hash;
 use midships_model::rabbitmq::version::Version;
 use serde_json::{Value, json};
 
-use super::cluster::{CURRENT, Cluster};
-use super::queues::{Key, Queue};
-use super::session::Session;
+use super::cluster::{CURRENT, ManagementApi};
+use super::queues::{Queue, QueueKey};
+use super::session::MigrationSession;
 use super::source::encode;
 use crate::rabbitmq::text;
 
@@ -43,16 +43,16 @@ pub(super) struct Shovel {
 
 #[derive(Default)]
 pub(super) struct Shovels {
-    pub active: BTreeMap<Key, Shovel>,
-    ended: BTreeMap<Key, Instant>,
-    failures: BTreeMap<Key, (u32, String)>,
+    pub active: BTreeMap<QueueKey, Shovel>,
+    ended: BTreeMap<QueueKey, Instant>,
+    failures: BTreeMap<QueueKey, (u32, String)>,
     /// Whether new shovels expect the source to have a wildcard certificate. A connection failure
     /// toggles this.
     names_wildcard: bool,
 }
 
 /// Lists the objects in a section of the management API whose names start with `prefix`.
-pub(super) async fn own(target: &Cluster, section: &str, prefix: &str) -> Result<Vec<Id>> {
+pub(super) async fn own(target: &ManagementApi, section: &str, prefix: &str) -> Result<Vec<Id>> {
     let mut ids = Vec::new();
     let mut visit = |fields: Value| {
         ids.extend(Id::of(section, &fields).filter(|_| text(&fields, "name").starts_with(prefix)));
@@ -63,13 +63,13 @@ pub(super) async fn own(target: &Cluster, section: &str, prefix: &str) -> Result
 
 /// Deletes the shovels of all migration runs, and returns their number. The source requeues their
 /// unacknowledged messages.
-pub(super) async fn remove_all(target: &Cluster) -> Result<usize> {
+pub(super) async fn remove_all(target: &ManagementApi) -> Result<usize> {
     remove(target, "parameters", MIGRATION_PREFIX).await
 }
 
 /// Deletes the objects in a section of the management API whose names start with `prefix`, and
 /// returns their number.
-pub(super) async fn remove(target: &Cluster, section: &str, prefix: &str) -> Result<usize> {
+pub(super) async fn remove(target: &ManagementApi, section: &str, prefix: &str) -> Result<usize> {
     let ids = own(target, section, prefix).await?;
     let mut result = Ok(ids.len());
     for id in &ids {
@@ -78,7 +78,7 @@ pub(super) async fn remove(target: &Cluster, section: &str, prefix: &str) -> Res
     result
 }
 
-pub(super) async fn remove_exchanges(target: &Cluster) -> Result<()> {
+pub(super) async fn remove_exchanges(target: &ManagementApi) -> Result<()> {
     remove(target, "exchanges", MIGRATION_PREFIX)
         .await
         .map(drop)
@@ -90,7 +90,7 @@ pub(super) fn name(prefix: &str, seed: &str) -> String {
 
 /// Returns a unique shovel ID. Names are never reused, because RabbitMQ 3.13 keeps the status of a
 /// deleted shovel.
-pub(super) fn new_id(prefix: &str, key: &Key) -> Id {
+pub(super) fn new_id(prefix: &str, key: &QueueKey) -> Id {
     Id::Shovel(
         key.vhost.clone(),
         name(prefix, &format!("{key} {:?}", SystemTime::now())),
@@ -120,7 +120,7 @@ pub(super) fn prefetch(source: &Queue, is_batch: bool) -> u64 {
 /// Builds the definition of a shovel from the queue `key` at `uri` to a local exchange. With
 /// `batch`, the shovel deletes itself after that many messages.
 pub(super) fn definition(
-    (uri, key, source): (&str, &Key, &Queue),
+    (uri, key, source): (&str, &QueueKey, &Queue),
     exchange: &str,
     batch: Option<u64>,
     version: Version,
@@ -144,7 +144,11 @@ pub(super) fn definition(
 
 /// Creates a fanout exchange for one queue. The default exchange would replace the routing key, and copy a message to the queues in
 /// its `CC` header. The exchange is deleted with the queue, which stops the shovel.
-pub(super) async fn destination(target: &Cluster, prefix: &str, key: &Key) -> Result<String> {
+pub(super) async fn destination(
+    target: &ManagementApi,
+    prefix: &str,
+    key: &QueueKey,
+) -> Result<String> {
     let exchange = name(prefix, &key.name);
     let fields = json!({"type": "fanout", "durable": true, "auto_delete": true});
     target
@@ -166,7 +170,7 @@ pub(super) async fn destination(target: &Cluster, prefix: &str, key: &Key) -> Re
 
 impl Shovels {
     /// Returns the last error, if a queue's shovel has failed too often to be retried.
-    pub fn failure(&self, key: &Key) -> Option<&str> {
+    pub fn failure(&self, key: &QueueKey) -> Option<&str> {
         self.failures
             .get(key)
             .filter(|(count, _)| *count >= ATTEMPTS)
@@ -175,7 +179,7 @@ impl Shovels {
 
     /// Whether a queue may get a new shovel: it has none, it has attempts left, and its counts
     /// reflect the previous shovel's work.
-    pub fn may_start(&self, key: &Key) -> bool {
+    pub fn may_start(&self, key: &QueueKey) -> bool {
         !self.active.contains_key(key)
             && self.failure(key).is_none()
             && self.ended.get(key).is_none_or(|end| end.elapsed() > SETTLE)
@@ -183,8 +187,8 @@ impl Shovels {
 
     pub async fn start(
         &mut self,
-        session: &Session<'_>,
-        key: &Key,
+        session: &MigrationSession<'_>,
+        key: &QueueKey,
         source: &Queue,
         batch: Option<u64>,
     ) -> Result<()> {
@@ -219,7 +223,7 @@ impl Shovels {
             })
     }
 
-    pub async fn stop(&mut self, target: &Cluster, key: &Key) -> Result<()> {
+    pub async fn stop(&mut self, target: &ManagementApi, key: &QueueKey) -> Result<()> {
         if let Some(shovel) = self.active.get(key) {
             target.delete(&shovel.id).await?;
             self.active.remove(key);
@@ -228,7 +232,13 @@ impl Shovels {
         Ok(())
     }
 
-    fn fail(&mut self, session: &Session<'_>, key: &Key, attempts: u32, reason: &str) {
+    fn fail(
+        &mut self,
+        session: &MigrationSession<'_>,
+        key: &QueueKey,
+        attempts: u32,
+        reason: &str,
+    ) {
         let reason = reason
             .split_whitespace()
             .take(30)
@@ -246,7 +256,7 @@ impl Shovels {
     }
 
     /// Forgets the shovels that have finished their batch, and deletes those that have failed.
-    pub async fn refresh(&mut self, session: &Session<'_>) -> Result<()> {
+    pub async fn refresh(&mut self, session: &MigrationSession<'_>) -> Result<()> {
         let statuses = session.target.list(&["shovels"]).await?;
         let declared = own(&session.target, "parameters", MIGRATION_PREFIX).await?;
         let mut ended = Vec::new();

@@ -11,7 +11,7 @@ use midships_model::rabbitmq::migration::Migration;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use secrecy::{ExposeSecret, SecretString};
 
-use super::cluster::Cluster;
+use super::cluster::ManagementApi;
 
 const TIMEOUT: Duration = Duration::from_mins(2);
 
@@ -35,8 +35,8 @@ impl Default for Mounts {
     }
 }
 
-pub(super) struct Source {
-    pub cluster: Cluster,
+pub(super) struct SourceCluster {
+    pub cluster: ManagementApi,
     pub username: String,
     password: SecretString,
     amqp_url: String,
@@ -78,7 +78,7 @@ fn amqp_url(settings: &Migration) -> String {
     format!("{}://{host}", scheme.replace("http", "amqp"))
 }
 
-impl Source {
+impl SourceCluster {
     pub fn new(settings: &Migration, mounts: &Mounts) -> Result<Self> {
         let missing = |field: &str, secret: &str, key: &str| {
             Problem::new(
@@ -146,7 +146,7 @@ impl Source {
             .trim_end_matches("/api")
             .to_owned();
         Ok(Self {
-            cluster: Cluster::new(client, vec![address], explain),
+            cluster: ManagementApi::new(client, vec![address], explain),
             username,
             password,
             amqp_url,

@@ -10,18 +10,18 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// The request codes for users or for ACLs, and the JSON field that identifies a record.
-struct Kind {
+struct AccountRecordKind {
     list: i32,
     create: i32,
     key: &'static str,
 }
 
-const USERS: Kind = Kind {
+const USERS: AccountRecordKind = AccountRecordKind {
     list: 3005,
     create: 3001,
     key: "username",
 };
-const ACLS: Kind = Kind {
+const ACLS: AccountRecordKind = AccountRecordKind {
     list: 3010,
     create: 3006,
     key: "subject",
@@ -86,7 +86,7 @@ impl AccountStore<'_> {
         self.call(frame).await.map(drop)
     }
 
-    async fn list(&self, kind: &Kind) -> Result<BTreeMap<String, Value>> {
+    async fn list(&self, kind: &AccountRecordKind) -> Result<BTreeMap<String, Value>> {
         let body = self.call(Frame::request(kind.list, 1)).await?;
         if body.is_empty() {
             return Ok(BTreeMap::new());

@@ -64,7 +64,7 @@ impl User {
 
 /// One request that changes a broker's users or ACLs. It can hold a secret key, so it is never
 /// logged.
-struct Edit {
+struct AccountRequest {
     code: i32,
     fields: Vec<(&'static str, String)>,
     record: Value,
@@ -161,7 +161,9 @@ impl Declaration {
     fn conflict(&self, accounts: &Accounts) -> Option<Problem> {
         let is_foreign = |user: &&User| {
             let found = accounts.users.get(&user.name);
-            found.is_some() && login(user, found).is_some() && !is_declared(accounts, &user.name)
+            found.is_some()
+                && user_request(user, found).is_some()
+                && !is_declared(accounts, &user.name)
         };
         let user = self.users.iter().find(is_foreign)?;
         Some(Problem::new(
@@ -208,7 +210,7 @@ impl Declaration {
         Ok(summaries)
     }
 
-    fn edits(&self, accounts: &Accounts, administrator: &str) -> Vec<Edit> {
+    fn edits(&self, accounts: &Accounts, administrator: &str) -> Vec<AccountRequest> {
         let acl = |name: &str| accounts.acls.get(&format!("User:{name}"));
         let is_removed = |name: &&String| {
             *name != administrator
@@ -216,15 +218,19 @@ impl Declaration {
                 && self.users.iter().all(|user| user.name != **name)
                 && entries(acl(name)).any(|(_, entry)| entry["resource"] == self.mark)
         };
-        let deletions = accounts.users.keys().filter(is_removed).map(|name| Edit {
-            code: DELETE_USER,
-            fields: vec![("username", name.clone())],
-            record: Value::Null,
-            summary: format!("deleted user {name}"),
-        });
+        let deletions = accounts
+            .users
+            .keys()
+            .filter(is_removed)
+            .map(|name| AccountRequest {
+                code: DELETE_USER,
+                fields: vec![("username", name.clone())],
+                record: Value::Null,
+                summary: format!("deleted user {name}"),
+            });
         let mut edits: Vec<_> = deletions.collect();
         for user in &self.users {
-            edits.extend(login(user, accounts.users.get(&user.name)));
+            edits.extend(user_request(user, accounts.users.get(&user.name)));
             edits.extend(self.permissions(user, acl(&user.name)));
         }
         edits
@@ -232,14 +238,14 @@ impl Declaration {
 
     /// Returns the requests that reconcile a user's ACL. Grants precede revocations, so that a
     /// client whose permission moves to another entry is never rejected.
-    fn permissions(&self, user: &User, acl: Option<&Value>) -> Vec<Edit> {
+    fn permissions(&self, user: &User, acl: Option<&Value>) -> Vec<AccountRequest> {
         let subject = format!("User:{}", user.name);
         let grant = |(resource, actions)| json!({"resource": resource, "actions": actions, "decision": "Allow"});
         let mut wanted: Vec<_> = user.grants.iter().map(grant).collect();
         wanted.push(json!({"resource": self.mark, "actions": ["Get"], "decision": "Deny"}));
         let has =
             |wanted| entries(acl).any(|(kind, found)| kind == POLICY && is_same(found, wanted));
-        let mut edits = Vec::from_iter((!wanted.iter().all(has)).then(|| Edit {
+        let mut edits = Vec::from_iter((!wanted.iter().all(has)).then(|| AccountRequest {
             code: UPDATE_ACL,
             fields: vec![("subject", subject.clone())],
             record: json!({"subject": subject, "policies": [{"policyType": POLICY, "entries": wanted}]}),
@@ -256,7 +262,7 @@ impl Declaration {
                     ("policyType", kind),
                     ("resource", resource),
                 ];
-                edits.push(Edit {
+                edits.push(AccountRequest {
                     code: DELETE_ACL,
                     fields: fields.map(|(key, value)| (key, value.to_owned())).into(),
                     record: Value::Null,
@@ -270,7 +276,7 @@ impl Declaration {
 
 /// Returns the request that creates a user or updates its password and type, if needed. A user that
 /// was disabled manually stays disabled.
-fn login(user: &User, found: Option<&Value>) -> Option<Edit> {
+fn user_request(user: &User, found: Option<&Value>) -> Option<AccountRequest> {
     let record = json!({"username": user.name, "password": user.secret_key.expose_secret(), "userType": "Normal"});
     let (code, verb) = match found {
         None => (CREATE_USER, "created"),
@@ -283,7 +289,7 @@ fn login(user: &User, found: Option<&Value>) -> Option<Edit> {
         }
         Some(_) => return None,
     };
-    Some(Edit {
+    Some(AccountRequest {
         code,
         fields: vec![("username", user.name.clone())],
         record,

@@ -10,7 +10,7 @@ use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::step::Problem;
 use midships_model::fields::quantity::thousandths;
 
-use super::quota::{self, Amounts};
+use super::quota::{self, ResourceAmounts};
 use super::replacement::complete;
 use crate::objects::{Object, controller, is_ready, template};
 use crate::snapshot::Snapshot;
@@ -25,7 +25,7 @@ pub struct Successor<K> {
     /// The kind and name of the object that is replaced, for error messages.
     subject: String,
     /// The quota usage that deleting the old object releases.
-    freed: Amounts,
+    freed: ResourceAmounts,
 }
 
 fn owner<'a>(live: &'a Snapshot, pod: &str) -> Option<&'a StatefulSet> {

@@ -9,17 +9,17 @@ use midships_model::fields::quantity::thousandths;
 use crate::objects::spec;
 
 /// Quantities by resource name, in thousandths of a unit.
-pub type Amounts = BTreeMap<String, u128>;
+pub type ResourceAmounts = BTreeMap<String, u128>;
 
 const ONE: u128 = 1000;
 
-fn add(sum: &mut Amounts, more: impl IntoIterator<Item = (String, u128)>) {
+fn add(sum: &mut ResourceAmounts, more: impl IntoIterator<Item = (String, u128)>) {
     for (name, amount) in more {
         *sum.entry(name).or_default() += amount;
     }
 }
 
-fn parse<'a>(all: impl Iterator<Item = &'a BTreeMap<String, Quantity>>) -> Amounts {
+fn parse<'a>(all: impl Iterator<Item = &'a BTreeMap<String, Quantity>>) -> ResourceAmounts {
     let amounts = all.flatten();
     amounts
         .map(|(name, amount)| (name.clone(), thousandths(&amount.0).unwrap_or(0)))
@@ -27,18 +27,18 @@ fn parse<'a>(all: impl Iterator<Item = &'a BTreeMap<String, Quantity>>) -> Amoun
 }
 
 /// Sums the resources of `pods` as the scheduler and a quota do. `side` is `requests` or `limits`.
-pub fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> Amounts {
+pub fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> ResourceAmounts {
     // A request defaults to its limit.
     let own = |container: &Container| {
-        parse(container.resources.iter().flat_map(|it| {
-            let requests = it.requests.iter().filter(|_| side == "requests");
-            it.limits.iter().chain(requests)
+        parse(container.resources.iter().flat_map(|resources| {
+            let requests = resources.requests.iter().filter(|_| side == "requests");
+            resources.limits.iter().chain(requests)
         }))
     };
-    let mut sum = Amounts::new();
+    let mut sum = ResourceAmounts::new();
     for pod in pods.into_iter().map(spec) {
         // An init container runs concurrently only with the sidecars that precede it.
-        let (mut running, mut phases) = (Amounts::new(), Vec::new());
+        let (mut running, mut phases) = (ResourceAmounts::new(), Vec::new());
         for container in pod.init_containers.iter().flatten() {
             let mut phase = running.clone();
             add(&mut phase, own(container));
@@ -59,8 +59,8 @@ pub fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> Amounts
 }
 
 /// Returns the quota usage of `pods`, by the resource names of a `ResourceQuota`.
-pub fn of_pods<'a>(pods: impl IntoIterator<Item = &'a Pod>) -> Amounts {
-    let mut share = Amounts::new();
+pub fn of_pods<'a>(pods: impl IntoIterator<Item = &'a Pod>) -> ResourceAmounts {
+    let mut share = ResourceAmounts::new();
     for pod in pods {
         add(
             &mut share,
@@ -84,8 +84,8 @@ pub fn of_pods<'a>(pods: impl IntoIterator<Item = &'a Pod>) -> Amounts {
 }
 
 /// Returns the quota usage of a PVC. `size` is in thousandths of a byte.
-pub fn of_claim(class: &str, size: u128) -> Amounts {
-    let mut share = Amounts::from([("count/persistentvolumeclaims".to_owned(), ONE)]);
+pub fn of_claim(class: &str, size: u128) -> ResourceAmounts {
+    let mut share = ResourceAmounts::from([("count/persistentvolumeclaims".to_owned(), ONE)]);
     for prefix in [
         String::new(),
         format!("{class}.storageclass.storage.k8s.io/"),
@@ -98,8 +98,8 @@ pub fn of_claim(class: &str, size: u128) -> Amounts {
 
 /// Whether the quota in an `exceeded quota` message is still exceeded once `freed` is released.
 /// Returns `true` if the message cannot be parsed.
-pub fn is_exceeded(message: &str, freed: &Amounts) -> bool {
-    let list = |title: &str| -> Option<Amounts> {
+pub fn is_exceeded(message: &str, freed: &ResourceAmounts) -> bool {
+    let list = |title: &str| -> Option<ResourceAmounts> {
         let entries = message.split_once(title)?.1.split(' ').next()?;
         let entries = entries.split_terminator(',').map(|entry| {
             let (name, amount) = entry.split_once('=')?;
@@ -113,7 +113,7 @@ pub fn is_exceeded(message: &str, freed: &Amounts) -> bool {
         return true;
     };
     requested.iter().any(|(name, amount)| {
-        let of = |amounts: &Amounts| amounts.get(name).copied().unwrap_or(0);
+        let of = |amounts: &ResourceAmounts| amounts.get(name).copied().unwrap_or(0);
         amount + of(&used) > of(&limited) + of(freed)
     })
 }

@@ -28,7 +28,7 @@ pub fn of_members<'a>(
 
 /// Returns the PVCs of the desired StatefulSets, each with a flag that is true if the revision
 /// removes its pod and sets `onScaleIn: Delete`.
-fn own<'a>(
+fn claims_with_removal_flag<'a>(
     rollout: &'a Rollout,
     live: &'a Snapshot,
 ) -> impl Iterator<Item = (&'a PersistentVolumeClaim, bool)> {
@@ -42,7 +42,7 @@ fn own<'a>(
 /// A pod that is not in `present` has not been drained, so its PVC may hold the only copy of some
 /// data and is not marked.
 pub fn mark(rollout: &Rollout, live: &Snapshot, present: &BTreeSet<String>) -> Vec<Target> {
-    let marks = own(rollout, live).map(|(claim, is_removed)| {
+    let marks = claims_with_removal_flag(rollout, live).map(|(claim, is_removed)| {
         let was_present = claim
             .name()
             .strip_prefix("data-")
@@ -56,7 +56,7 @@ pub fn mark(rollout: &Rollout, live: &Snapshot, present: &BTreeSet<String>) -> V
 /// Returns the PVCs of removed pods with `onScaleIn: Delete`. The step deletes only those that are
 /// marked as drained.
 pub fn removed(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
-    own(rollout, live)
+    claims_with_removal_flag(rollout, live)
         .filter(|(_, is_removed)| *is_removed)
         .map(|(claim, _)| Target::new(Kind::Claim, claim))
         .collect()
@@ -65,7 +65,7 @@ pub fn removed(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
 /// Returns the PVCs that a first install would reuse. The step deletes only those that were never
 /// bound: they hold no data, and may name a StorageClass that does not exist.
 pub fn of_workloads(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
-    own(rollout, live)
+    claims_with_removal_flag(rollout, live)
         .map(|(claim, _)| Target::new(Kind::Claim, claim))
         .collect()
 }

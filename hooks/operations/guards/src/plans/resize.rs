@@ -6,15 +6,15 @@ use k8s_openapi::api::core::v1::PodTemplateSpec;
 
 use super::revisions::{SKIPPED_TEMPLATE, ignore_startup_period};
 use crate::objects::{Object, REVISION, is_ready};
-use crate::resources::{Resources, amounts};
+use crate::resources::{ResourcesByContainer, amounts};
 use crate::rollout::Rollout;
 use crate::snapshot::Snapshot;
 use crate::steps::{Kind, Target};
 
 /// Returns the new resources of each container, or `None` unless the templates differ only by more
 /// CPU or memory.
-fn growth(old: &PodTemplateSpec, new: &PodTemplateSpec) -> Option<Resources> {
-    let (mut grown, mut new, mut changed) = (old.clone(), new.clone(), Resources::new());
+fn growth(old: &PodTemplateSpec, new: &PodTemplateSpec) -> Option<ResourcesByContainer> {
+    let (mut grown, mut new, mut changed) = (old.clone(), new.clone(), ResourcesByContainer::new());
     let (own, wanted) = (grown.spec.as_mut()?, new.spec.as_mut()?);
     ignore_startup_period(own);
     ignore_startup_period(wanted);

@@ -7,9 +7,9 @@ use midships_backup::waiting::locked;
 use midships_client_rocketmq::commit_log::Splitter;
 use serde_json::json;
 
-use super::super::format::{Coverage, Ends, GroupOrigin, Origin, Sample};
+use super::super::format::{BaseDocument, BaseGroupState, Coverage, QueueEndsByTopic, Sample};
 use super::super::tables::{OFFSETS, TOPICS, Tables};
-use super::super::watch::{Interval, Watch};
+use super::super::watch::{DeletionWatcher, SampleInterval};
 use super::{Broker, Frames, Queues, offsets, restore, restore_with_ledgers};
 use crate::block_on;
 
@@ -33,7 +33,7 @@ struct Source {
     /// Every message whose topic was not deleted.
     sent: Bodies,
     total: u64,
-    watch: Mutex<Watch>,
+    watch: Mutex<DeletionWatcher>,
     last: Option<Sample>,
     frames: Frames,
     /// The document of each base.
@@ -70,7 +70,7 @@ impl Source {
             .push(body.into());
     }
 
-    fn read(&self, ends: &mut Ends) {
+    fn read(&self, ends: &mut QueueEndsByTopic) {
         for (topic, queues) in ends {
             for (id, end) in queues {
                 let queue = (topic.clone(), *id);
@@ -81,7 +81,7 @@ impl Source {
     }
 
     /// Ends a second with a sample.
-    fn tick(&mut self, interval: Interval) {
+    fn tick(&mut self, interval: SampleInterval) {
         let mut log = Splitter::new(self.broker.recorded as u64);
         log.push(&self.broker.log[self.broker.recorded..]);
         while let Some((_, record)) = log.take(u64::MAX).unwrap() {
@@ -95,11 +95,11 @@ impl Source {
         sample.tables = whole
             .tables
             .changes_since(&earlier.unwrap_or_else(Tables::default));
-        let read = async |ends: &mut Ends| {
+        let read = async |ends: &mut QueueEndsByTopic| {
             self.read(ends);
             Ok(())
         };
-        let findings = block_on(Watch::probe(
+        let findings = block_on(DeletionWatcher::probe(
             &self.watch,
             interval,
             read,
@@ -118,7 +118,7 @@ impl Source {
 
     fn take_base(&mut self) {
         let queues = || (0..QUEUES).map(|id| (id, 0)).collect();
-        let mut ends: Ends = self
+        let mut ends: QueueEndsByTopic = self
             .broker
             .topics
             .keys()
@@ -127,16 +127,16 @@ impl Source {
         self.read(&mut ends);
         locked(&self.watch).learn(&ends);
         let time = self.frames.last().unwrap().1;
-        let group = GroupOrigin {
+        let group = BaseGroupState {
             sampled: time,
             sample: self.last.clone().unwrap(),
             ends,
-            ..GroupOrigin::default()
+            ..BaseGroupState::default()
         };
-        let origin = Origin {
+        let origin = BaseDocument {
             time,
             groups: vec![group],
-            ..Origin::default()
+            ..BaseDocument::default()
         };
         self.bases.push(json!(origin).to_string());
     }
@@ -150,12 +150,12 @@ impl Source {
         for topic in NAMES {
             source.create(topic);
         }
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Ordinary);
         source.take_base();
         source
     }
 
-    fn base(&self) -> Origin {
+    fn base(&self) -> BaseDocument {
         serde_json::from_str(self.bases.last().unwrap()).unwrap()
     }
 
@@ -184,7 +184,7 @@ impl Source {
     }
 
     /// Draws the events of one second. `lost` are the topics that have lost a queue: later deletions of those would be ambiguous.
-    fn draw(&mut self, random: &mut fastrand::Rng, lost: &mut Vec<&str>) -> Interval {
+    fn draw(&mut self, random: &mut fastrand::Rng, lost: &mut Vec<&str>) -> SampleInterval {
         let (topic, queue) = (NAMES[random.usize(..NAMES.len())], random.u32(..QUEUES));
         self.unconfirmed = None;
         if !self.broker.topics.contains_key(topic) {
@@ -206,7 +206,7 @@ impl Source {
                     .retain(|(name, id), _| name != topic || (*id != queue && !is_whole));
                 lost.push(topic);
                 (0..random.u8(..3)).for_each(|_| self.change());
-                return Interval::Restart;
+                return SampleInterval::Restart;
             }
             4 => {
                 self.send(topic, queue);
@@ -216,11 +216,11 @@ impl Source {
             6 => {
                 self.version.2 += 1;
                 self.change();
-                return Interval::Failover;
+                return SampleInterval::Failover;
             }
             _ => self.send_some(topic, random),
         }
-        Interval::Ordinary
+        SampleInterval::Ordinary
     }
 }
 
@@ -264,14 +264,14 @@ fn a_recording_without_probes_keeps_the_messages_of_lost_queues() {
     ] {
         let mut source = Source::start(true);
         (0..9).for_each(|number| source.send("orders", number % QUEUES));
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Ordinary);
         source.broker.queues.retain(|(_, id), _| !lost.contains(id));
         source.create("unrelated");
         if is_written_again {
             source.send("orders", 0);
         }
-        source.tick(Interval::Restart);
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Restart);
+        source.tick(SampleInterval::Ordinary);
         source.take_base();
         assert_eq!(
             source.restored(),
@@ -286,19 +286,19 @@ fn the_other_queues_show_a_loss_across_any_number_of_elections() {
     for (elections, is_written_again) in (1..3).flat_map(|count| [(count, false), (count, true)]) {
         let mut source = Source::start(true);
         (0..9).for_each(|number| source.send("orders", number % QUEUES));
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Ordinary);
         source.delete("audit");
         source.create("audit");
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Ordinary);
         source.broker.queues.retain(|(_, id), _| *id != 0);
         for _ in 0..elections {
             source.version.2 += 1;
             source.change();
-            source.tick(Interval::Failover);
+            source.tick(SampleInterval::Failover);
         }
         if is_written_again {
             source.send("orders", 0);
-            source.tick(Interval::Ordinary);
+            source.tick(SampleInterval::Ordinary);
         }
         source.take_base();
         assert_eq!(
@@ -314,16 +314,16 @@ fn a_lost_topic_is_kept_when_the_first_table_is_no_longer_read() {
     for is_written_again in [false, true] {
         let mut source = Source::start(false);
         source.frames.clear();
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Ordinary);
         source.send("orders", 0);
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Ordinary);
         source.broker.queues.clear();
-        source.tick(Interval::Restart);
+        source.tick(SampleInterval::Restart);
         source.create("unrelated");
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Ordinary);
         if is_written_again {
             source.send("orders", 0);
-            source.tick(Interval::Ordinary);
+            source.tick(SampleInterval::Ordinary);
         }
         source.take_base();
         assert_eq!(source.restored(), source.sent);
@@ -335,15 +335,15 @@ fn a_recreated_topic_stays_empty_when_a_replica_with_its_old_queues_is_elected()
     for is_old in [false, true] {
         let mut source = Source::start(is_old);
         (0..9).for_each(|number| source.send("orders", number % QUEUES));
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Ordinary);
         let stale = source.broker.queues.clone();
         source.delete("orders");
         source.create("orders");
         source.send("orders", 0);
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Ordinary);
         (source.broker.queues, source.version.2) = (stale, 1);
         source.change();
-        source.tick(Interval::Failover);
+        source.tick(SampleInterval::Failover);
         source.take_base();
         assert_eq!(source.restored(), source.sent);
     }
@@ -354,13 +354,13 @@ fn a_topic_that_a_restored_master_has_forgotten_keeps_its_messages_when_it_retur
     for is_old in [false, true] {
         let mut source = Source::start(is_old);
         source.send("orders", 1);
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Ordinary);
         source.broker.topics.remove("orders");
         source.change();
-        source.tick(Interval::Restart);
+        source.tick(SampleInterval::Restart);
         source.create("orders");
         source.send("orders", 1);
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Ordinary);
         assert_eq!(source.restored(), source.sent);
     }
 }
@@ -370,11 +370,11 @@ fn a_topic_that_a_new_master_does_not_know_is_restored() {
     for is_old in [false, true] {
         let mut source = Source::start(is_old);
         source.send("orders", 1);
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Ordinary);
         source.broker.topics.remove("orders");
         source.version.2 += 1;
         source.change();
-        source.tick(Interval::Failover);
+        source.tick(SampleInterval::Failover);
         source.take_base();
         assert_eq!(source.restored(), source.sent);
         let (plan, _) = restore(source.base(), &source.frames, 3).unwrap().remove(0);
@@ -388,24 +388,24 @@ fn an_empty_topic_is_restored_unless_a_master_has_deleted_it() {
         source.broker.topics.remove("idle");
         source.version.2 += 1;
         source.change();
-        source.tick(Interval::Failover);
+        source.tick(SampleInterval::Failover);
     };
     let delete = |source: &mut Source| {
         source.delete("idle");
-        source.tick(Interval::Ordinary);
+        source.tick(SampleInterval::Ordinary);
     };
     for is_old in [false, true] {
         for (is_forgotten, is_deleted) in [(true, false), (false, true), (true, true)] {
             let mut source = Source::start(is_old);
             source.send("orders", 1);
             source.create("idle");
-            source.tick(Interval::Ordinary);
+            source.tick(SampleInterval::Ordinary);
             if is_forgotten {
                 forget(&mut source);
             }
             if is_deleted {
                 source.create("idle");
-                source.tick(Interval::Ordinary);
+                source.tick(SampleInterval::Ordinary);
                 delete(&mut source);
             }
             let last = source.time / 1_000 - 1;
@@ -444,7 +444,7 @@ fn consumers_skip_nothing_in_a_queue_whose_offsets_jumped() {
             .tables
             .0
             .insert(OFFSETS.to_owned(), table(committed));
-        source.tick(Interval::Restart);
+        source.tick(SampleInterval::Restart);
         assert_eq!(source.restored(), source.sent);
         let (plan, _) = restore(source.base(), &source.frames, 2).unwrap().remove(0);
         assert_eq!(offsets(&plan), table(expected));
@@ -455,7 +455,7 @@ fn consumers_skip_nothing_in_a_queue_whose_offsets_jumped() {
 fn a_sample_whose_messages_were_lost_in_a_failover_holds_up_no_later_one() {
     let mut source = Source::start(false);
     source.send("orders", 0);
-    source.tick(Interval::Ordinary);
+    source.tick(SampleInterval::Ordinary);
     let ahead = Sample {
         end: 9_999,
         ..source.last.clone().unwrap()
@@ -464,6 +464,6 @@ fn a_sample_whose_messages_were_lost_in_a_failover_holds_up_no_later_one() {
         .broker
         .record_sample(&ahead, 0, 2, &mut source.frames);
     source.delete("orders");
-    source.tick(Interval::Failover);
+    source.tick(SampleInterval::Failover);
     assert_eq!(source.restored(), Bodies::new());
 }

@@ -8,7 +8,7 @@ use crate::migration::queues::Queue;
 
 /// Whether the source queue's counts confirm that the batches so far have moved.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Verdict {
+pub(super) enum BatchOutcome {
     /// All messages of the batches have left the source queue.
     Complete,
     /// This many messages have not left the source queue.
@@ -20,13 +20,13 @@ pub(super) enum Verdict {
 
 /// The source queue's counts before the first batch, and the number of messages expected to have
 /// moved since. The baseline is read only once, because its two counts lag by different amounts.
-pub(super) struct Tally {
+pub(super) struct MovedMessageCounter {
     messages: u64,
     acknowledged: u64,
     expected: u64,
 }
 
-impl Tally {
+impl MovedMessageCounter {
     pub fn starting_at(source: &Queue) -> Self {
         Self {
             messages: source.messages.unwrap_or(0),
@@ -39,7 +39,7 @@ impl Tally {
         self.expected += batch;
     }
 
-    pub fn verdict(&self, source: &Queue) -> Verdict {
+    pub fn verdict(&self, source: &Queue) -> BatchOutcome {
         let shrinkage = source
             .messages
             .map_or(0, |left| self.messages.saturating_sub(left));
@@ -49,9 +49,9 @@ impl Tally {
             .and_then(|total| total.checked_sub(self.acknowledged));
         let moved = shrinkage.max(acknowledged.unwrap_or(0));
         match (self.expected.saturating_sub(moved), acknowledged) {
-            (0, _) => Verdict::Complete,
-            (missing, Some(_)) => Verdict::Short(missing),
-            (missing, None) => Verdict::Unconfirmed(missing),
+            (0, _) => BatchOutcome::Complete,
+            (missing, Some(_)) => BatchOutcome::Short(missing),
+            (missing, None) => BatchOutcome::Unconfirmed(missing),
         }
     }
 }

@@ -205,7 +205,7 @@ impl Broker {
 struct Bed {
     broker: Arc<Mutex<Broker>>,
     release: Rabbitmq,
-    journal: Mutex<Checkpoint>,
+    journal: Mutex<RedriveCheckpoint>,
 }
 
 impl Bed {
@@ -254,7 +254,7 @@ impl Bed {
         let summary = Mutex::new(String::new());
         let outcome = task.run_detached(&|control| {
             control.save(&*self.journal.lock().unwrap())?;
-            let run = Run {
+            let run = RedriveRun {
                 plan,
                 control,
                 cluster: cluster(&self.release),

@@ -11,7 +11,7 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use midships_model::fields::quantity::thousandths;
 
-use crate::checks::quota::{self, Amounts, total};
+use crate::checks::quota::{self, ResourceAmounts, total};
 use crate::objects::{Object, spec};
 
 /// The smallest limits with which the container runtime gets as far as trying to run the probe's
@@ -33,7 +33,7 @@ pub struct Replacement<'a> {
     pub(crate) removed: Vec<&'a Pod>,
 }
 
-fn subtract(mut requests: Amounts, freed: &Amounts) -> Amounts {
+fn subtract(mut requests: ResourceAmounts, freed: &ResourceAmounts) -> ResourceAmounts {
     requests.retain(|name, amount| {
         *amount = amount.saturating_sub(freed.get(name).copied().unwrap_or(0));
         *amount > 0
@@ -60,7 +60,7 @@ pub(super) fn node_affinity(pod: &PodSpec) -> Option<&NodeAffinity> {
     pod.affinity.as_ref()?.node_affinity.as_ref()
 }
 
-fn resources(mut requests: Amounts) -> ResourceRequirements {
+fn resources(mut requests: ResourceAmounts) -> ResourceRequirements {
     let mut limits = requests.clone();
     for (name, minimum) in MINIMUM_LIMITS {
         limits.insert(
@@ -135,12 +135,12 @@ pub fn complete(template: &Pod) -> Pod {
 
 impl Replacement<'_> {
     /// Returns the quota usage that is released before the new pod is created.
-    pub(crate) fn freed(&self) -> Amounts {
+    pub(crate) fn freed(&self) -> ResourceAmounts {
         quota::of_pods(self.removed.iter().copied().chain(self.old))
     }
 
     /// Returns how much more the new pod requests than the replaced and removed pods release.
-    fn growth(&self) -> Amounts {
+    fn growth(&self) -> ResourceAmounts {
         let freed = total(self.removed.iter().copied().chain(self.old), "requests");
         subtract(total([&self.template], "requests"), &freed)
     }
@@ -200,7 +200,7 @@ impl Replacement<'_> {
     fn probe(
         &self,
         images: &[&Container],
-        requests: &Amounts,
+        requests: &ResourceAmounts,
         is_pinned: bool,
         edit: impl FnOnce(&mut PodSpec),
     ) -> Pod {
@@ -328,11 +328,16 @@ impl Replacement<'_> {
             .filter(|container| known.insert(&container.image))
             .collect();
         (!images.is_empty()).then(|| {
-            self.probe(&images, &Amounts::new(), !self.may_move(), |probe| {
-                if mounts {
-                    self.add_mounts(probe);
-                }
-            })
+            self.probe(
+                &images,
+                &ResourceAmounts::new(),
+                !self.may_move(),
+                |probe| {
+                    if mounts {
+                        self.add_mounts(probe);
+                    }
+                },
+            )
         })
     }
 
@@ -430,7 +435,7 @@ mod tests {
     #[test]
     fn a_probe_is_raised_to_the_minimums_of_a_limit_range() {
         let probe: Pod = crate::objects::parse(
-            serde_json::json!({"spec": {"containers": [{"name": "a", "resources": resources(Amounts::new())}]}}),
+            serde_json::json!({"spec": {"containers": [{"name": "a", "resources": resources(ResourceAmounts::new())}]}}),
         );
         let message = "[minimum cpu usage per Container is 10m, but request is 0, minimum memory usage per Container is 64Mi, but request is 0]";
         let raised = within_limit_range(&probe, message).unwrap();
