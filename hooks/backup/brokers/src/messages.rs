@@ -38,8 +38,10 @@ mod topics;
 mod watch;
 
 pub use self::group::GroupPlan;
-pub use self::log_copy::Ledger;
+pub use self::log_copy::{MessageCounts, MessageCounts as Ledger};
 pub use self::plan::{Plan, Point, Recording};
 pub use self::recorder::record;
-pub use self::survey::{Brokers, Member, Site};
+pub use self::survey::{
+    BrokerDiscovery as Site, BrokerDiscovery, BrokerStatus as Member, BrokerStatus, Brokers,
+};
 pub use self::tables::Tables;

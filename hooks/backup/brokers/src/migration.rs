@@ -27,8 +27,8 @@ use self::cluster::ManagementApi;
 use self::record::MigrationState;
 use self::report::Report;
 use self::session::MigrationSession;
-pub use self::source::Mounts;
 use self::source::SourceCluster;
+pub use self::source::{SourceSecretMounts, SourceSecretMounts as Mounts};
 use crate::block_on;
 use crate::rabbitmq::Rabbitmq;
 
@@ -40,7 +40,7 @@ use crate::rabbitmq::Rabbitmq;
 pub fn run(
     control: &Control,
     (target, values): (&Rabbitmq, &Values),
-    mounts: &Mounts,
+    mounts: &SourceSecretMounts,
     deadline: Instant,
     publish: &dyn Fn(&str) -> Result<()>,
 ) -> Result<String> {

@@ -28,5 +28,5 @@ pub mod volumes;
 pub use operation::{Guard, Stage};
 pub use plans::protection::undrained;
 pub use plans::revisions::assume_relabeled;
-pub use rollout::{Applied, Rollout, Workload};
+pub use rollout::{AppliedRevision as Applied, AppliedRevision, Rollout, Workload};
 pub use snapshot::{Scope, Snapshot};

@@ -47,7 +47,7 @@ impl Workload {
 /// The revision whose manifests are in the cluster.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
-pub struct Applied {
+pub struct AppliedRevision {
     /// The applied revision's `desired.json`, or `None` if the file is missing.
     pub desired: Option<Desired<Value>>,
     /// The applied revision's `rendering.json`.
@@ -65,7 +65,7 @@ pub struct Rollout {
     /// The chart's default values.
     pub defaults: Value,
     /// The revision that is being replaced. `None` once the new manifests are applied.
-    pub applied: Option<Applied>,
+    pub applied: Option<AppliedRevision>,
     /// Whether the new revision is older than the one that it replaces.
     pub is_rollback: bool,
     pub(crate) workloads: Vec<Workload>,
@@ -201,7 +201,7 @@ pub(crate) mod tests {
             rollout.defaults = json!({"hook": {"image": 0, "labels": {}}, "added": false});
             rollout.rendering.legacy = parse(json!({"values": {"/imageRegistry": ""}}));
             rollout.rendering.manifest.values = parse(manifest);
-            let applied = rollout.applied.insert(Applied::default());
+            let applied = rollout.applied.insert(AppliedRevision::default());
             applied.desired = Some(example(1, &old).desired);
             applied.rendering.manifest = parse(old_manifest);
             rollout.updated_chart().is_some()

@@ -21,14 +21,16 @@ use crate::steps::{Kind, Target};
 /// The StorageClass and size of a volume, in the notation of the Helm values.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Shape {
+pub struct VolumeClassAndSize {
     /// `className`: empty for the cluster's default, and `-` for none.
     pub class: String,
     /// The requested size, in MiB.
     pub mebibytes: u64,
 }
 
-impl Shape {
+pub use self::VolumeClassAndSize as Shape;
+
+impl VolumeClassAndSize {
     fn of_spec(spec: &PersistentVolumeClaimSpec) -> Option<Self> {
         let size = spec.resources.as_ref()?.requests.as_ref()?.get("storage")?;
         let class = match spec.storage_class_name.as_deref() {
@@ -76,7 +78,7 @@ impl Shape {
 /// The planned replacement of a PVC by one with another StorageClass or a smaller size.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Move {
+pub struct VolumeReplacement {
     /// The name of the pod that uses the PVC.
     pub pod: String,
     /// The UID of the PVC to replace.
@@ -84,15 +86,17 @@ pub struct Move {
     /// The top-level key of the values that holds the PVC's `storage` settings.
     pub section: String,
     /// The StorageClass and size of the existing PVC.
-    pub old: Shape,
+    pub old: VolumeClassAndSize,
     /// The StorageClass and size of the new PVC.
-    pub new: Shape,
+    pub new: VolumeClassAndSize,
     /// Whether an earlier upgrade has already checked the PVC and marked it for replacement.
     pub is_marked: bool,
     /// Whether the PVC would shrink although the size in the values is unchanged, because it was
     /// expanded outside the chart.
     pub loses_growth: bool,
 }
+
+pub use self::VolumeReplacement as Move;
 
 fn is_bound(claim: &PersistentVolumeClaim) -> bool {
     claim
@@ -101,19 +105,19 @@ fn is_bound(claim: &PersistentVolumeClaim) -> bool {
         .is_some_and(|it| it.volume_name.is_some())
 }
 
-fn template(live: &Snapshot, workload: &Workload) -> Option<Shape> {
+fn template(live: &Snapshot, workload: &Workload) -> Option<VolumeClassAndSize> {
     let set = live.sets.iter().find(|set| set.name() == workload.name)?;
-    Shape::of_template(set)
+    VolumeClassAndSize::of_template(set)
 }
 
 /// Returns the PVCs that the revision replaces. A rollback replaces none, because it must neither
 /// be refused nor take hours.
 #[must_use]
-pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<Move> {
+pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<VolumeReplacement> {
     let moves = of_members(rollout, live).filter_map(|(workload, claim, ordinal)| {
         let (old, new) = (
-            Shape::of_claim(claim)?,
-            Shape::of_values(rollout, workload)?,
+            VolumeClassAndSize::of_claim(claim)?,
+            VolumeClassAndSize::of_values(rollout, workload)?,
         );
         let (template, mark) = (
             template(live, workload),
@@ -140,16 +144,18 @@ pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<Move> {
                 || (old.mebibytes > new.mebibytes && (is_lowered || !mark.is_empty()))
         };
         let is_allowed = rollout.claims(workload).replace_volumes && ordinal < workload.replicas;
-        (is_due && is_allowed && !rollout.is_rollback && is_bound(claim)).then(|| Move {
-            pod: format!("{}-{ordinal}", workload.name),
-            uid: claim.uid().to_owned(),
-            section: workload.section(),
-            is_marked: !mark.is_empty(),
-            loses_growth: !is_resumed
-                && old.mebibytes > new.mebibytes
-                && template.is_some_and(|it| it.mebibytes == new.mebibytes),
-            old,
-            new,
+        (is_due && is_allowed && !rollout.is_rollback && is_bound(claim)).then(|| {
+            VolumeReplacement {
+                pod: format!("{}-{ordinal}", workload.name),
+                uid: claim.uid().to_owned(),
+                section: workload.section(),
+                is_marked: !mark.is_empty(),
+                loses_growth: !is_resumed
+                    && old.mebibytes > new.mebibytes
+                    && template.is_some_and(|it| it.mebibytes == new.mebibytes),
+                old,
+                new,
+            }
         })
     });
     moves.collect()
@@ -163,7 +169,7 @@ pub struct NewTemplate<'a> {
     /// The top-level key of the values that holds the StatefulSet's `storage` settings.
     pub section: String,
     /// The StorageClass and size in the live volume claim template.
-    pub old: Shape,
+    pub old: VolumeClassAndSize,
     set: &'a StatefulSet,
 }
 
@@ -219,8 +225,8 @@ pub fn new_templates<'a>(
         let shapes = rollout.workload(set).and_then(|workload| {
             Some((
                 workload,
-                Shape::of_template(set)?,
-                Shape::of_values(rollout, workload)?,
+                VolumeClassAndSize::of_template(set)?,
+                VolumeClassAndSize::of_values(rollout, workload)?,
             ))
         });
         let Some((workload, old, new)) = shapes else {

@@ -15,7 +15,7 @@ use midships_engine::task::{Control, Task};
 
 use super::format::{BaseDocument, BaseGroupState, FORMAT, PRODUCT, QueueEndsByTopic, Sample};
 use super::session::RecorderSession;
-use super::survey::{Brokers, Member};
+use super::survey::{BrokerStatus, Brokers};
 use super::topic_table::TopicTable;
 use crate::block_on;
 
@@ -213,7 +213,7 @@ async fn queue_ends(brokers: &Brokers, number: usize, sample: &Sample) -> Result
             .extend(queues.into_keys().map(|queue| (queue, 0)));
     }
     let members = brokers.members(number).await;
-    let master = Member::master(&members, number)?;
+    let master = BrokerStatus::master(&members, number)?;
     brokers.read_ends(&master.address, &mut ends).await?;
     Ok(ends)
 }

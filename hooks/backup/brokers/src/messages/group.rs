@@ -16,7 +16,7 @@ use serde_json::{Map, Value, json};
 use super::format::Sample;
 use super::numbering::QueueRenumbering;
 use super::scan::{GroupScan, damaged};
-use super::survey::{Member, hours};
+use super::survey::{BrokerStatus, hours};
 use super::tables::{
     ConsumerOffsets, DELAY_LEVELS, GROUPS, OFFSETS, RETENTION, SCHEDULING_SETTINGS, SETTINGS,
     TIMER_WHEEL, TOPICS, Tables, TimerProgress, has_simple_queues, offsets_file,
@@ -157,7 +157,7 @@ impl GroupPlan {
     ///
     /// # Errors
     /// When a setting differs from the recorded value.
-    pub fn require_settings(&self, member: &Member) -> Result<()> {
+    pub fn require_settings(&self, member: &BrokerStatus) -> Result<()> {
         let mut required = self.required_settings();
         match required.find(|(key, value)| {
             !member

@@ -32,7 +32,7 @@ struct LogFileTimes {
 /// Messages of system topics are not counted.
 #[derive(Debug, Default)]
 #[non_exhaustive]
-pub struct Ledger {
+pub struct MessageCounts {
     /// The number of messages that consumers can read.
     pub restored: u64,
     /// The number of messages that were deleted with each topic.
@@ -48,7 +48,7 @@ pub struct Ledger {
     retention: Option<Duration>,
 }
 
-impl Ledger {
+impl MessageCounts {
     /// Returns the offset of each commit log file, and its age at the restore point. For a file
     /// that is still needed, the age is reduced so that the target's `retention` keeps the file
     /// while it is needed, and for at least as long as the source would have.
@@ -84,7 +84,7 @@ pub(super) struct CommitLogRewriter<'a> {
     group: &'a GroupPlan,
     log: Splitter,
     pending_timers: u64,
-    ledger: Ledger,
+    ledger: MessageCounts,
 }
 
 impl<'a> CommitLogRewriter<'a> {
@@ -94,11 +94,11 @@ impl<'a> CommitLogRewriter<'a> {
             group,
             log: Splitter::new(group.log.start),
             pending_timers: 0,
-            ledger: Ledger {
+            ledger: MessageCounts {
                 expired: group.expired,
                 time,
                 retention: group.retention(),
-                ..Ledger::default()
+                ..MessageCounts::default()
             },
         }
     }
@@ -137,7 +137,7 @@ impl<'a> CommitLogRewriter<'a> {
     }
 
     /// Fails unless each recorded message is restored, deleted or expired, and each queue ends as planned.
-    pub fn finish(self) -> Result<Ledger> {
+    pub fn finish(self) -> Result<MessageCounts> {
         let (group, ledger) = (self.group, self.ledger);
         if self.log.position() < group.log.end {
             return Err(damaged("it has changed since it was verified"));
@@ -171,7 +171,7 @@ impl<'a> CommitLogRewriter<'a> {
 /// queue offset. Returns how long the message must be kept after the restore.
 fn restore_message(
     group: &GroupPlan,
-    ledger: &mut Ledger,
+    ledger: &mut MessageCounts,
     record: &Record,
     bytes: &mut [u8],
 ) -> Duration {

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::format::{BaseDocument, FORMAT, PRODUCT, SAMPLE, SKEW, Sample};
 use super::group::GroupPlan;
-use super::log_copy::{CommitLogRewriter, Ledger};
+use super::log_copy::{CommitLogRewriter, MessageCounts};
 use super::scan::{GroupScan, damaged};
 use super::survey::Brokers;
 use super::tables::is_compacted;
@@ -340,7 +340,7 @@ impl Plan<'_> {
         &self,
         control: &Control,
         write: &mut dyn FnMut(usize, &[u8]) -> Result<()>,
-    ) -> Result<Vec<Ledger>> {
+    ) -> Result<Vec<MessageCounts>> {
         let copy = |group| CommitLogRewriter::new(group, self.point.time / 1_000);
         let (mut copies, mut output): (Vec<_>, _) =
             (self.groups.iter().map(copy).collect(), Vec::new());

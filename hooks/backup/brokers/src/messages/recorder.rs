@@ -12,13 +12,13 @@ use midships_engine::task::Control;
 
 use super::bases;
 use super::session::RecorderSession;
-use super::survey::Site;
+use super::survey::BrokerDiscovery;
 
 const RETRY: Duration = Duration::from_secs(1);
 
 /// Records until `host` requests a stop. Every failure is reported in the recorder's status and
 /// retried.
-pub fn record(control: &Control, host: impl Host, site: &dyn Site) {
+pub fn record(control: &Control, host: impl Host, site: &dyn BrokerDiscovery) {
     let reporter = Reporter::new(host);
     let (mut may_resume, mut pacing) = (true, Pacing::new(reporter.settings().tick));
     while !reporter.is_stopping() {

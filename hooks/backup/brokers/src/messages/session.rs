@@ -14,7 +14,7 @@ use midships_engine::task::Control;
 
 use super::anchor::MessageAnchor;
 use super::format::{Coverage, QueueEndsByTopic, SKEW, Sample};
-use super::survey::{Brokers, Member, Site, unavailable};
+use super::survey::{BrokerDiscovery, BrokerStatus, Brokers, unavailable};
 use super::tables::{TOPICS, Tables, is_compacted};
 use super::tap::{CommitLogTap, ReplicationSource};
 use super::watch::{DeletionWatcher, SampleInterval};
@@ -39,7 +39,7 @@ pub(super) struct GroupState {
     unverified: Mutex<Vec<MessageAnchor>>,
     verified: Mutex<Option<MessageAnchor>>,
     /// The brokers that responded at the last tick.
-    members: Mutex<Vec<Member>>,
+    members: Mutex<Vec<BrokerStatus>>,
     /// The master from which the last sample was read.
     sampled: Mutex<Option<SampledMaster>>,
 }
@@ -55,7 +55,7 @@ struct SampledMaster {
 /// The state that the recorder's threads share while they write one chain.
 pub(super) struct RecorderSession<'a> {
     pub writer: &'a Writer<'a>,
-    pub site: &'a dyn Site,
+    pub site: &'a dyn BrokerDiscovery,
     /// The broker groups, indexed by number. A removed group stays, because a scale-out can reuse
     /// its number.
     pub groups: Mutex<Vec<Arc<GroupState>>>,
@@ -188,7 +188,7 @@ impl RecorderSession<'_> {
         let earlier = std::mem::take(&mut *locked(&group.members));
         let members = brokers.members_since(number, &earlier).await;
         *locked(&group.members) = members.iter().flatten().cloned().collect();
-        let master = Member::master(&members, number);
+        let master = BrokerStatus::master(&members, number);
         if let Ok(master) = master {
             if let Some(setting) = master.unsupported_setting() {
                 let why =
@@ -244,7 +244,7 @@ impl RecorderSession<'_> {
         number: usize,
         group: &GroupState,
         cursor: &Cursor,
-        master: &Member,
+        master: &BrokerStatus,
     ) -> Result<Option<&'static str>> {
         const LOST: &str = "lacks messages that were recorded, after an asynchronous failover, a power loss or a lost volume";
         let (mut has_lost, anchors) = (
@@ -282,8 +282,8 @@ impl RecorderSession<'_> {
         &self,
         number: usize,
         group: &GroupState,
-        members: &[Result<Member>],
-        master: &Member,
+        members: &[Result<BrokerStatus>],
+        master: &BrokerStatus,
     ) {
         let whole = members
             .iter()
@@ -322,8 +322,8 @@ impl RecorderSession<'_> {
         &self,
         number: usize,
         group: &GroupState,
-        members: &[Result<Member>],
-        master: Option<&Member>,
+        members: &[Result<BrokerStatus>],
+        master: Option<&BrokerStatus>,
     ) -> Result<()> {
         let state = self.writer.queue.state();
         let (cursor, has_started) = (
@@ -384,7 +384,7 @@ impl RecorderSession<'_> {
         brokers: &Brokers,
         number: usize,
         group: &GroupState,
-        master: &Member,
+        master: &BrokerStatus,
     ) -> Result<bool> {
         let tables = brokers.tables(master).await?;
         let recorded = self.writer.queue.state().head.cursors[number].offset;

@@ -25,7 +25,7 @@ const START_BUDGET: u64 = 32 << 10;
 
 /// Provides the recorder with the brokers and accounts of a release. The recorder calls it at each
 /// tick, so that it picks up scaling and new credentials.
-pub trait Site: Sync {
+pub trait BrokerDiscovery: Sync {
     /// Returns the current broker addresses, and a client for them.
     ///
     /// # Errors
@@ -53,7 +53,7 @@ pub struct Brokers {
 /// One broker of a group, with the version, settings and commit log extent that it reported.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
-pub struct Member {
+pub struct BrokerStatus {
     /// The `HOST:PORT` at which the broker was queried.
     pub address: String,
     /// The RocketMQ version that the broker runs.
@@ -119,7 +119,7 @@ impl Brokers {
         })
     }
 
-    async fn member(&self, address: &str, earlier: &[Member]) -> Result<Member> {
+    async fn member(&self, address: &str, earlier: &[BrokerStatus]) -> Result<BrokerStatus> {
         let Answer { version, reply } = self.call(address, Request::BrokerConfiguration).await?;
         let settings = match reply {
             Reply::Configuration(settings) => settings,
@@ -136,7 +136,7 @@ impl Brokers {
             0 => recent.and_then(|it| it.start_expires),
             bytes => Some(Instant::now() + Duration::from_secs(bytes / START_BUDGET)),
         };
-        Ok(Member {
+        Ok(BrokerStatus {
             address: address.to_owned(),
             version,
             log,
@@ -146,7 +146,7 @@ impl Brokers {
     }
 
     /// Queries every broker of a group. A broker that does not respond yields an error entry.
-    pub async fn members(&self, group: usize) -> Vec<Result<Member>> {
+    pub async fn members(&self, group: usize) -> Vec<Result<BrokerStatus>> {
         self.members_since(group, &[]).await
     }
 
@@ -155,8 +155,8 @@ impl Brokers {
     pub(super) async fn members_since(
         &self,
         group: usize,
-        earlier: &[Member],
-    ) -> Vec<Result<Member>> {
+        earlier: &[BrokerStatus],
+    ) -> Vec<Result<BrokerStatus>> {
         join_all(
             self.groups[group]
                 .iter()
@@ -169,7 +169,7 @@ impl Brokers {
     ///
     /// # Errors
     /// When the master does not respond.
-    pub async fn tables(&self, master: &Member) -> Result<Tables> {
+    pub async fn tables(&self, master: &BrokerStatus) -> Result<Tables> {
         let tables = Tables::read(
             &self.client,
             &master.address,
@@ -208,7 +208,7 @@ impl Brokers {
     }
 }
 
-impl Member {
+impl BrokerStatus {
     /// Returns the master among the brokers of a group.
     ///
     /// # Errors
@@ -310,11 +310,11 @@ mod tests {
                 ("brokerRole", role),
                 ("enableControllerMode", has_controllers),
             ];
-            let member = Member {
+            let member = BrokerStatus {
                 settings: settings
                     .map(|(key, value)| (key.to_owned(), value.to_owned()))
                     .into(),
-                ..Member::default()
+                ..BrokerStatus::default()
             };
             assert_eq!(member.may_be_followed(), expected, "{settings:?}");
         }

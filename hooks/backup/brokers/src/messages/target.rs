@@ -11,13 +11,16 @@ use midships_client_rocketmq::system::is_temporary;
 use super::anchor::MessageAnchor;
 use super::format::QueueEndsByTopic;
 use super::group::GroupPlan;
-use super::log_copy::Ledger;
-use super::survey::{Brokers, Member, unavailable};
+use super::log_copy::MessageCounts;
+use super::survey::{BrokerStatus, Brokers, unavailable};
 
 impl Brokers {
     /// Returns the anchors of the broker's messages if all came from `helm test`, and otherwise
     /// `None`.
-    pub(super) async fn test_messages(&self, member: &Member) -> Result<Option<BTreeSet<String>>> {
+    pub(super) async fn test_messages(
+        &self,
+        member: &BrokerStatus,
+    ) -> Result<Option<BTreeSet<String>>> {
         if member.log.start > 0 || member.log.end > MAX_TEST_BYTES {
             return Ok(None);
         }
@@ -40,7 +43,7 @@ impl Brokers {
     ///
     /// # Errors
     /// When the broker does not respond.
-    pub async fn is_unused(&self, member: &Member) -> Result<bool> {
+    pub async fn is_unused(&self, member: &BrokerStatus) -> Result<bool> {
         Ok(self.test_messages(member).await?.is_some())
     }
 
@@ -54,7 +57,7 @@ impl Brokers {
         &self,
         address: &str,
         plan: &GroupPlan,
-        ledger: Option<&Ledger>,
+        ledger: Option<&MessageCounts>,
     ) -> Result<Option<String>> {
         let mut ends = QueueEndsByTopic::new();
         for (topic, id) in plan.ends.keys() {

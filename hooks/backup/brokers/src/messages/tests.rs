@@ -12,9 +12,9 @@ use serde_json::{Value, json};
 
 use super::format::{BaseDocument, BaseGroupState, SAMPLE, Sample};
 use super::group::GroupPlan;
-use super::log_copy::{CommitLogRewriter, Ledger};
+use super::log_copy::{CommitLogRewriter, MessageCounts};
 use super::plan::{FrameDispatcher, Point};
-use super::survey::Member;
+use super::survey::BrokerStatus;
 use super::tables::{OFFSETS, SETTINGS, TIMERS, TOPICS, Tables};
 use super::timers;
 
@@ -160,7 +160,7 @@ fn restore_with_ledgers(
     origin: BaseDocument,
     frames: &Frames,
     second: i64,
-) -> Result<Vec<(GroupPlan, Queues, Ledger)>> {
+) -> Result<Vec<(GroupPlan, Queues, MessageCounts)>> {
     let frames = || {
         frames.iter().map(|(shard, time, offset, bytes)| Frame {
             shard: *shard,
@@ -381,7 +381,7 @@ fn a_target_needs_the_recorded_delay_levels_and_timer_wheel() {
             Some("brokers.configuration.timerWheelEnable"),
         ),
     ] {
-        let mut member = Member::default();
+        let mut member = BrokerStatus::default();
         member.settings = [("messageDelayLevel", levels), ("timerWheelEnable", wheel)]
             .map(|(key, value)| (key.to_owned(), value.to_owned()))
             .into();

@@ -18,7 +18,7 @@ const TIMEOUT: Duration = Duration::from_mins(2);
 /// The directories at which the Secrets for the source cluster are mounted.
 #[derive(Debug)]
 #[non_exhaustive]
-pub struct Mounts {
+pub struct SourceSecretMounts {
     /// The directory with the file `password`, and optionally `username`.
     pub login: PathBuf,
     /// The directory with the TLS Secret. It has the same path in the Job and on every RabbitMQ
@@ -26,7 +26,7 @@ pub struct Mounts {
     pub tls: PathBuf,
 }
 
-impl Default for Mounts {
+impl Default for SourceSecretMounts {
     fn default() -> Self {
         Self {
             login: "/etc/midships-source".into(),
@@ -79,7 +79,7 @@ fn amqp_url(settings: &Migration) -> String {
 }
 
 impl SourceCluster {
-    pub fn new(settings: &Migration, mounts: &Mounts) -> Result<Self> {
+    pub fn new(settings: &Migration, mounts: &SourceSecretMounts) -> Result<Self> {
         let missing = |field: &str, secret: &str, key: &str| {
             Problem::new(
                 field,

@@ -150,7 +150,7 @@ mod tests {
 
     use super::*;
     use crate::objects::{REVISION, parse};
-    use crate::rollout::Applied;
+    use crate::rollout::AppliedRevision;
     use crate::rollout::tests::example;
 
     fn running(digest: &str, ready: [&str; 3]) -> Snapshot {
@@ -172,8 +172,10 @@ mod tests {
     #[test]
     fn only_healthy_pods_that_restart_are_checked() {
         let mut rollout = example(2, &Value::Null);
-        (rollout.applied, rollout.rendering.pods) =
-            (Some(Applied::default()), parse(json!({"server": {}})));
+        (rollout.applied, rollout.rendering.pods) = (
+            Some(AppliedRevision::default()),
+            parse(json!({"server": {}})),
+        );
         let checked = |live: &Snapshot, checks_install| {
             let found = replacements(&rollout, live, checks_install).unwrap();
             found
@@ -220,7 +222,7 @@ mod tests {
     fn an_image_that_a_post_renderer_rewrites_is_not_pulled_before_the_apply() {
         let mut rollout = example(1, &Value::Null);
         rollout.rendering.pods = parse(json!({"server": server("origin:2")}));
-        let applied = rollout.applied.insert(Applied::default());
+        let applied = rollout.applied.insert(AppliedRevision::default());
         applied.rendering.chart_pods = parse(json!({"server": server("origin:1")}));
         for (running, applied, expected) in [
             ("origin:1", "origin:1", "origin:2"),
