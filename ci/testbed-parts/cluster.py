@@ -17,13 +17,13 @@ import nodes
 import peering
 import processes
 from binaries import build, parts, program
+from control_network import CONTROL_NETWORK, in_network
 from nodes import Node
 from places import (
     API_ADDRESS, BALANCED_RANGE, CACHE, CLIENT_ADDRESS, CONTROL_ADDRESS, DNS_SERVICE_ADDRESS, FIRST_STATE, IPV6, IS_SECOND, NAME,
     NO_POLICIES, PARTS, PKI, POD_RANGE, REGISTRY_ADDRESS, SERVICE_RANGE, STATE, SUBNET, BedError, fingerprint, lock, run, say,
 )
 
-CONTROL_NETWORK = f"{NAME}-control"
 CLIENT_NETWORK = f"{NAME}-client"
 SWITCH_NETWORK = f"{NAME}-switch"
 SWITCH = ["nsenter", f"--net=/run/netns/{SWITCH_NETWORK}", "ip", "link"]
@@ -31,22 +31,11 @@ LOOP_MAJOR, LOOP_CONTROL, LOOP_DEVICES = 7, (10, 237), 128
 CONTROL = STATE / "control"
 ETCD = "http://127.0.0.1:2379"
 DAEMONS = ["etcd", "api-server", "controller-manager", "scheduler", "registry", "dns", "proxy", "provisioner", "balancer"]
-# A namespace of mounts for one command, in which the names of the cluster resolve.
-WITH_NAMES = 'mount --bind "$1" /etc/hosts && mount --bind "$2" /etc/resolv.conf && shift 2 && exec "$@"'
 
 
 def bed_lock():
     """One call at a time changes what runs."""
     return lock(CACHE / "bed.lock", "the test bed")
-
-
-def in_network(command):
-    """The command line that runs a command in the control plane's network, where the names of the cluster resolve."""
-    if not (STATE / "hosts").exists():
-        raise BedError("the test bed is down; `ci/testbed up` boots it")
-    own_mounts = ["unshare", "--mount", "--propagation", "private", "sh", "-c", WITH_NAMES, "net"]
-    files = [str(STATE / "hosts"), str(STATE / "resolv.conf")]
-    return ["nsenter", f"--net=/run/netns/{CONTROL_NETWORK}", *own_mounts, *files, *map(str, command)]
 
 
 def outside(command):

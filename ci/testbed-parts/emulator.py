@@ -16,6 +16,7 @@ import certificates
 import cluster
 import debian
 import nodes
+from control_network import CONTROL_NETWORK
 from places import CACHE, IPV6, PARTS, PKI, STATE, BedError, fingerprint, lock, run, say
 
 NODE = nodes.Node("node9")
@@ -87,7 +88,7 @@ def initial_ramdisk(root: Path, work: Path, mode: str) -> Path:
 
 def route(verb: str) -> None:
     """Adds or deletes the routes to the emulated node's pods."""
-    for network in [cluster.CONTROL_NETWORK, *(node.network for node in nodes.existing())]:
+    for network in [CONTROL_NETWORK, *(node.network for node in nodes.existing())]:
         run(["ip", "-n", network, "route", verb, NODE.pod_range, "via", NODE.address])
 
 

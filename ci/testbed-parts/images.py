@@ -8,12 +8,12 @@ import time
 from contextlib import contextmanager
 from pathlib import Path
 
-import cluster
 import recipes
 import recipes_haproxy
 import recipes_rabbitmq
 import recipes_redis
 import recipes_redis_conda
+from control_network import in_network
 from places import CACHE, PARTS, REGISTRY, REGISTRY_ADDRESS, BedError, fingerprint, lock, run, say
 
 BASE = ["pause:1", "busybox:1"]
@@ -108,7 +108,7 @@ def push(source, reference):
     """Pushes an image into the bed's registry: a docker-archive, an OCI archive or an OCI layout."""
     copy = ["skopeo", "copy", "--quiet", "--insecure-policy", "--dest-tls-verify=false"]
     target = f"docker://{REGISTRY_ADDRESS}/{reference.removeprefix(f'{REGISTRY}/')}"
-    run(cluster.in_network([*copy, f"{transport(Path(source))}:{source}", target]))
+    run(in_network([*copy, f"{transport(Path(source))}:{source}", target]))
 
 
 def transport(path):

@@ -18,6 +18,16 @@ def imports():
                     yield from ((f"{file.parent.name}.{file.stem}", name) for name in names)
 
 
+def sibling_imports():
+    """Imports between the modules of a directory that is not a package, such as testbed-parts."""
+    for file in CI.glob("*/*.py"):
+        if not file.with_name("__init__.py").exists():
+            for node in ast.walk(ast.parse(file.read_text())):
+                names = [alias.name for alias in node.names] if isinstance(node, ast.Import) else []
+                names += [node.module] if isinstance(node, ast.ImportFrom) else []
+                yield from ((file, sibling) for name in names if (sibling := file.with_name(f"{name}.py")).exists())
+
+
 class Imports(unittest.TestCase):
     def test_there_is_an_order(self):
         edges = list(imports())
@@ -27,3 +37,10 @@ class Imports(unittest.TestCase):
                 graph[unit(importer)] |= {unit(imported)} - {unit(importer)}
             order = list(TopologicalSorter(graph).static_order())
             self.assertLess(order.index(unit("scenarios.bed")), order.index(unit("publication.registry")))
+
+    def test_modules_outside_packages_have_an_order(self):
+        sorter = TopologicalSorter()
+        for importer, imported in sibling_imports():
+            sorter.add(importer, imported)
+        order = list(sorter.static_order())
+        self.assertLess(order.index(CI / "testbed-parts/images.py"), order.index(CI / "testbed-parts/cluster.py"))
