@@ -20,8 +20,8 @@ use crate::lease;
 use crate::report::{Outcome, Report};
 use crate::runner;
 use crate::simulation::{
-    BEGINNING, Fault, Ground, Interaction, Obstacle, Shared, SimulatedWorld, Simulation, Spot,
-    Touch, Turnstile, locked,
+    BEGINNING, DirectedStep, Fault, Interaction, InteractionKind, PermanentFault, SharedState,
+    SharedStateHandle, SimulatedWorld, Simulation, ThreadScheduler, locked,
 };
 use crate::step::{Direction, Operation, Step};
 use crate::world::Interrupted;
@@ -114,7 +114,7 @@ const KINDS: [(Kind, &str); 13] = [
 
 /// The number of cases that ran, by step, direction and kind.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Counts {
+pub struct CaseCounts {
     /// The scenario's name.
     pub name: String,
     /// The steps of the plan, in order.
@@ -127,7 +127,10 @@ pub struct Counts {
     pub runs: usize,
 }
 
-impl Counts {
+/// The former name of [`CaseCounts`].
+pub use self::CaseCounts as Counts;
+
+impl CaseCounts {
     /// The total number of cases, including interleaved schedules.
     #[must_use]
     pub fn total(&self) -> usize {
@@ -141,7 +144,7 @@ impl Counts {
         self.cases.get(&key).copied().unwrap_or(0)
     }
 
-    fn count(&mut self, spot: Option<Spot>, kind: Kind) {
+    fn count(&mut self, spot: Option<DirectedStep>, kind: Kind) {
         let (step, undoing) = match spot {
             Some((direction, step)) => (Some(step), direction == Direction::Undoing),
             None => (None, false),
@@ -150,7 +153,7 @@ impl Counts {
     }
 }
 
-impl fmt::Display for Counts {
+impl fmt::Display for CaseCounts {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (total, runs) = (self.total(), self.runs);
         writeln!(
@@ -235,7 +238,7 @@ impl std::error::Error for Failure {}
 ///
 /// # Errors
 /// Returns the first failed case, or the steps that had no case of some kind.
-pub fn exercise<S, O>(scenario: Scenario<'_, S, O>) -> Result<Counts, Failure>
+pub fn exercise<S, O>(scenario: Scenario<'_, S, O>) -> Result<CaseCounts, Failure>
 where
     S: Simulation + Send,
     O: Operation + Sync,
@@ -259,7 +262,7 @@ enum ExpectedOutcome {
 #[derive(Clone, Debug)]
 struct Case {
     name: String,
-    obstacles: Vec<(Spot, Obstacle)>,
+    obstacles: Vec<(DirectedStep, PermanentFault)>,
     fault: Option<(usize, Fault)>,
     /// If set, only this many requests of the faulted command take effect.
     cut: Option<usize>,
@@ -279,7 +282,7 @@ struct CaseResult {
 /// One way to make a plan fail and roll back, with the interactions of that run.
 struct RollbackRun {
     name: String,
-    obstacles: Vec<(Spot, Obstacle)>,
+    obstacles: Vec<(DirectedStep, PermanentFault)>,
     /// The step that fails.
     step: usize,
     /// Whether this is the step's first failure mode that ended in a rollback.
@@ -295,7 +298,7 @@ impl RollbackRun {
     fn acts(&self) -> bool {
         let undoing = Some((Direction::Undoing, self.step));
         self.trace.iter().any(|interaction| {
-            interaction.spot == undoing && matches!(interaction.touch, Touch::Perform)
+            interaction.spot == undoing && matches!(interaction.touch, InteractionKind::Perform)
         })
     }
 }
@@ -309,9 +312,9 @@ struct Harness<'a, S, O> {
     single_fault: Option<usize>,
     /// The number of requests of each command in the last run without a fault.
     requests: BTreeMap<usize, usize>,
-    counts: Counts,
+    counts: CaseCounts,
     /// The number of cases encountered so far, including those that sampling skipped.
-    met: BTreeMap<(Option<Spot>, Kind), u64>,
+    met: BTreeMap<(Option<DirectedStep>, Kind), u64>,
     /// How many simulated milliseconds a run may take.
     budget: u64,
     /// The steps that performed a command, by direction.
@@ -330,9 +333,9 @@ where
 {
     fn new(scenario: Scenario<'a, S, O>) -> Self {
         let only = scenario.only.clone().or_else(|| std::env::var(ONLY).ok());
-        let counts = Counts {
+        let counts = CaseCounts {
             name: scenario.name.to_owned(),
-            ..Counts::default()
+            ..CaseCounts::default()
         };
         Self {
             single_fault: None,
@@ -393,8 +396,8 @@ where
         Ok(())
     }
 
-    fn fresh(&self) -> Shared<S> {
-        Arc::new(Mutex::new(Ground::new(self.scenario.start.clone())))
+    fn fresh(&self) -> SharedStateHandle<S> {
+        Arc::new(Mutex::new(SharedState::new(self.scenario.start.clone())))
     }
 
     /// Runs without faults to record the plan and the final state, and checks that a second run
@@ -452,7 +455,7 @@ where
         Ok(trace)
     }
 
-    fn learn_plan(&mut self, ground: &Shared<S>) {
+    fn learn_plan(&mut self, ground: &SharedStateHandle<S>) {
         self.counts.steps.clone_from(&locked(ground).plan);
         // The journal keeps only a summary of a closed plan, so plan again to get the steps.
         let fresh = self.fresh();
@@ -461,7 +464,7 @@ where
         let survey = self.scenario.operation.limits();
         let mut seconds = survey.seconds;
         if let Ok(runner::Preview {
-            planning: crate::step::Planning::Steps(steps),
+            planning: crate::step::PlanningOutcome::Steps(steps),
             ..
         }) = planned
         {
@@ -479,7 +482,7 @@ where
 
     fn note_acting(&mut self, trace: &[Interaction]) {
         for interaction in trace {
-            if let (Touch::Perform, Some((direction, step))) =
+            if let (InteractionKind::Perform, Some((direction, step))) =
                 (&interaction.touch, interaction.spot)
             {
                 self.acting.insert((direction == Direction::Undoing, step));
@@ -494,16 +497,19 @@ where
             let performed = undisturbed
                 .iter()
                 .filter(|interaction| {
-                    interaction.touch == Touch::Perform
+                    interaction.touch == InteractionKind::Perform
                         && interaction.spot == Some((Direction::Doing, step))
                 })
                 .count();
             let last = performed.saturating_sub(1);
             let mut after = 0;
-            let mut ways = vec![("blind".to_owned(), Obstacle::Blind)];
+            let mut ways = vec![("blind".to_owned(), PermanentFault::Blind)];
             if self.acting.contains(&(false, step)) {
-                ways.push(("blind-after-act".to_owned(), Obstacle::BlindAfterAct));
-                ways.push(("declined-after-0".to_owned(), Obstacle::Declined { after }));
+                ways.push(("blind-after-act".to_owned(), PermanentFault::BlindAfterAct));
+                ways.push((
+                    "declined-after-0".to_owned(),
+                    PermanentFault::Declined { after },
+                ));
             }
             let mut next = 0;
             while let Some((way, obstacle)) = ways.get(next).cloned() {
@@ -512,7 +518,7 @@ where
                 let obstacles = vec![((Direction::Doing, step), obstacle)];
                 let reached = self.obstruct(step, name, obstacles, &mut families)?;
                 // Let more commands through each time, until the step no longer fails.
-                if let (Obstacle::Declined { .. }, true) = (obstacle, reached) {
+                if let (PermanentFault::Declined { .. }, true) = (obstacle, reached) {
                     after = if self.every {
                         after + 1
                     } else {
@@ -520,7 +526,7 @@ where
                     };
                     ways.push((
                         format!("declined-after-{after}"),
-                        Obstacle::Declined { after },
+                        PermanentFault::Declined { after },
                     ));
                 }
             }
@@ -542,7 +548,7 @@ where
         &mut self,
         step: usize,
         name: String,
-        obstacles: Vec<(Spot, Obstacle)>,
+        obstacles: Vec<(DirectedStep, PermanentFault)>,
         families: &mut Vec<RollbackRun>,
     ) -> Result<bool, Failure> {
         let case = Case {
@@ -588,12 +594,12 @@ where
                 is_own || family.first && is_other
             }
             Some((Direction::Doing, _)) => match &interaction.touch {
-                Touch::WriteEvents(events) => events
+                InteractionKind::WriteEvents(events) => events
                     .iter()
                     .any(|event| matches!(event, Event::Failed { .. })),
                 _ => false,
             },
-            None => interaction.touch == Touch::WriteClosed,
+            None => interaction.touch == InteractionKind::WriteClosed,
         }
     }
 
@@ -601,7 +607,7 @@ where
     fn inject_faults(
         &mut self,
         prefix: &str,
-        obstacles: &[(Spot, Obstacle)],
+        obstacles: &[(DirectedStep, PermanentFault)],
         at: usize,
         interaction: &Interaction,
         expected: ExpectedOutcome,
@@ -610,18 +616,20 @@ where
         let mut faults: Vec<(Kind, Fault)> = Vec::new();
         match touch {
             // A stale response is a fault only if it differs from the current one.
-            Touch::Ask(differing) => {
+            InteractionKind::Ask(differing) => {
                 faults.extend(
                     differing
                         .iter()
                         .map(|query| (Kind::Stale, Fault::Stale(*query))),
                 );
             }
-            Touch::ReadJournal | Touch::ReadLease => faults.push((Kind::Stale, Fault::Stale(0))),
+            InteractionKind::ReadJournal | InteractionKind::ReadLease => {
+                faults.push((Kind::Stale, Fault::Stale(0)))
+            }
             write => {
                 let (before, after) = crash_kinds(write);
                 faults.extend([(before, Fault::CrashBefore), (after, Fault::CrashAfter)]);
-                if *write == Touch::Perform {
+                if *write == InteractionKind::Perform {
                     faults.push((Kind::Repeated, Fault::Repeated));
                 }
                 faults.extend([
@@ -648,7 +656,7 @@ where
             let name = format!("{prefix}{at}:{fault:?}{suffix}");
             // If another runner rolled the plan back, or the crash came just after the rollback, a
             // new plan follows. The changes kept from the first plan may get it past the obstacle.
-            let begins_anew = kind == Kind::Overtaken || *touch == Touch::WriteClosed;
+            let begins_anew = kind == Kind::Overtaken || *touch == InteractionKind::WriteClosed;
             let expected = if kind == Kind::Stale || begins_anew {
                 ExpectedOutcome::Settled
             } else {
@@ -663,13 +671,13 @@ where
                 unaided: matches!(
                     fault,
                     Fault::Repeated | Fault::AnswerLost | Fault::RequestLost
-                ) || (refused && *touch == Touch::Perform),
+                ) || (refused && *touch == InteractionKind::Perform),
                 stops: match touch {
                     _ if matches!(fault, Fault::CrashBefore | Fault::CrashAfter) => {
-                        *touch != Touch::ReleaseLease
+                        *touch != InteractionKind::ReleaseLease
                     }
-                    Touch::Perform | Touch::ReleaseLease => false,
-                    Touch::TakeLease => fault == Fault::Forbidden,
+                    InteractionKind::Perform | InteractionKind::ReleaseLease => false,
+                    InteractionKind::TakeLease => fault == Fault::Forbidden,
                     _ => refused,
                 },
                 expected,
@@ -687,7 +695,7 @@ where
     }
 
     /// Counts a case, and returns whether sampling and the name filter select it.
-    fn is_wanted(&mut self, spot: Option<Spot>, kind: Kind, name: &str) -> bool {
+    fn is_wanted(&mut self, spot: Option<DirectedStep>, kind: Kind, name: &str) -> bool {
         let met = self.met.entry((spot, kind)).or_default();
         *met += 1;
         let is_next = self.every || *met % SHARE == 1;
@@ -750,7 +758,7 @@ where
     fn finish(
         &mut self,
         case: &Case,
-        ground: &Shared<S>,
+        ground: &SharedStateHandle<S>,
         first: Result<Outcome, Interrupted>,
         reports: &mut Vec<Report>,
     ) -> Result<Outcome, Interrupted> {
@@ -790,9 +798,9 @@ where
             for step in undone {
                 let spot = (Direction::Undoing, step);
                 for (way, obstacle) in [
-                    ("blind", Obstacle::Blind),
-                    ("blind-after-act", Obstacle::BlindAfterAct),
-                    ("declined", Obstacle::Declined { after: 0 }),
+                    ("blind", PermanentFault::Blind),
+                    ("blind-after-act", PermanentFault::BlindAfterAct),
+                    ("declined", PermanentFault::Declined { after: 0 }),
                 ] {
                     let mut obstacles = family.obstacles.clone();
                     obstacles.push((spot, obstacle));
@@ -840,7 +848,7 @@ where
         };
         let ground = self.fresh();
         locked(&ground).obstacles.clone_from(&case.obstacles);
-        let turnstile = Arc::new(Turnstile::new(seed, 2));
+        let turnstile = Arc::new(ThreadScheduler::new(seed, 2));
         let operation = self.scenario.operation;
         let runs: Vec<(Result<Outcome, Interrupted>, Vec<Report>)> = std::thread::scope(|scope| {
             let threads: Vec<_> = ["one", "two"]
@@ -889,7 +897,7 @@ where
     fn verify(
         &self,
         case: &str,
-        ground: &Shared<S>,
+        ground: &SharedStateHandle<S>,
         expected: ExpectedOutcome,
         outcome: &Result<Outcome, Interrupted>,
         reports: &[Report],
@@ -933,7 +941,13 @@ where
         Ok(())
     }
 
-    fn failure(&self, case: &str, why: &str, ground: &Shared<S>, reports: &[Report]) -> Failure {
+    fn failure(
+        &self,
+        case: &str,
+        why: &str,
+        ground: &SharedStateHandle<S>,
+        reports: &[Report],
+    ) -> Failure {
         Failure {
             scenario: self.scenario.name.to_owned(),
             case: case.to_owned(),
@@ -1027,16 +1041,18 @@ fn is_within_wait(trace: &[Interaction], at: usize) -> bool {
     let Some((this, after)) = rest.split_first() else {
         return false;
     };
-    matches!(this.touch, Touch::RenewLease | Touch::WriteNote)
-        && before.contains(this)
+    matches!(
+        this.touch,
+        InteractionKind::RenewLease | InteractionKind::WriteNote
+    ) && before.contains(this)
         && after.contains(this)
 }
 
 /// The kinds under which a crash before and a crash after this write are counted.
-fn crash_kinds(write: &Touch) -> (Kind, Kind) {
+fn crash_kinds(write: &InteractionKind) -> (Kind, Kind) {
     match write {
-        Touch::Perform => (Kind::CrashAfterIntent, Kind::CrashAfterAct),
-        Touch::WriteEvents(events) => {
+        InteractionKind::Perform => (Kind::CrashAfterIntent, Kind::CrashAfterAct),
+        InteractionKind::WriteEvents(events) => {
             let begins = matches!(
                 events.first(),
                 Some(Event::Started { .. } | Event::UndoStarted { .. })
@@ -1061,9 +1077,9 @@ fn crash_kinds(write: &Touch) -> (Kind, Kind) {
 /// Removes a runner from the turnstile when its thread ends or panics, so that the other runner
 /// does not wait forever.
 struct TurnstileGuard<'a, S: Simulation> {
-    turnstile: &'a Turnstile,
+    turnstile: &'a ThreadScheduler,
     place: usize,
-    ground: &'a Shared<S>,
+    ground: &'a SharedStateHandle<S>,
 }
 
 impl<S: Simulation> Drop for TurnstileGuard<'_, S> {

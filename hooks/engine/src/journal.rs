@@ -27,8 +27,16 @@ mod text;
 mod transition;
 
 pub use description::describe;
+/// The former name of [`FinishedPlan`].
+pub use document::FinishedPlan as Finished;
+/// The former name of [`OpenPlan`].
+pub use document::OpenPlan as Open;
 pub(crate) use document::PROGRESS;
-pub use document::{Ending, Finished, Journal, Note, Open};
+/// The former name of [`PlanOutcome`].
+pub use document::PlanOutcome as Ending;
+/// The former name of [`ProgressNote`].
+pub use document::ProgressNote as Note;
+pub use document::{FinishedPlan, Journal, OpenPlan, PlanOutcome, ProgressNote};
 pub use error::Error;
 pub use limits::{CAPACITY, FINISHED_KEPT, FORMAT, HANDOVERS_KEPT, worst_case};
 pub use plan::{Plan, PlannedStep};

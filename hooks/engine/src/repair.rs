@@ -4,13 +4,13 @@ use crate::journal::Journal;
 use crate::lease;
 use crate::remedy::Remedy::{Reapply, Rollback};
 use crate::report::Outcome;
-use crate::runner::{self, REPAIR_PHASE, Surveys, is_abandonable};
-use crate::step::{Limits, Operation, Planning, Problem, Seen, Step};
+use crate::runner::{self, PlanningTime, REPAIR_PHASE, is_abandonable};
+use crate::step::{Limits, Operation, PlanningOutcome, Problem, Responses, Step};
 use crate::world::{Interrupted, StoreFault, World};
 
 /// The result of a self-healing run.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Healing {
+pub enum HealingOutcome {
     /// No repair is needed. Nothing was written.
     Healthy,
     /// No repair is possible now, for this reason. Nothing was written.
@@ -18,6 +18,9 @@ pub enum Healing {
     /// Repairs ran under the lease.
     Ran(Outcome),
 }
+
+/// The former name of [`HealingOutcome`].
+pub use self::HealingOutcome as Healing;
 
 /// Plans the repairs without the lease, and runs them under it only if one has work to do.
 ///
@@ -29,17 +32,17 @@ pub fn heal<W, S>(
     world: &mut W,
     operations: &[&dyn Operation<Step = S>],
     identity: &str,
-) -> Result<Healing, Interrupted>
+) -> Result<HealingOutcome, Interrupted>
 where
     S: Step,
     W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
     let journal = match world.read_journal().map(|stored| Journal::verify(&stored)) {
         Ok(Ok(journal)) => journal,
-        Ok(Err(error)) => return Ok(Healing::Skipped(error.to_string())),
+        Ok(Err(error)) => return Ok(HealingOutcome::Skipped(error.to_string())),
         Err(StoreFault::Interrupted(interrupted)) => return Err(interrupted),
         Err(fault) => {
-            return Ok(Healing::Skipped(lease::described(
+            return Ok(HealingOutcome::Skipped(lease::described(
                 "reading the journal",
                 &fault,
             )));
@@ -49,7 +52,7 @@ where
     if let Some(open) = journal.open() {
         is_needed = open.plan.phase == REPAIR_PHASE;
         if !is_needed && open.effective() > 0 && !is_abandonable::<S>(open) {
-            return Ok(Healing::Skipped(format!(
+            return Ok(HealingOutcome::Skipped(format!(
                 "operation {} is unfinished; to finish it, {Reapply}; to undo it, {Rollback}",
                 open.plan.operation
             )));
@@ -58,12 +61,12 @@ where
     let mut obstacle = None;
     for &operation in operations {
         match runner::plan_once(world, operation)? {
-            Planning::Steps(steps) => is_needed |= !steps.is_empty(),
+            PlanningOutcome::Steps(steps) => is_needed |= !steps.is_empty(),
             planning => obstacle = obstacle.or(obstacle_of(&planning)),
         }
     }
     if !is_needed {
-        return Ok(obstacle.map_or(Healing::Healthy, Healing::Skipped));
+        return Ok(obstacle.map_or(HealingOutcome::Healthy, HealingOutcome::Skipped));
     }
     let repairs: Vec<_> = operations
         .iter()
@@ -73,18 +76,20 @@ where
         })
         .collect();
     let repairs: Vec<&dyn Operation<Step = S>> = repairs.iter().map(|repair| repair as _).collect();
-    runner::run_all(world, &repairs, Surveys::InTurn, identity).map(Healing::Ran)
+    runner::run_all(world, &repairs, PlanningTime::InTurn, identity).map(HealingOutcome::Ran)
 }
 
-fn obstacle_of<S>(planning: &Planning<S>) -> Option<String> {
+fn obstacle_of<S>(planning: &PlanningOutcome<S>) -> Option<String> {
     match planning {
-        Planning::Wait { why, .. } => Some(why.clone()),
-        Planning::Refused(Problem {
+        PlanningOutcome::Wait { why, .. } => Some(why.clone()),
+        PlanningOutcome::Refused(Problem {
             object,
             why,
             remedy,
         }) => Some(format!("{object}: {why}; {remedy}")),
-        Planning::Nothing { .. } | Planning::Absent { .. } | Planning::Steps(_) => None,
+        PlanningOutcome::Nothing { .. }
+        | PlanningOutcome::Absent { .. }
+        | PlanningOutcome::Steps(_) => None,
     }
 }
 
@@ -114,13 +119,13 @@ impl<S: Step> Operation for Repair<'_, S> {
         self.operation.limits()
     }
 
-    fn observe(&self, seen: &Seen<S::Query, S::Answer>) -> Vec<S::Query> {
+    fn observe(&self, seen: &Responses<S::Query, S::Answer>) -> Vec<S::Query> {
         self.operation.observe(seen)
     }
 
-    fn plan(&self, seen: &Seen<S::Query, S::Answer>) -> Planning<S> {
+    fn plan(&self, seen: &Responses<S::Query, S::Answer>) -> PlanningOutcome<S> {
         let planning = self.operation.plan(seen);
-        obstacle_of(&planning).map_or(planning, |why| Planning::Nothing {
+        obstacle_of(&planning).map_or(planning, |why| PlanningOutcome::Nothing {
             why: format!("left for a later run: {why}"),
         })
     }

@@ -47,7 +47,7 @@ impl Outcome {
 
 /// A step's position in its plan, for display.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Place {
+pub struct StepPosition {
     /// Whether the plan is moving forward or rolling back.
     pub direction: Direction,
     /// The step's position, counted from 1.
@@ -57,6 +57,9 @@ pub struct Place {
     /// The step's name.
     pub name: String,
 }
+
+/// The former name of [`StepPosition`].
+pub use self::StepPosition as Place;
 
 /// A progress message for the user. Reports never affect the run.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -106,7 +109,7 @@ pub enum Report {
         /// The operation's name.
         operation: String,
         /// The step to resume at; `None` if the plan only remains to be closed.
-        place: Option<Place>,
+        place: Option<StepPosition>,
         /// The lease epoch of the resuming run.
         epoch: u64,
     },
@@ -120,11 +123,11 @@ pub enum Report {
         direction: Direction,
     },
     /// This run has started to work on a step.
-    StepStarted(Place),
+    StepStarted(StepPosition),
     /// A step's commands are about to be performed.
     StepActing {
         /// The step's position and name.
-        place: Place,
+        place: StepPosition,
         /// The reason for the commands.
         why: String,
         /// Which attempt this is, counted from 1.
@@ -135,14 +138,14 @@ pub enum Report {
     /// A command may not have been carried out; the step is observed again.
     StepFault {
         /// The step's position and name.
-        place: Place,
+        place: StepPosition,
         /// The command's error.
         why: String,
     },
     /// A step's condition does not hold yet, and it has no command to run.
     StepWaiting {
         /// The step's position and name.
-        place: Place,
+        place: StepPosition,
         /// A description of the wait.
         why: String,
         /// The step's progress, if it can be counted.
@@ -155,14 +158,14 @@ pub enum Report {
     /// A step's condition was observed to hold.
     StepDone {
         /// The step's position and name.
-        place: Place,
+        place: StepPosition,
         /// How many seconds it took in this run.
         seconds: u64,
     },
     /// A step, or its undo, failed.
     StepFailed {
         /// The step's position and name.
-        place: Place,
+        place: StepPosition,
         /// The reason for the failure, and the remedy.
         problem: Problem,
     },
@@ -182,7 +185,7 @@ pub enum Report {
     },
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for StepPosition {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self {
             direction,
@@ -336,7 +339,7 @@ mod tests {
 
     #[test]
     fn lines_carry_counts_and_time() {
-        let place = Place {
+        let place = StepPosition {
             direction: Direction::Doing,
             index: 2,
             total: 5,
@@ -357,7 +360,7 @@ mod tests {
             waiting.to_string(),
             "step 2 of 5 list_pushed: waiting: brokers register, 3 of 4 brokers (7 s, timeout 60 s)"
         );
-        let undo = Report::StepStarted(Place {
+        let undo = Report::StepStarted(StepPosition {
             direction: Direction::Undoing,
             ..place
         });

@@ -14,11 +14,13 @@ use self::survey::survey;
 use crate::journal::{self, Journal};
 use crate::lease::{self, Acquisition, Lease, StopReason};
 use crate::report::Report;
-use crate::step::{Operation, Planning, Problem, Step};
+use crate::step::{Operation, PlanningOutcome, Problem, Step};
 use crate::world::{Interrupted, StoreFault, World};
 
 pub(crate) use self::context::{read_journal, tell_end, write_journal};
-pub use self::plans::Surveys;
+pub use self::plans::PlanningTime;
+/// The former name of [`PlanningTime`].
+pub use self::plans::PlanningTime as Surveys;
 pub(crate) use self::plans::{REPAIR_PHASE, is_abandonable};
 pub use crate::report::Outcome;
 
@@ -29,7 +31,7 @@ pub struct Preview<S> {
     /// to resolve that first.
     pub open: Option<String>,
     /// The result of planning.
-    pub planning: Planning<S>,
+    pub planning: PlanningOutcome<S>,
 }
 
 /// Plans an operation without writing anything or taking the lease.
@@ -73,7 +75,7 @@ pub fn describe_open_plan<W: World>(world: &mut W) -> Result<Option<String>, Int
 pub fn plan_once<W, S>(
     world: &mut W,
     operation: &dyn Operation<Step = S>,
-) -> Result<Planning<S>, Interrupted>
+) -> Result<PlanningOutcome<S>, Interrupted>
 where
     S: Step,
     W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
@@ -136,7 +138,7 @@ where
     S: Step,
     W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
-    run_all(world, &[operation], Surveys::InTurn, identity)
+    run_all(world, &[operation], PlanningTime::InTurn, identity)
 }
 
 /// Runs operations in order under one lease, and stops at the first outcome other than `Done`.
@@ -148,7 +150,7 @@ where
 pub fn run_all<W, S>(
     world: &mut W,
     operations: &[&dyn Operation<Step = S>],
-    surveys: Surveys,
+    surveys: PlanningTime,
     identity: &str,
 ) -> Result<Outcome, Interrupted>
 where
@@ -207,7 +209,7 @@ fn with_lease<'a, W, S>(
     world: &mut W,
     first: &'a dyn Operation<Step = S>,
     operations: &[&'a dyn Operation<Step = S>],
-    surveys: Surveys,
+    surveys: PlanningTime,
     identity: &str,
     lease: &mut Lease,
 ) -> Result<Outcome, StopReason>
@@ -264,7 +266,9 @@ where
     S: Step,
     W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
-    if let Planning::Absent { why } = survey(operation, lease, None).poll_until_decided(world)? {
+    if let PlanningOutcome::Absent { why } =
+        survey(operation, lease, None).poll_until_decided(world)?
+    {
         world.report(&Report::NothingToDo { why });
         return Ok(Outcome::Done { changed: false });
     }

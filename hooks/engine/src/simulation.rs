@@ -9,11 +9,13 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
-use crate::journal::{self, Event, Journal, Open, State};
+use crate::journal::{self, Event, Journal, OpenPlan, State};
 use crate::lease::COMMAND_TIMEOUT_MILLISECONDS;
 use crate::report::Report;
 use crate::step::{Direction, Moment, Unanswered};
-use crate::world::{CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, Stored, World};
+use crate::world::{
+    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, StoredJournal, World,
+};
 
 /// The start time of simulated clocks: the first second of 2026.
 pub const BEGINNING: Moment = 1_767_225_600_000;
@@ -76,11 +78,14 @@ pub trait Simulation: Clone {
 }
 
 /// A direction and the zero-based index of a step.
-pub type Spot = (Direction, usize);
+pub type DirectedStep = (Direction, usize);
+
+/// The former name of [`DirectedStep`].
+pub use self::DirectedStep as Spot;
 
 /// A way to make a step fail permanently.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Obstacle {
+pub enum PermanentFault {
     /// No query gets a response while the step runs.
     Blind,
     /// No query gets a response after the step's first command.
@@ -91,6 +96,9 @@ pub enum Obstacle {
         after: usize,
     },
 }
+
+/// The former name of [`PermanentFault`].
+pub use self::PermanentFault as Obstacle;
 
 /// A one-time fault at one interaction of one runner.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -117,7 +125,7 @@ pub enum Fault {
 
 /// The kind of an interaction.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Touch {
+pub enum InteractionKind {
     /// A batch of queries. If the world compares responses, this lists the indices of the queries
     /// whose stale response would differ from the current one.
     Ask(Vec<usize>),
@@ -143,7 +151,10 @@ pub enum Touch {
     ReleaseLease,
 }
 
-impl Touch {
+/// The former name of [`InteractionKind`].
+pub use self::InteractionKind as Touch;
+
+impl InteractionKind {
     /// Whether the interaction changes the cluster, the journal or the lease.
     #[must_use]
     pub fn is_write(&self) -> bool {
@@ -155,14 +166,14 @@ impl Touch {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Interaction {
     /// The kind of read or write.
-    pub touch: Touch,
+    pub touch: InteractionKind,
     /// The step that was running, if any.
-    pub spot: Option<Spot>,
+    pub spot: Option<DirectedStep>,
 }
 
 /// The state shared by all runners of a test case.
 #[derive(Debug)]
-pub struct Ground<S> {
+pub struct SharedState<S> {
     /// The simulated servers and Kubernetes objects.
     pub simulation: S,
     /// The simulation before its last change, for stale responses.
@@ -170,17 +181,17 @@ pub struct Ground<S> {
     /// The current simulated time.
     pub clock: Moment,
     /// The content of the simulated journal ConfigMap.
-    pub journal: Stored,
-    journal_before: Stored,
+    pub journal: StoredJournal,
+    journal_before: StoredJournal,
     /// The content of the simulated Lease.
     pub lease: LeaseRecord,
     lease_before: LeaseRecord,
     versions: u64,
     /// The steps that are made to fail, and how.
-    pub obstacles: Vec<(Spot, Obstacle)>,
+    pub obstacles: Vec<(DirectedStep, PermanentFault)>,
     /// The plan that is open, as it was last written.
-    open: Option<Open>,
-    spot: Option<Spot>,
+    open: Option<OpenPlan>,
+    spot: Option<DirectedStep>,
     performed_at_spot: usize,
     /// The names of the steps of the plan that was opened last.
     pub plan: Vec<String>,
@@ -195,14 +206,17 @@ pub struct Ground<S> {
     remembers: bool,
 }
 
-impl<S: Simulation> Ground<S> {
+/// The former name of [`SharedState`].
+pub use self::SharedState as Ground;
+
+impl<S: Simulation> SharedState<S> {
     /// A world in which nothing has been written yet.
     #[must_use]
     pub fn new(mut simulation: S) -> Self {
         simulation.advance(BEGINNING);
-        let journal = Stored {
+        let journal = StoredJournal {
             version: "1".to_owned(),
-            ..Stored::default()
+            ..StoredJournal::default()
         };
         let lease = LeaseRecord {
             version: "1".to_owned(),
@@ -267,7 +281,7 @@ impl<S: Simulation> Ground<S> {
         }
     }
 
-    fn obstructed(&self) -> Option<Obstacle> {
+    fn obstructed(&self) -> Option<PermanentFault> {
         let here = self.spot?;
         self.obstacles
             .iter()
@@ -277,9 +291,9 @@ impl<S: Simulation> Ground<S> {
 
     fn is_blind(&self) -> bool {
         match self.obstructed() {
-            Some(Obstacle::Blind) => true,
-            Some(Obstacle::BlindAfterAct) => self.performed_at_spot > 0,
-            Some(Obstacle::Declined { .. }) | None => false,
+            Some(PermanentFault::Blind) => true,
+            Some(PermanentFault::BlindAfterAct) => self.performed_at_spot > 0,
+            Some(PermanentFault::Declined { .. }) | None => false,
         }
     }
 
@@ -300,9 +314,13 @@ impl<S: Simulation> Ground<S> {
     }
 
     /// Stores a written journal, and tracks the plan's current step.
-    fn store(&mut self, journal: &Stored, read: Option<Result<Journal, journal::Error>>) -> String {
+    fn store(
+        &mut self,
+        journal: &StoredJournal,
+        read: Option<Result<Journal, journal::Error>>,
+    ) -> String {
         let version = self.version();
-        let written = Stored {
+        let written = StoredJournal {
             version: version.clone(),
             data: journal.data.clone(),
         };
@@ -344,7 +362,7 @@ impl<S: Simulation> Ground<S> {
 }
 
 /// The plan's current or next step, with its direction.
-fn spot_of(open: &Open) -> Option<Spot> {
+fn spot_of(open: &OpenPlan) -> Option<DirectedStep> {
     match open.state {
         State::Failed { .. } if open.reversible() => open
             .effective()
@@ -359,7 +377,7 @@ fn spot_of(open: &Open) -> Option<Spot> {
 }
 
 /// Whether a write changes only the progress note.
-fn is_note(stored: &Stored, written: &Stored) -> bool {
+fn is_note(stored: &StoredJournal, written: &StoredJournal) -> bool {
     let is_verified = |(key, _): &(&String, &String)| *key != journal::PROGRESS;
     stored.data != written.data
         && stored
@@ -370,27 +388,35 @@ fn is_note(stored: &Stored, written: &Stored) -> bool {
 }
 
 /// Classifies a journal write by its effect on the open plan.
-fn touch_of(before: Option<&Open>, written: &Result<Journal, journal::Error>) -> Touch {
+fn touch_of(
+    before: Option<&OpenPlan>,
+    written: &Result<Journal, journal::Error>,
+) -> InteractionKind {
     let Ok(after) = written else {
-        return Touch::WriteEvents(Vec::new());
+        return InteractionKind::WriteEvents(Vec::new());
     };
     match (before, after.open()) {
-        (None, Some(_)) => Touch::WritePlan,
-        (_, None) => Touch::WriteClosed,
-        (Some(before), Some(after)) if before.entries == after.entries => Touch::WriteNote,
+        (None, Some(_)) => InteractionKind::WritePlan,
+        (_, None) => InteractionKind::WriteClosed,
+        (Some(before), Some(after)) if before.entries == after.entries => {
+            InteractionKind::WriteNote
+        }
         (Some(before), Some(after)) => {
             let known = before
                 .entries
                 .len()
                 .min(after.entries.len().saturating_sub(1));
             let new = after.entries.iter().skip(known);
-            Touch::WriteEvents(new.map(|entry| entry.event.clone()).collect())
+            InteractionKind::WriteEvents(new.map(|entry| entry.event.clone()).collect())
         }
     }
 }
 
 /// A handle to the state that the runners of a case share.
-pub type Shared<S> = Arc<Mutex<Ground<S>>>;
+pub type SharedStateHandle<S> = Arc<Mutex<SharedState<S>>>;
+
+/// The former name of [`SharedStateHandle`].
+pub use self::SharedStateHandle as Shared;
 
 /// Locks shared state, even if a runner's panic has poisoned the mutex.
 pub fn locked<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -409,15 +435,18 @@ enum WriteAccess {
 }
 
 /// A callback that lets another runner take over and finish.
-pub type Overtaking<'a> = Box<dyn FnOnce() + 'a>;
+pub type TakeoverCallback<'a> = Box<dyn FnOnce() + 'a>;
+
+/// The former name of [`TakeoverCallback`].
+pub use self::TakeoverCallback as Overtaking;
 
 /// One runner's access to the simulated world.
 pub struct SimulatedWorld<'a, S> {
-    ground: Shared<S>,
+    ground: SharedStateHandle<S>,
     name: String,
     fault: Option<(usize, Fault)>,
-    overtaking: Option<Overtaking<'a>>,
-    turnstile: Option<(Arc<Turnstile>, usize)>,
+    overtaking: Option<TakeoverCallback<'a>>,
+    turnstile: Option<(Arc<ThreadScheduler>, usize)>,
     /// The runner's interactions, in order.
     pub trace: Vec<Interaction>,
     /// The runner's reports, in order.
@@ -437,7 +466,7 @@ pub struct SimulatedWorld<'a, S> {
 impl<'a, S: Simulation> SimulatedWorld<'a, S> {
     /// Creates a runner's world in which no fault is injected.
     #[must_use]
-    pub fn new(ground: &Shared<S>, name: &str) -> Self {
+    pub fn new(ground: &SharedStateHandle<S>, name: &str) -> Self {
         Self {
             ground: Arc::clone(ground),
             name: name.to_owned(),
@@ -483,14 +512,14 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
 
     /// Sets the callback that runs while `Fault::Overtaken` suspends this runner.
     #[must_use]
-    pub fn with_overtaking(mut self, overtaking: Overtaking<'a>) -> Self {
+    pub fn with_overtaking(mut self, overtaking: TakeoverCallback<'a>) -> Self {
         self.overtaking = Some(overtaking);
         self
     }
 
     /// Makes this runner take turns with others, as number `place` of the turnstile.
     #[must_use]
-    pub fn with_turnstile(mut self, turnstile: &Arc<Turnstile>, place: usize) -> Self {
+    pub fn with_turnstile(mut self, turnstile: &Arc<ThreadScheduler>, place: usize) -> Self {
         self.turnstile = Some((Arc::clone(turnstile), place));
         self
     }
@@ -504,7 +533,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
 
     /// Starts an interaction: waits for this runner's turn, records the interaction, and returns
     /// the fault to inject.
-    fn begin(&mut self, touch: Touch) -> Result<Option<Fault>, Interrupted> {
+    fn begin(&mut self, touch: InteractionKind) -> Result<Option<Fault>, Interrupted> {
         if self.dead {
             return Err(self.killed());
         }
@@ -512,7 +541,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
             turnstile.pass(*place, &self.ground, 0);
         }
         let is_write = touch.is_write();
-        let takes = touch == Touch::TakeLease;
+        let takes = touch == InteractionKind::TakeLease;
         {
             let mut ground = locked(&self.ground);
             if let Some((at, Fault::Stale(_))) = self.fault
@@ -528,7 +557,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
                 return Err(self.killed());
             }
             let event = match &touch {
-                Touch::WriteEvents(events) => events.iter().find_map(Event::step),
+                InteractionKind::WriteEvents(events) => events.iter().find_map(Event::step),
                 _ => None,
             };
             let spot = event.or(ground.spot);
@@ -562,7 +591,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
     }
 
     /// Records a violation if a write took effect after this runner was overtaken.
-    fn check_fencing(&self, ground: &mut Ground<S>, what: &str) {
+    fn check_fencing(&self, ground: &mut SharedState<S>, what: &str) {
         if self.right == WriteAccess::Overtaken {
             let name = &self.name;
             ground.violated(|| format!("{what} of {name} took effect after it was overtaken"));
@@ -612,7 +641,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
         }
     }
 
-    fn watch(&self, ground: &mut Ground<S>, permit: &Permit) {
+    fn watch(&self, ground: &mut SharedState<S>, permit: &Permit) {
         let state = ground
             .open
             .as_ref()
@@ -675,7 +704,7 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
         &mut self,
         queries: &[Self::Query],
     ) -> Result<Vec<Result<Self::Answer, Unanswered>>, Interrupted> {
-        let fault = self.begin(Touch::Ask(Vec::new()))?;
+        let fault = self.begin(InteractionKind::Ask(Vec::new()))?;
         let mut answers = Vec::with_capacity(queries.len());
         let mut differing = Vec::new();
         {
@@ -710,7 +739,7 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
             ground.check();
         }
         if let Some(Interaction {
-            touch: Touch::Ask(worth),
+            touch: InteractionKind::Ask(worth),
             ..
         }) = self.trace.last_mut()
         {
@@ -724,7 +753,7 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
 
     fn perform(&mut self, command: &Self::Command, permit: &Permit) -> Result<(), CommandFault> {
         let fault = self
-            .begin(Touch::Perform)
+            .begin(InteractionKind::Perform)
             .map_err(CommandFault::Interrupted)?;
         let result = {
             let mut ground = locked(&self.ground);
@@ -736,7 +765,7 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
             self.watch(&mut ground, permit);
             let declined = matches!(
                 ground.obstructed(),
-                Some(Obstacle::Declined { after }) if ground.performed_at_spot >= after
+                Some(PermanentFault::Declined { after }) if ground.performed_at_spot >= after
             );
             if declined || matches!(fault, Some(Fault::Conflict | Fault::Forbidden)) {
                 return Err(CommandFault::Declined(lost("it declines")));
@@ -772,9 +801,9 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
         result
     }
 
-    fn read_journal(&mut self) -> Result<Stored, StoreFault> {
+    fn read_journal(&mut self) -> Result<StoredJournal, StoreFault> {
         let fault = self
-            .begin(Touch::ReadJournal)
+            .begin(InteractionKind::ReadJournal)
             .map_err(StoreFault::Interrupted)?;
         let mut ground = locked(&self.ground);
         ground.pass(STORE_MILLISECONDS);
@@ -784,12 +813,12 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
         Ok(ground.journal.clone())
     }
 
-    fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault> {
+    fn write_journal(&mut self, journal: &StoredJournal) -> Result<String, StoreFault> {
         let (read, touch) = {
             let ground = locked(&self.ground);
             // Skip verification for progress notes, which are frequent and outside the seal.
             if is_note(&ground.journal, journal) {
-                (None, Touch::WriteNote)
+                (None, InteractionKind::WriteNote)
             } else {
                 let read = Journal::verify(journal);
                 let touch = touch_of(ground.open.as_ref(), &read);
@@ -797,8 +826,8 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
             }
         };
         let only_intents = match &touch {
-            Touch::WriteNote => true,
-            Touch::WriteEvents(events) => events
+            InteractionKind::WriteNote => true,
+            InteractionKind::WriteEvents(events) => events
                 .iter()
                 .all(|event| matches!(event, Event::Started { .. } | Event::UndoStarted { .. })),
             _ => false,
@@ -821,7 +850,7 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
 
     fn read_lease(&mut self) -> Result<LeaseRecord, StoreFault> {
         let fault = self
-            .begin(Touch::ReadLease)
+            .begin(InteractionKind::ReadLease)
             .map_err(StoreFault::Interrupted)?;
         let mut ground = locked(&self.ground);
         ground.pass(STORE_MILLISECONDS);
@@ -834,13 +863,13 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
     fn write_lease(&mut self, lease: &LeaseRecord) -> Result<LeaseRecord, StoreFault> {
         let epoch = locked(&self.ground).lease.epoch;
         let touch = match lease.holder {
-            None => Touch::ReleaseLease,
-            Some(_) if lease.epoch > epoch => Touch::TakeLease,
-            Some(_) => Touch::RenewLease,
+            None => InteractionKind::ReleaseLease,
+            Some(_) if lease.epoch > epoch => InteractionKind::TakeLease,
+            Some(_) => InteractionKind::RenewLease,
         };
         // Only a refused renewal must stop the runner. An acquisition may be retried, because
         // nothing was held yet, and no write follows a release.
-        let stops = touch == Touch::RenewLease;
+        let stops = touch == InteractionKind::RenewLease;
         let fault = self.begin(touch).map_err(StoreFault::Interrupted)?;
         self.refusal(fault, stops)?;
         let record = {
@@ -896,10 +925,13 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
 /// Exactly one runner works at a time. Occasionally a runner is frozen for longer than its lease
 /// lasts.
 #[derive(Debug)]
-pub struct Turnstile {
+pub struct ThreadScheduler {
     turns: Mutex<SchedulerState>,
     changed: Condvar,
 }
+
+/// The former name of [`ThreadScheduler`].
+pub use self::ThreadScheduler as Turnstile;
 
 #[derive(Debug)]
 struct SchedulerState {
@@ -920,7 +952,7 @@ enum RunnerState {
     Ended,
 }
 
-impl Turnstile {
+impl ThreadScheduler {
     /// Creates a scheduler for the given number of runners.
     #[must_use]
     pub fn new(seed: u64, runners: usize) -> Self {
@@ -937,7 +969,7 @@ impl Turnstile {
     }
 
     /// Waits for this runner's turn, and for at least `milliseconds` of simulated time.
-    fn pass<S: Simulation>(&self, place: usize, ground: &Shared<S>, milliseconds: u64) {
+    fn pass<S: Simulation>(&self, place: usize, ground: &SharedStateHandle<S>, milliseconds: u64) {
         let mut turns = locked(&self.turns);
         let mut from = locked(ground).clock + milliseconds;
         // Freeze the runner at one interaction in fifty.
@@ -958,7 +990,7 @@ impl Turnstile {
     }
 
     /// Removes a finished runner from the schedule.
-    pub fn leave<S: Simulation>(&self, place: usize, ground: &Shared<S>) {
+    pub fn leave<S: Simulation>(&self, place: usize, ground: &SharedStateHandle<S>) {
         let mut turns = locked(&self.turns);
         turns.set(place, RunnerState::Ended);
         turns.choose(ground);
@@ -974,7 +1006,7 @@ impl SchedulerState {
     }
 
     /// Once all runners are waiting, wakes one of them. Advances the clock if none is due yet.
-    fn choose<S: Simulation>(&mut self, ground: &Shared<S>) {
+    fn choose<S: Simulation>(&mut self, ground: &SharedStateHandle<S>) {
         if self.runners.contains(&RunnerState::Working) {
             return;
         }

@@ -74,7 +74,7 @@ pub type Memory = BTreeMap<String, i64>;
 
 /// The responses collected so far in one observation of a step or an operation.
 #[derive(Clone, Debug)]
-pub struct Seen<Q: Ord, A> {
+pub struct Responses<Q: Ord, A> {
     /// The clock when the observation started.
     pub now: Moment,
     /// The memory that the step returned with its last `Wait` verdict.
@@ -83,7 +83,10 @@ pub struct Seen<Q: Ord, A> {
     pub answers: BTreeMap<Q, Result<A, Unanswered>>,
 }
 
-impl<Q: Ord, A> Seen<Q, A> {
+/// The former name of [`Responses`].
+pub use self::Responses as Seen;
+
+impl<Q: Ord, A> Responses<Q, A> {
     /// Starts an observation with no responses.
     #[must_use]
     pub fn new(now: Moment, memory: Memory) -> Self {
@@ -192,14 +195,14 @@ pub trait Step: Clone + Debug + Serialize + DeserializeOwned {
     fn observe(
         &self,
         direction: Direction,
-        seen: &Seen<Self::Query, Self::Answer>,
+        seen: &Responses<Self::Query, Self::Answer>,
     ) -> Vec<Self::Query>;
 
     /// Evaluates a complete observation and decides the next action.
     fn assess(
         &self,
         direction: Direction,
-        seen: &Seen<Self::Query, Self::Answer>,
+        seen: &Responses<Self::Query, Self::Answer>,
     ) -> Verdict<Self::Command>;
 
     /// Whether the plan can still be undone once this step has started. A plan whose started steps
@@ -212,7 +215,7 @@ pub trait Step: Clone + Debug + Serialize + DeserializeOwned {
     ///
     /// They lift the step's temporary restrictions, for example by making a read-only server
     /// writable again, so that the cluster does not stay degraded until someone intervenes.
-    fn relief(&self, _seen: &Seen<Self::Query, Self::Answer>) -> Vec<Self::Command> {
+    fn relief(&self, _seen: &Responses<Self::Query, Self::Answer>) -> Vec<Self::Command> {
         Vec::new()
     }
 
@@ -234,7 +237,7 @@ pub trait Step: Clone + Debug + Serialize + DeserializeOwned {
 
 /// The result of planning an operation.
 #[derive(Clone, Debug)]
-pub enum Planning<S> {
+pub enum PlanningOutcome<S> {
     /// The cluster is already in the desired state.
     Nothing {
         /// A description of the observed state.
@@ -258,6 +261,9 @@ pub enum Planning<S> {
     /// The operation must not start. Nothing has been changed.
     Refused(Problem),
 }
+
+/// The former name of [`PlanningOutcome`].
+pub use self::PlanningOutcome as Planning;
 
 /// When Helm runs operations.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Ord, PartialOrd)]
@@ -300,13 +306,13 @@ pub trait Operation {
     /// The next round of queries for planning. An empty list ends the observation.
     fn observe(
         &self,
-        seen: &Seen<<Self::Step as Step>::Query, <Self::Step as Step>::Answer>,
+        seen: &Responses<<Self::Step as Step>::Query, <Self::Step as Step>::Answer>,
     ) -> Vec<<Self::Step as Step>::Query>;
 
     /// Evaluates a complete observation and returns the steps to run, or the reason for having
     /// none.
     fn plan(
         &self,
-        seen: &Seen<<Self::Step as Step>::Query, <Self::Step as Step>::Answer>,
-    ) -> Planning<Self::Step>;
+        seen: &Responses<<Self::Step as Step>::Query, <Self::Step as Step>::Answer>,
+    ) -> PlanningOutcome<Self::Step>;
 }

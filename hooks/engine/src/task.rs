@@ -14,7 +14,7 @@ use crate::lease::{self, Acquisition, Lease, StopReason};
 use crate::report::{Outcome, Report};
 use crate::runner::{read_journal, tell_end, write_journal};
 use crate::step::Problem;
-use crate::world::{Interrupted, Stored, World};
+use crate::world::{Interrupted, StoredJournal, World};
 
 /// The interval between checks of the lease, of signals and of newer Jobs.
 const TICK: Duration = Duration::from_secs(1);
@@ -72,7 +72,7 @@ impl Task {
     /// Runs `work` without a lease. Checkpoints last only as long as this call.
     #[must_use]
     pub fn run_detached(&self, work: Work) -> Outcome {
-        let control = Control::new(self.name, Stored::default(), self.log);
+        let control = Control::new(self.name, StoredJournal::default(), self.log);
         supervise(&control, work, &mut |_| Ok(()))
             .map_or(Outcome::Superseded, |(outcome, _)| outcome)
     }

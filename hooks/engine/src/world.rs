@@ -73,12 +73,15 @@ pub enum StoreFault {
 
 /// The raw content of the journal ConfigMap, with the resource version for conditional writes.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Stored {
+pub struct StoredJournal {
     /// The object's opaque resource version.
     pub version: String,
     /// The text stored under each key.
     pub data: std::collections::BTreeMap<String, String>,
 }
+
+/// The former name of [`StoredJournal`].
+pub use self::StoredJournal as Stored;
 
 /// The stored content of the Lease.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -146,13 +149,13 @@ pub trait World {
     ///
     /// # Errors
     /// When the object is missing, access is denied, the API server does not respond, or the runner must stop.
-    fn read_journal(&mut self) -> Result<Stored, StoreFault>;
+    fn read_journal(&mut self) -> Result<StoredJournal, StoreFault>;
 
     /// Replaces the journal if it still has the given version, and returns the new version.
     ///
     /// # Errors
     /// When the write was rejected, or got no response and so may or may not have taken effect.
-    fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault>;
+    fn write_journal(&mut self, journal: &StoredJournal) -> Result<String, StoreFault>;
 
     /// Reads the lease.
     ///

@@ -2,7 +2,7 @@
 //! midships values.
 //!
 //! Start reading at [`import()`]. It takes the input files and [`Options`], and returns an
-//! [`Imported`]: a values file and a [`Report`] on every input key. The *source* is the chart,
+//! [`ImportResult`]: a values file and a [`Report`] on every input key. The *source* is the chart,
 //! operator or file format that is imported ([`Source`]). A *verdict* is the [`Status`], target
 //! field and note that a key gets in the report.
 //!
@@ -48,19 +48,22 @@ use input::Input;
 /// The result of an import.
 #[derive(Debug)]
 #[non_exhaustive]
-pub struct Imported {
+pub struct ImportResult {
     /// A values file that passes validation. Its first line is `# chart: NAME`.
     pub values: String,
     /// The status of each input key, and the next steps for the user.
     pub report: Report,
 }
 
+/// The former name of [`ImportResult`].
+pub use self::ImportResult as Imported;
+
 /// Imports one deployment from files, each given as its name and content.
 ///
 /// # Errors
 /// When a file cannot be parsed, an option is invalid, or there is nothing to import. Errors never
 /// quote a file's content, which may hold passwords.
-pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<Imported, Error> {
+pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<ImportResult, Error> {
     let input = Input::read(files, options)?;
     let deployment = input.select(options)?;
     snafu::ensure!(
@@ -115,7 +118,7 @@ pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<Imported
         defaults: draft.defaults(),
         steps,
     };
-    Ok(Imported { values, report })
+    Ok(ImportResult { values, report })
 }
 
 /// Detects the chart, operator or format that a file is for, without importing it.

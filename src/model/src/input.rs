@@ -7,7 +7,9 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use snafu::{ResultExt, Snafu, ensure};
 
-pub use self::rendering::{Connection, INIT_PASSWORD, Legacy, Manifest, Rendering};
+/// The former name of [`LegacyDifferences`].
+pub use self::rendering::LegacyDifferences as Legacy;
+pub use self::rendering::{Connection, INIT_PASSWORD, LegacyDifferences, Manifest, Rendering};
 use crate::desired::{Desired, FORMAT};
 
 /// The ConfigMap key of the desired state. Every chart version writes it.

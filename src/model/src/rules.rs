@@ -145,7 +145,7 @@ impl<V> Rule<V> {
 
 /// A span in a user's file. Lines and columns start at 1, columns count characters, and the end is exclusive.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub struct Place {
+pub struct SourceSpan {
     /// The zero-based byte offset of the start.
     pub start: usize,
     /// The exclusive byte offset of the end.
@@ -160,22 +160,28 @@ pub struct Place {
     pub end_column: usize,
 }
 
+/// The former name of [`SourceSpan`].
+pub use self::SourceSpan as Place;
+
 /// A secondary location of a finding, such as another field that contributes to it.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub struct Related {
+pub struct RelatedLocation {
     /// The field's path in the values.
     pub path: String,
     /// The field's span in the user's file; `None` if the file does not contain it.
-    pub place: Option<Place>,
+    pub place: Option<SourceSpan>,
     /// A short note on how the field relates to the finding.
     pub label: String,
 }
+
+/// The former name of [`RelatedLocation`].
+pub use self::RelatedLocation as Related;
 
 /// A suggested edit to the user's file.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Suggestion {
     /// The span to replace.
-    pub place: Place,
+    pub place: SourceSpan,
     /// The replacement text.
     pub text: String,
 }
@@ -204,9 +210,9 @@ pub struct Finding {
     /// Instructions for fixing the problem; may be empty.
     pub hint: String,
     /// The span in the user's file; `None` if there is no file or it does not contain the value.
-    pub place: Option<Place>,
+    pub place: Option<SourceSpan>,
     /// Other fields and spans that contribute to the finding.
-    pub related: Vec<Related>,
+    pub related: Vec<RelatedLocation>,
     /// A suggested replacement, if the intended text is clear enough.
     pub suggestion: Option<Suggestion>,
     /// Whether this is an error or a warning.
@@ -290,8 +296,8 @@ pub fn check<V: Serialize>(
 
 /// Marks the field at `path` as contributing to a finding. The result has no source span yet.
 #[must_use]
-pub fn because(path: String) -> Related {
-    Related {
+pub fn because(path: String) -> RelatedLocation {
+    RelatedLocation {
         path,
         place: None,
         label: "related setting".to_owned(),

@@ -45,4 +45,6 @@ pub use policy::{
     PullSecrets, Selector, Toleration, Unlocked,
 };
 pub use schema::schema;
-pub use stream::{Faulty, PostRenderer, Refusal};
+/// The former name of [`DocumentError`].
+pub use stream::DocumentError as Faulty;
+pub use stream::{DocumentError, PostRenderer, Refusal};

@@ -12,7 +12,7 @@ use granit_parser::ScanError;
 
 use self::assembly::{OutputBuilder, RenderedPart};
 use self::position::{DocumentRange, end_of, error_at, syntax_error, template_path};
-pub use self::refusal::{Faulty, Refusal};
+pub use self::refusal::{DocumentError, Refusal};
 use self::split::{chunks, split};
 use crate::canonical::{self, MergePrecedence};
 use crate::change::change;
@@ -87,7 +87,7 @@ impl PostRenderer {
             }
         };
         let parts = split(&text);
-        let results: Vec<Result<RenderedPart, Faulty>> = match parts.as_slice() {
+        let results: Vec<Result<RenderedPart, DocumentError>> = match parts.as_slice() {
             [only] => vec![self.render_part(only)],
             several => thread::scope(|scope| {
                 let threads: Vec<_> = several
@@ -124,7 +124,7 @@ impl PostRenderer {
     }
 
     /// Processes a part of the stream. Document and line numbers are relative to the part.
-    fn render_part(&self, text: &str) -> Result<RenderedPart, Faulty> {
+    fn render_part(&self, text: &str) -> Result<RenderedPart, DocumentError> {
         let mut all = OutputBuilder::new(text);
         let mut spare = Document::default();
         for chunk in chunks(text) {
@@ -144,7 +144,11 @@ impl PostRenderer {
     }
 
     /// Processes a single document that the fast reader has parsed.
-    fn render_parsed(&self, text: &str, document: &Document<'_>) -> Result<RenderedPart, Faulty> {
+    fn render_parsed(
+        &self,
+        text: &str,
+        document: &Document<'_>,
+    ) -> Result<RenderedPart, DocumentError> {
         let mut edits = Vec::new();
         let mut violations = Vec::new();
         if !self.has_no_effect() {
@@ -160,7 +164,7 @@ impl PostRenderer {
     }
 
     /// Processes all documents of a text with the full YAML parser.
-    fn render_with_full_parser(&self, text: &str) -> Result<RenderedPart, Faulty> {
+    fn render_with_full_parser(&self, text: &str) -> Result<RenderedPart, DocumentError> {
         let mut reader = Reader::new(text);
         let mut edits = Vec::new();
         let mut violations = Vec::new();
@@ -206,7 +210,7 @@ impl PostRenderer {
         place: &DocumentRange<'_>,
         document: &Document<'_>,
         edits: &mut Vec<Edit>,
-    ) -> Result<Vec<Violation>, Faulty> {
+    ) -> Result<Vec<Violation>, DocumentError> {
         let faults = self.edit_and_check(place, document, edits)?;
         let file = faults
             .first()
@@ -230,7 +234,7 @@ impl PostRenderer {
         place: &DocumentRange<'_>,
         document: &Document<'_>,
         edits: &mut Vec<Edit>,
-    ) -> Result<RuleFailures, Faulty> {
+    ) -> Result<RuleFailures, DocumentError> {
         if !document.refers
             && let Ok((mut own, mut faults)) = self.compute_edits(place.text, document)
         {
@@ -266,7 +270,7 @@ impl PostRenderer {
         place: &DocumentRange<'_>,
         document: &Document<'_>,
         expanded: &str,
-    ) -> Result<(Vec<Edit>, RuleFailures), Faulty> {
+    ) -> Result<(Vec<Edit>, RuleFailures), DocumentError> {
         let again =
             parse_single_document(expanded).map_err(|error| place.fault(document, error.info()))?;
         let (mut edits, mut faults) = self.compute_edits(expanded, &again).map_err(|UneditableLayout| {
@@ -315,7 +319,7 @@ impl PostRenderer {
         place: &DocumentRange<'_>,
         document: &Document<'_>,
         edits: &mut [Edit],
-    ) -> Result<RuleFailures, Faulty> {
+    ) -> Result<RuleFailures, DocumentError> {
         if self.policy.deny.is_empty() {
             return Ok(Vec::new());
         }

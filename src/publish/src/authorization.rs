@@ -16,8 +16,8 @@ use tokio::sync::OnceCell;
 use tokio::time::Instant;
 use url::Url;
 
-use crate::connection::{Connection, NoAnswer, Protocol};
-use crate::credentials::{self, Credentials, Login};
+use crate::connection::{Connection, NoResponseError, Protocol};
+use crate::credentials::{self, Credentials, CredentialsSource};
 
 /// An error while authenticating to a registry.
 #[derive(Debug, Snafu)]
@@ -26,7 +26,7 @@ pub enum Error {
     #[snafu(transparent)]
     NoAnswer {
         /// The connection error.
-        source: NoAnswer,
+        source: NoResponseError,
     },
     /// The stored login is not usable.
     #[snafu(display("registry {registry} requires authentication: {source}"))]
@@ -126,7 +126,7 @@ pub(crate) struct Authorizer {
     client: reqwest::Client,
     connection: Connection,
     registry: String,
-    login: Login,
+    login: CredentialsSource,
     credentials: OnceCell<Credentials>,
 }
 
@@ -169,7 +169,7 @@ impl Authorizer {
     pub(crate) fn new(
         connection: &Connection,
         registry: &str,
-        login: Login,
+        login: CredentialsSource,
     ) -> Result<Self, reqwest::Error> {
         // A redirect could send the password to a URL that has not been validated.
         let client = connection.client()?.redirect(Policy::none()).build()?;
@@ -244,7 +244,7 @@ impl Authorizer {
     fn no_answer(&self, what: &str, server: &str, source: reqwest::Error) -> Error {
         // The message already names the server, and a token URL has a long query string.
         let source = source.without_url();
-        NoAnswer::new(
+        NoResponseError::new(
             format!("{what} {server}"),
             self.connection.protocol(),
             source,

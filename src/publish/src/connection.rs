@@ -13,7 +13,7 @@ use crate::Authorities;
 
 /// A request failed without an HTTP response.
 #[derive(Debug, Snafu)]
-pub enum NoAnswer {
+pub enum NoResponseError {
     /// The server is unreachable, or expects the other protocol.
     #[snafu(display(
         "{server}: no response over {protocol}: {}; check the address, and whether the server expects {} (see --plain-http)",
@@ -50,7 +50,7 @@ pub enum NoAnswer {
     },
 }
 
-impl NoAnswer {
+impl NoResponseError {
     /// Classifies a failed request by its cause.
     pub(crate) fn new(server: String, protocol: Protocol, source: reqwest::Error) -> Self {
         match certificate_error(&source) {

@@ -186,14 +186,14 @@ impl Credentials {
 
 /// The source of the credentials. They are loaded only if the registry requires authentication.
 #[derive(Clone, Debug)]
-pub enum Login {
+pub enum CredentialsSource {
     /// Credentials that the caller passed explicitly.
     Given(Credentials),
     /// Configuration files to search, in order. If none has credentials, access is anonymous.
     Stored(Vec<PathBuf>),
 }
 
-impl Login {
+impl CredentialsSource {
     /// The credentials for a registry.
     pub(crate) fn credentials(&self, registry: &str) -> Result<Credentials, Error> {
         match self {

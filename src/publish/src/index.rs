@@ -12,7 +12,7 @@ use snafu::{OptionExt, ResultExt, Snafu, ensure};
 use url::Url;
 
 use crate::artifact::digest;
-use crate::{Existing, Metadata, MetadataError, Timestamp, yaml};
+use crate::{Metadata, MetadataError, OverwritePolicy, Timestamp, yaml};
 
 /// An error while parsing or building a chart repository index.
 #[derive(Debug, Snafu)]
@@ -228,7 +228,7 @@ impl Index {
         archives: &BTreeMap<String, Vec<u8>>,
         base: &BaseAddress,
         earlier: &[Self],
-        existing: Existing,
+        existing: OverwritePolicy,
         created: Timestamp,
     ) -> Result<Self, Error> {
         let mut index = Self::default();
@@ -287,7 +287,7 @@ impl Index {
             }
         }
         ensure!(
-            changes.is_empty() || existing == Existing::Replace,
+            changes.is_empty() || existing == OverwritePolicy::Replace,
             ChangedSnafu { changes }
         );
         for entries in index.charts.values_mut() {

@@ -36,16 +36,33 @@ mod yaml;
 pub use crate::artifact::{Artifact, Blob};
 pub use crate::authorities::{Authorities, Error as AuthoritiesError};
 pub use crate::authorization::Error as AuthorizationError;
-pub use crate::connection::{Connection, NoAnswer, Protocol};
-pub use crate::credentials::{Credentials, Error as CredentialsError, Login, without_line_end};
+/// The former name of [`NoResponseError`].
+pub use crate::connection::NoResponseError as NoAnswer;
+pub use crate::connection::{Connection, NoResponseError, Protocol};
+/// The former name of [`CredentialsSource`].
+pub use crate::credentials::CredentialsSource as Login;
+pub use crate::credentials::{
+    Credentials, CredentialsSource, Error as CredentialsError, without_line_end,
+};
 pub use crate::image::{Architecture, Error as ImageError, Image, Program};
 pub use crate::index::{BaseAddress, Error as IndexError, Index};
 pub use crate::metadata::{Dependency, Error as MetadataError, Maintainer, Metadata};
 pub use crate::multi_arch::{DuplicateArchitecture, image_artifacts};
 pub use crate::package::{Error as PackageError, Package};
-pub use crate::progress::{Bars, Lines, Progress};
+/// The former name of [`ProgressBars`].
+pub use crate::progress::ProgressBars as Bars;
+/// The former name of [`ProgressLines`].
+pub use crate::progress::ProgressLines as Lines;
+pub use crate::progress::{Progress, ProgressBars, ProgressLines};
+/// The former name of [`OverwritePolicy`].
+pub use crate::registry::OverwritePolicy as Existing;
+/// The former name of [`PushResult`].
+pub use crate::registry::PushResult as Pushed;
+/// The former name of [`TagState`].
+pub use crate::registry::TagState as Standing;
 pub use crate::registry::{
-    Destination, Error as RegistryError, Existing, ImageName, Outcome, Pushed, Registry, Standing,
+    Destination, Error as RegistryError, ImageName, Outcome, OverwritePolicy, PushResult, Registry,
+    TagState,
 };
 pub use crate::signature::{Error as SignatureError, SigningKey};
 pub use crate::timestamp::{Error as TimestampError, Timestamp};

@@ -19,18 +19,18 @@ pub trait Progress: Send + Sync {
 
 /// Draws a progress bar on standard error, for terminals.
 #[derive(Default)]
-pub struct Bars {
+pub struct ProgressBars {
     current: Mutex<Option<ProgressBar>>,
 }
 
-impl Bars {
+impl ProgressBars {
     fn with(&self, action: impl FnOnce(&mut Option<ProgressBar>)) {
         // Ignore poisoning: the bar is only for display, so it is still usable after a panic.
         action(&mut self.current.lock().unwrap_or_else(PoisonError::into_inner));
     }
 }
 
-impl Progress for Bars {
+impl Progress for ProgressBars {
     fn begin(&self, reference: &str, bytes: u64) {
         let bar = ProgressBar::with_draw_target(Some(bytes), ProgressDrawTarget::stderr());
         if let Ok(style) =
@@ -60,11 +60,11 @@ impl Progress for Bars {
 }
 
 /// Writes one line per artifact, for logs.
-pub struct Lines<W> {
+pub struct ProgressLines<W> {
     output: Mutex<W>,
 }
 
-impl<W: Write + Send> Lines<W> {
+impl<W: Write + Send> ProgressLines<W> {
     /// Writes the lines to `output`.
     pub fn new(output: W) -> Self {
         Self {
@@ -73,7 +73,7 @@ impl<W: Write + Send> Lines<W> {
     }
 }
 
-impl<W: Write + Send> Progress for Lines<W> {
+impl<W: Write + Send> Progress for ProgressLines<W> {
     fn begin(&self, reference: &str, bytes: u64) {
         let mut output = self.output.lock().unwrap_or_else(PoisonError::into_inner);
         // A closed standard error must not abort the push.

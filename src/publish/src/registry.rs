@@ -19,11 +19,11 @@ use tokio::time::Instant;
 pub use self::destination::{Destination, ImageName};
 pub use self::error::Error;
 use self::error::{ClientSnafu, LostSnafu, SignaturesSnafu};
-pub use self::tag::{Existing, Outcome, Pushed, Standing};
+pub use self::tag::{Outcome, OverwritePolicy, PushResult, TagState};
 use crate::artifact::digest;
 use crate::authorization::{Authorizer, RequestAuth};
-use crate::connection::NoAnswer;
-use crate::credentials::Login;
+use crate::connection::NoResponseError;
+use crate::credentials::CredentialsSource;
 use crate::signature::{SigningKey, signatures_tag};
 use crate::{Artifact, Blob, Connection, Progress};
 
@@ -45,7 +45,7 @@ impl Registry {
     pub fn new(
         destination: Destination,
         connection: Connection,
-        login: Login,
+        login: CredentialsSource,
     ) -> Result<Self, Error> {
         let registry = destination.registry();
         // Docker Hub's API has a different hostname than its image references.
@@ -70,7 +70,7 @@ impl Registry {
     ///
     /// # Errors
     /// When the registry does not respond, or denies read access.
-    pub async fn standing(&self, artifact: &Artifact) -> Result<Standing, Error> {
+    pub async fn standing(&self, artifact: &Artifact) -> Result<TagState, Error> {
         self.session(artifact).await?.standing().await
     }
 
@@ -88,28 +88,28 @@ impl Registry {
     pub async fn push(
         &self,
         artifact: &Artifact,
-        existing: Existing,
+        existing: OverwritePolicy,
         progress: &Arc<dyn Progress>,
-    ) -> Result<Pushed, Error> {
+    ) -> Result<PushResult, Error> {
         let mut session = self.session(artifact).await?;
         let outcome = match (session.standing().await?, existing) {
             // A blocked tag may have been overwritten since this manifest was pushed.
-            (Standing::Same, Existing::Replace)
+            (TagState::Same, OverwritePolicy::Replace)
                 if session.look_up(&session.reference).await?.is_none() =>
             {
                 Outcome::Replaced
             }
-            (Standing::Same, _) => Outcome::Unchanged,
-            (Standing::Absent, _) => Outcome::Created,
-            (Standing::Different { .. }, Existing::Replace) => Outcome::Replaced,
-            (Standing::Different { digest }, Existing::Keep) => {
+            (TagState::Same, _) => Outcome::Unchanged,
+            (TagState::Absent, _) => Outcome::Created,
+            (TagState::Different { .. }, OverwritePolicy::Replace) => Outcome::Replaced,
+            (TagState::Different { digest }, OverwritePolicy::Keep) => {
                 return Err(Error::taken(&self.destination, artifact, digest));
             }
         };
         if outcome != Outcome::Unchanged {
             session.push(progress).await?;
         }
-        Ok(Pushed {
+        Ok(PushResult {
             reference: self.destination.reference(artifact),
             digest: artifact.manifest().digest().to_owned(),
             outcome,
@@ -135,7 +135,7 @@ impl Registry {
         artifact: &Artifact,
         key: &SigningKey,
         progress: &Arc<dyn Progress>,
-    ) -> Result<Pushed, Error> {
+    ) -> Result<PushResult, Error> {
         let tag = signatures_tag(artifact);
         let reference = self.destination.tagged(artifact, &tag);
         let present = self.session(artifact).await?.manifest(&tag).await?;
@@ -151,8 +151,11 @@ impl Registry {
             })?;
         match (signatures, present) {
             // Replacing the signature tag is safe: the new manifest keeps the existing signatures.
-            (Some(signatures), _) => self.push(&signatures, Existing::Replace, progress).await,
-            (None, present) => Ok(Pushed {
+            (Some(signatures), _) => {
+                self.push(&signatures, OverwritePolicy::Replace, progress)
+                    .await
+            }
+            (None, present) => Ok(PushResult {
                 reference,
                 digest: digest(&present.unwrap_or_default()),
                 outcome: Outcome::Unchanged,
@@ -223,7 +226,7 @@ impl Session<'_> {
     }
 
     /// Compares the tag with the artifact, even if a registry policy blocks reading the tag.
-    async fn standing(&self) -> Result<Standing, Error> {
+    async fn standing(&self) -> Result<TagState, Error> {
         if let Some(standing) = self.look_up(&self.reference).await? {
             return Ok(standing);
         }
@@ -232,23 +235,23 @@ impl Session<'_> {
         let digest = self.artifact.manifest().digest().to_owned();
         let ours = self.reference.clone_with_digest(digest);
         Ok(match self.look_up(&ours).await? {
-            None => Standing::Same,
-            Some(_) => Standing::Different {
+            None => TagState::Same,
+            Some(_) => TagState::Different {
                 digest: "(hidden by the registry's policy)".to_owned(),
             },
         })
     }
 
     /// Returns `None` if the manifest exists but a policy blocks it, as Harbor does for unsigned or unscanned artifacts.
-    async fn look_up(&self, reference: &Reference) -> Result<Option<Standing>, Error> {
+    async fn look_up(&self, reference: &Reference) -> Result<Option<TagState>, Error> {
         let asked = self
             .client
             .fetch_manifest_digest(reference, &self.authentication);
         match asked.await {
-            Ok(digest) if digest == self.artifact.manifest().digest() => Ok(Some(Standing::Same)),
-            Ok(digest) => Ok(Some(Standing::Different { digest })),
+            Ok(digest) if digest == self.artifact.manifest().digest() => Ok(Some(TagState::Same)),
+            Ok(digest) => Ok(Some(TagState::Different { digest })),
             Err(error) if is_blocked(&error) => Ok(None),
-            Err(error) if is_absent(&error) => Ok(Some(Standing::Absent)),
+            Err(error) if is_absent(&error) => Ok(Some(TagState::Absent)),
             Err(error) => Err(self.failure("look up the tag", error)),
         }
     }
@@ -291,9 +294,9 @@ impl Session<'_> {
         let reference = self.registry.destination.reference(artifact);
         self.refresh().await?;
         let present = match self.standing().await? {
-            Standing::Same => return Ok(()),
-            Standing::Absent => "nothing".to_owned(),
-            Standing::Different { digest } => digest,
+            TagState::Same => return Ok(()),
+            TagState::Absent => "nothing".to_owned(),
+            TagState::Different { digest } => digest,
         };
         let wanted = artifact.manifest().digest();
         LostSnafu {
@@ -354,12 +357,14 @@ impl Session<'_> {
                 .is_some_and(|status| matches!(status.as_u16(), 401 | 403))
         };
         match source {
-            OciDistributionError::RequestError(error) if error.status().is_none() => NoAnswer::new(
-                format!("registry {}", destination.registry()),
-                self.registry.connection.protocol(),
-                error.without_url(),
-            )
-            .into(),
+            OciDistributionError::RequestError(error) if error.status().is_none() => {
+                NoResponseError::new(
+                    format!("registry {}", destination.registry()),
+                    self.registry.connection.protocol(),
+                    error.without_url(),
+                )
+                .into()
+            }
             OciDistributionError::UnauthorizedError { .. }
             | OciDistributionError::AuthenticationFailure(_)
             | OciDistributionError::ServerError {

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_publish::{BaseAddress, Existing, Index, IndexError, Package, Timestamp};
+use midships_publish::{BaseAddress, Index, IndexError, OverwritePolicy, Package, Timestamp};
 
 type Archives = BTreeMap<String, Vec<u8>>;
 
@@ -24,7 +24,7 @@ fn archives(charts: &[(&str, &str)]) -> Archives {
 fn build(
     archives: &Archives,
     earlier: &[Index],
-    existing: Existing,
+    existing: OverwritePolicy,
     seconds: &str,
 ) -> Result<String, IndexError> {
     let base = BaseAddress::parse("https://charts.example.org/stable/").unwrap();
@@ -46,7 +46,7 @@ fn values<'a>(text: &'a str, key: &str) -> Vec<&'a str> {
 #[test]
 fn lists_what_helm_reads() {
     let archives = archives(&[("1.0.0", "One \"1\", two")]);
-    let text = build(&archives, &[], Existing::Keep, "0").unwrap();
+    let text = build(&archives, &[], OverwritePolicy::Keep, "0").unwrap();
     let digest = values(&text, "digest")[0];
     assert_eq!(digest.len(), 64, "{text}");
     insta::assert_snapshot!(text.replace(digest, "DIGEST"), @r#"
@@ -77,7 +77,7 @@ fn versions_come_from_the_newest_by_their_meaning() {
         "0.1.0",
     ];
     let charts: Vec<(&str, &str)> = versions.map(|version| (version, "a")).into();
-    let text = build(&archives(&charts), &[], Existing::Keep, "0").unwrap();
+    let text = build(&archives(&charts), &[], OverwritePolicy::Keep, "0").unwrap();
     let found: Vec<&str> = values(&text, "version");
     assert_eq!(
         found,
@@ -98,7 +98,7 @@ fn older_versions_stay_and_no_version_changes_unless_forced() {
     let first = build(
         &archives(&[("1.0.0", "a"), ("1.1.0", "a")]),
         &[],
-        Existing::Keep,
+        OverwritePolicy::Keep,
         "0",
     );
     let first = Index::parse(&first.unwrap()).unwrap();
@@ -107,7 +107,7 @@ fn older_versions_stay_and_no_version_changes_unless_forced() {
     let second = build(
         &charts,
         std::slice::from_ref(&first),
-        Existing::Keep,
+        OverwritePolicy::Keep,
         "86400",
     )
     .unwrap();
@@ -123,12 +123,18 @@ fn older_versions_stay_and_no_version_changes_unless_forced() {
     let read = Index::parse(&second).unwrap();
     assert_eq!(read.size(), (1, 3));
     assert_eq!(
-        build(&charts, &[read], Existing::Keep, "86400").unwrap(),
+        build(&charts, &[read], OverwritePolicy::Keep, "86400").unwrap(),
         second
     );
 
     let changed = archives(&[("1.0.0", "b"), ("1.1.0", "b"), ("1.2.0", "b")]);
-    let refusal = build(&changed, std::slice::from_ref(&first), Existing::Keep, "0").unwrap_err();
+    let refusal = build(
+        &changed,
+        std::slice::from_ref(&first),
+        OverwritePolicy::Keep,
+        "0",
+    )
+    .unwrap_err();
     let text = refusal.to_string();
     assert!(
         text.starts_with("example 1.1.0: already indexed with digest "),
@@ -139,8 +145,11 @@ fn older_versions_stay_and_no_version_changes_unless_forced() {
         "{text}"
     );
     assert!(!text.contains("1.2.0"), "{text}");
-    let forced = build(&changed, &[first], Existing::Replace, "0").unwrap();
-    assert_eq!(forced, build(&changed, &[], Existing::Keep, "0").unwrap());
+    let forced = build(&changed, &[first], OverwritePolicy::Replace, "0").unwrap();
+    assert_eq!(
+        forced,
+        build(&changed, &[], OverwritePolicy::Keep, "0").unwrap()
+    );
 }
 
 #[test]
@@ -149,7 +158,13 @@ fn entries_of_others_are_kept_as_they_are() {
                 \x20     appVersion: '1.10'\n      created: '2020-01-01T00:00:00.5+02:00'\n      engine: gotpl\n\
                 \x20     urls: [other-1.0.tgz]\n      digest: 00ff\n  none: []\ngenerated: '2020-01-01T00:00:00Z'\n";
     let other = Index::parse(text).unwrap();
-    let merged = build(&archives(&[("1.0.0", "a")]), &[other], Existing::Keep, "0").unwrap();
+    let merged = build(
+        &archives(&[("1.0.0", "a")]),
+        &[other],
+        OverwritePolicy::Keep,
+        "0",
+    )
+    .unwrap();
     let kept = "  other:\n    - apiVersion: \"v1\"\n      name: \"other\"\n      version: \"1.0\"\n      \
                 appVersion: \"1.10\"\n      created: \"2020-01-01T00:00:00.5+02:00\"\n      engine: \"gotpl\"\n      \
                 urls:\n        - \"other-1.0.tgz\"\n      digest: \"00ff\"\n";
@@ -168,7 +183,7 @@ fn refuses_what_is_no_archive_no_index_and_no_address() {
     ];
     for archives in cases {
         messages.push(
-            build(&archives, &[], Existing::Keep, "0")
+            build(&archives, &[], OverwritePolicy::Keep, "0")
                 .unwrap_err()
                 .to_string(),
         );
@@ -207,11 +222,11 @@ fn refuses_what_is_no_archive_no_index_and_no_address() {
 fn the_first_earlier_index_supplies_the_created_time() {
     let charts = archives(&[("1.0.0", "a")]);
     let earlier = ["60", "120"].map(|seconds| {
-        Index::parse(&build(&charts, &[], Existing::Keep, seconds).unwrap()).unwrap()
+        Index::parse(&build(&charts, &[], OverwritePolicy::Keep, seconds).unwrap()).unwrap()
     });
     // The archive is either still in the directory, or listed only by the earlier indexes.
     for present in [charts, Archives::new()] {
-        let text = build(&present, &earlier, Existing::Keep, "180").unwrap();
+        let text = build(&present, &earlier, OverwritePolicy::Keep, "180").unwrap();
         assert_eq!(values(&text, "created"), ["1970-01-01T00:01:00Z"], "{text}");
     }
 }

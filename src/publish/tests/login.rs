@@ -11,8 +11,9 @@ use std::sync::Arc;
 
 use front::{Asks, Front, ROBOT, Rules, SECRET};
 use midships_publish::{
-    Artifact, Authorities, Connection, Credentials, Destination, Existing, Lines, Login, Outcome,
-    Package, Progress, Protocol, Pushed, Registry, RegistryError, Timestamp,
+    Artifact, Authorities, Connection, Credentials, CredentialsSource, Destination, Outcome,
+    OverwritePolicy, Package, Progress, ProgressLines, Protocol, PushResult, Registry,
+    RegistryError, Timestamp,
 };
 
 fn robot() -> Credentials {
@@ -27,7 +28,7 @@ fn chart(description: &str) -> Artifact {
 }
 
 /// Pushes over plain HTTP.
-async fn push(front: &Front, credentials: Credentials) -> Result<Pushed, RegistryError> {
+async fn push(front: &Front, credentials: Credentials) -> Result<PushResult, RegistryError> {
     let connection = Connection::new(Protocol::PlainHttp, Authorities::default());
     push_over(front, connection, credentials).await
 }
@@ -36,17 +37,22 @@ async fn push_over(
     front: &Front,
     connection: Connection,
     credentials: Credentials,
-) -> Result<Pushed, RegistryError> {
+) -> Result<PushResult, RegistryError> {
     let destination = Destination::parse(&format!("oci://{}/a/b", front.address)).unwrap();
-    let registry = Registry::new(destination, connection, Login::Given(credentials)).unwrap();
-    let progress: Arc<dyn Progress> = Arc::new(Lines::new(Vec::new()));
+    let registry = Registry::new(
+        destination,
+        connection,
+        CredentialsSource::Given(credentials),
+    )
+    .unwrap();
+    let progress: Arc<dyn Progress> = Arc::new(ProgressLines::new(Vec::new()));
     registry
-        .push(&chart("one"), Existing::Keep, &progress)
+        .push(&chart("one"), OverwritePolicy::Keep, &progress)
         .await
 }
 
 /// The message of a refusal, which has no secret in it.
-fn message(result: Result<Pushed, RegistryError>) -> String {
+fn message(result: Result<PushResult, RegistryError>) -> String {
     let error = result.unwrap_err();
     let (text, debug) = (error.to_string(), format!("{error:?}"));
     for secret in [SECRET, "identity-token"] {
@@ -259,7 +265,8 @@ async fn a_certificate_of_a_private_authority_is_trusted_when_the_authority_is_g
 
     let by_name = front.address.replace("127.0.0.1", "localhost");
     let destination = Destination::parse(&format!("oci://{by_name}/a/b")).unwrap();
-    let registry = Registry::new(destination, connection, Login::Given(robot())).unwrap();
+    let registry =
+        Registry::new(destination, connection, CredentialsSource::Given(robot())).unwrap();
     let text = registry
         .standing(&chart("one"))
         .await

@@ -9,8 +9,9 @@ use std::fs;
 use std::sync::{Arc, Mutex};
 
 use midships_publish::{
-    Artifact, Authorities, Connection, Credentials, Destination, Existing, Image, Login, Outcome,
-    Package, Program, Progress, Protocol, Registry, RegistryError, Standing, Timestamp,
+    Artifact, Authorities, Connection, Credentials, CredentialsSource, Destination, Image, Outcome,
+    OverwritePolicy, Package, Program, Progress, Protocol, Registry, RegistryError, TagState,
+    Timestamp,
 };
 use server::Server;
 
@@ -24,7 +25,7 @@ fn anonymous(destination: Destination, protocol: Protocol) -> Registry {
     Registry::new(
         destination,
         connection,
-        Login::Given(Credentials::Anonymous),
+        CredentialsSource::Given(Credentials::Anonymous),
     )
     .unwrap()
 }
@@ -73,9 +74,9 @@ async fn pushes_once_and_refuses_other_bytes_under_the_same_tag() {
     let first = chart("first");
     let second = chart("second");
 
-    assert_eq!(registry.standing(&first).await.unwrap(), Standing::Absent);
+    assert_eq!(registry.standing(&first).await.unwrap(), TagState::Absent);
     let pushed = registry
-        .push(&first, Existing::Keep, &progress)
+        .push(&first, OverwritePolicy::Keep, &progress)
         .await
         .unwrap();
     assert_eq!(pushed.outcome, Outcome::Created);
@@ -86,7 +87,7 @@ async fn pushes_once_and_refuses_other_bytes_under_the_same_tag() {
     assert_eq!(pushed.digest, first.manifest().digest());
 
     let again = registry
-        .push(&first, Existing::Keep, &progress)
+        .push(&first, OverwritePolicy::Keep, &progress)
         .await
         .unwrap();
     assert_eq!(
@@ -95,23 +96,23 @@ async fn pushes_once_and_refuses_other_bytes_under_the_same_tag() {
     );
 
     let refusal = registry
-        .push(&second, Existing::Keep, &progress)
+        .push(&second, OverwritePolicy::Keep, &progress)
         .await
         .unwrap_err();
     let text = refusal.to_string();
     assert!(matches!(refusal, RegistryError::Taken { .. }), "{text}");
     assert!(text.contains(first.manifest().digest()), "{text}");
     assert!(text.contains(second.manifest().digest()), "{text}");
-    assert_eq!(registry.standing(&first).await.unwrap(), Standing::Same);
+    assert_eq!(registry.standing(&first).await.unwrap(), TagState::Same);
 
     let replaced = registry
-        .push(&second, Existing::Replace, &progress)
+        .push(&second, OverwritePolicy::Replace, &progress)
         .await
         .unwrap();
     assert_eq!(replaced.outcome, Outcome::Replaced);
     assert_eq!(
         registry.standing(&first).await.unwrap(),
-        Standing::Different {
+        TagState::Different {
             digest: second.manifest().digest().to_owned()
         }
     );
@@ -133,7 +134,7 @@ async fn what_is_pulled_is_what_was_pushed() {
     let progress: Arc<dyn Progress> = Arc::new(Record::default());
     for artifact in [chart("one"), Artifact::from(&image())] {
         registry
-            .push(&artifact, Existing::Keep, &progress)
+            .push(&artifact, OverwritePolicy::Keep, &progress)
             .await
             .unwrap();
         let name = registry.destination().repository(&artifact);

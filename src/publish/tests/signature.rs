@@ -13,8 +13,8 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use midships_publish::{
-    Artifact, Authorities, Connection, Credentials, Destination, Existing, Lines, Login, Outcome,
-    Package, Progress, Protocol, Registry, SigningKey, Timestamp,
+    Artifact, Authorities, Connection, Credentials, CredentialsSource, Destination, Outcome,
+    OverwritePolicy, Package, Progress, ProgressLines, Protocol, Registry, SigningKey, Timestamp,
 };
 use serde_json::Value;
 use server::Server;
@@ -110,12 +110,12 @@ async fn signs_once_and_keeps_the_signatures_of_others() {
     let server = Server::start();
     let destination = Destination::parse(&format!("oci://{}/a", server.address)).unwrap();
     let connection = Connection::new(Protocol::PlainHttp, Authorities::default());
-    let login = Login::Given(Credentials::Anonymous);
+    let login = CredentialsSource::Given(Credentials::Anonymous);
     let registry = Registry::new(destination, connection, login).unwrap();
-    let progress: Arc<dyn Progress> = Arc::new(Lines::new(Vec::new()));
+    let progress: Arc<dyn Progress> = Arc::new(ProgressLines::new(Vec::new()));
     let chart = chart();
     let pushed = registry
-        .push(&chart, Existing::Keep, &progress)
+        .push(&chart, OverwritePolicy::Keep, &progress)
         .await
         .unwrap();
 
@@ -155,7 +155,7 @@ async fn signs_once_and_keeps_the_signatures_of_others() {
     );
     // The chart itself has not changed.
     let same = registry
-        .push(&chart, Existing::Keep, &progress)
+        .push(&chart, OverwritePolicy::Keep, &progress)
         .await
         .unwrap();
     assert_eq!(same.outcome, Outcome::Unchanged);

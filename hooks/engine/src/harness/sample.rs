@@ -1,9 +1,9 @@
 //! Runs a few cases of each scenario, for builds that are too slow to run them all.
 
 use super::seed::{VARIABLE, seed};
-use super::{Counts, ExpectedOutcome, Failure, Harness, Scenario, is_within_wait};
+use super::{CaseCounts, ExpectedOutcome, Failure, Harness, Scenario, is_within_wait};
 use crate::journal::hash;
-use crate::simulation::{Obstacle, Simulation, Touch};
+use crate::simulation::{InteractionKind, PermanentFault, Simulation};
 use crate::step::{Operation, Step};
 
 /// The number of writes of the fault-free run at which a fault is injected.
@@ -17,7 +17,7 @@ const WRITES: usize = 4;
 ///
 /// # Errors
 /// The first case that ended incorrectly.
-pub fn exercise_sampled<S, O>(scenario: Scenario<'_, S, O>) -> Result<Counts, Failure>
+pub fn exercise_sampled<S, O>(scenario: Scenario<'_, S, O>) -> Result<CaseCounts, Failure>
 where
     S: Simulation + Send,
     O: Operation + Sync,
@@ -41,7 +41,7 @@ where
     })
 }
 
-fn play<S, O>(mut harness: Harness<'_, S, O>, seed: u16) -> Result<Counts, Failure>
+fn play<S, O>(mut harness: Harness<'_, S, O>, seed: u16) -> Result<CaseCounts, Failure>
 where
     S: Simulation + Send,
     O: Operation + Sync,
@@ -63,12 +63,12 @@ where
     }
     let commands: Vec<_> = trace
         .iter()
-        .filter(|interaction| interaction.touch == Touch::Perform)
+        .filter(|interaction| interaction.touch == InteractionKind::Perform)
         .filter_map(|interaction| interaction.spot)
         .collect();
     if let Some(&spot @ (_, step)) = commands.iter().cycle().nth(seed) {
         let name = format!("declined-after-0@{}", step + 1);
-        let obstacles = vec![(spot, Obstacle::Declined { after: 0 })];
+        let obstacles = vec![(spot, PermanentFault::Declined { after: 0 })];
         harness.obstruct(step, name, obstacles, &mut Vec::new())?;
     }
     if let Some(schedule) = schedule {

@@ -4,17 +4,17 @@ use std::cmp::Ordering;
 
 use jiff::Timestamp;
 
-use super::document::{Ending, Finished, Journal, Open};
+use super::document::{FinishedPlan, Journal, OpenPlan, PlanOutcome};
 use super::plan::Plan;
 use super::record::Record;
 use super::state::{Event, State};
 use crate::step::{Moment, Problem};
-use crate::world::Stored;
+use crate::world::StoredJournal;
 
 /// Describes the journal as text: the open plan with each step's state, any failures, and the
 /// earlier plans.
 #[must_use]
-pub fn describe(stored: &Stored) -> String {
+pub fn describe(stored: &StoredJournal) -> String {
     let lines = match Journal::verify(stored) {
         Ok(journal) => journal.lines(),
         Err(error) => vec![format!("the journal cannot be read: {error}")],
@@ -54,19 +54,19 @@ impl Journal {
         if !self.history().is_empty() {
             lines.push("finished plans, newest first:".to_owned());
         }
-        lines.extend(self.history().iter().rev().map(Finished::line));
+        lines.extend(self.history().iter().rev().map(FinishedPlan::line));
         lines
     }
 }
 
-impl Finished {
+impl FinishedPlan {
     /// A one-line summary of the plan's result, for display.
     #[must_use]
     pub fn line(&self) -> String {
         let ending = match self.ending {
-            Ending::Done => "Done",
-            Ending::Unwound => "Unwound",
-            Ending::Superseded => "Superseded",
+            PlanOutcome::Done => "Done",
+            PlanOutcome::Unwound => "Unwound",
+            PlanOutcome::Superseded => "Superseded",
         };
         let why = self.problem.as_ref().map_or_else(String::new, |problem| {
             format!(": {}: {}", problem.object, problem.why)
@@ -84,7 +84,7 @@ impl Finished {
     }
 }
 
-impl Open {
+impl OpenPlan {
     fn lines(&self) -> Vec<String> {
         let Plan {
             operation,
@@ -161,7 +161,8 @@ impl Open {
     }
 }
 
-/// The display text for a step state. The values of [`Open::state_of`] are part of the JSON API.
+/// The display text for a step state. The values of [`OpenPlan::state_of`] are part of the
+/// JSON API.
 fn label(state: &str) -> &str {
     match state {
         "not begun" => "pending",

@@ -13,7 +13,7 @@ use super::state::{Entry, Event, State};
 use super::text::{hash, seal_of, shortened, text_of};
 use super::transition::fold;
 use crate::step::{Moment, Problem, Progress};
-use crate::world::Stored;
+use crate::world::StoredJournal;
 
 pub(super) const PLAN: &str = "plan";
 pub(super) const ENTRIES: &str = "entries";
@@ -24,7 +24,7 @@ pub(super) const SEAL: &str = "seal";
 /// How a plan was closed.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Ending {
+pub enum PlanOutcome {
     /// Every step succeeded.
     Done,
     /// The plan failed and was rolled back.
@@ -35,7 +35,7 @@ pub enum Ending {
 
 /// The summary of a closed plan, stored as one line of the history.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Finished {
+pub struct FinishedPlan {
     /// The operation's name.
     pub operation: String,
     /// The operation's phase.
@@ -45,7 +45,7 @@ pub struct Finished {
     /// The midships version that created the plan.
     pub version: String,
     /// Whether the plan succeeded, was rolled back or was superseded.
-    pub ending: Ending,
+    pub ending: PlanOutcome,
     /// The number of steps in the plan.
     pub steps: usize,
     /// When the plan was created.
@@ -61,7 +61,7 @@ pub struct Finished {
 
 /// The runner's latest progress. Each note replaces the previous one, and none affects the plan.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Note {
+pub struct ProgressNote {
     /// The step's name.
     pub step: String,
     /// Whether the step is being undone.
@@ -78,7 +78,7 @@ pub struct Note {
 
 /// An unfinished plan with its events and current state.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Open {
+pub struct OpenPlan {
     /// The plan as it was frozen.
     pub plan: Plan,
     /// The plan's events, oldest first.
@@ -89,7 +89,7 @@ pub struct Open {
     text: String,
 }
 
-impl Open {
+impl OpenPlan {
     /// Whether everything that may have had an effect can be undone.
     #[must_use]
     pub fn reversible(&self) -> bool {
@@ -118,9 +118,9 @@ impl Open {
 /// A journal whose format, seal, chain and plan were verified.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Journal {
-    stored: Stored,
-    open: Option<Open>,
-    history: Vec<Finished>,
+    stored: StoredJournal,
+    open: Option<OpenPlan>,
+    history: Vec<FinishedPlan>,
 }
 
 impl Journal {
@@ -129,7 +129,7 @@ impl Journal {
     ///
     /// # Errors
     /// Returns an error that names the invalid key and the reason.
-    pub fn verify(stored: &Stored) -> Result<Self, Error> {
+    pub fn verify(stored: &StoredJournal) -> Result<Self, Error> {
         let text = |key: &str| stored.data.get(key).map_or("", String::as_str);
         let (plan, entries, history) = (text(PLAN), text(ENTRIES), text(HISTORY));
         let seal = text(SEAL);
@@ -183,7 +183,7 @@ impl Journal {
                     line: index + 1,
                 })
             })
-            .collect::<Result<Vec<Finished>, Error>>()?;
+            .collect::<Result<Vec<FinishedPlan>, Error>>()?;
         Ok(Self {
             stored: stored.clone(),
             open,
@@ -193,25 +193,25 @@ impl Journal {
 
     /// The document to write, with the resource version that it replaces.
     #[must_use]
-    pub fn stored(&self) -> &Stored {
+    pub fn stored(&self) -> &StoredJournal {
         &self.stored
     }
 
     /// The plan that is open, if any.
     #[must_use]
-    pub fn open(&self) -> Option<&Open> {
+    pub fn open(&self) -> Option<&OpenPlan> {
         self.open.as_ref()
     }
 
     /// The latest progress note. An unreadable note is ignored, because no plan depends on it.
     #[must_use]
-    pub fn note(&self) -> Option<Note> {
+    pub fn note(&self) -> Option<ProgressNote> {
         serde_json::from_str(self.stored.data.get(PROGRESS)?).ok()
     }
 
     /// The plans that were closed, the oldest first.
     #[must_use]
-    pub fn history(&self) -> &[Finished] {
+    pub fn history(&self) -> &[FinishedPlan] {
         &self.history
     }
 
@@ -238,7 +238,7 @@ impl Journal {
             previous: String::new(),
             event,
         };
-        let open = Open {
+        let open = OpenPlan {
             plan,
             entries: vec![entry],
             state,
@@ -289,8 +289,8 @@ impl Journal {
 
     /// The journal with its progress note replaced.
     #[must_use]
-    pub fn with_note(&self, note: &Note) -> Self {
-        let note = Note {
+    pub fn with_note(&self, note: &ProgressNote) -> Self {
+        let note = ProgressNote {
             step: shortened(&note.step),
             why: shortened(&note.why),
             progress: note.progress.as_ref().map(|progress| Progress {
@@ -308,14 +308,14 @@ impl Journal {
     ///
     /// # Errors
     /// When no plan is open.
-    pub fn closed(&self, epoch: u64, ended: Moment, ending: Ending) -> Result<Self, Error> {
+    pub fn closed(&self, epoch: u64, ended: Moment, ending: PlanOutcome) -> Result<Self, Error> {
         let mut next = self.clone();
         let open = next.open.take().context(NoPlanSnafu)?;
         let problem = match ending {
-            Ending::Done => None,
-            Ending::Unwound | Ending::Superseded => open.failure().cloned(),
+            PlanOutcome::Done => None,
+            PlanOutcome::Unwound | PlanOutcome::Superseded => open.failure().cloned(),
         };
-        next.history.push(Finished {
+        next.history.push(FinishedPlan {
             operation: shortened(&open.plan.operation),
             phase: shortened(&open.plan.phase),
             fingerprint: shortened(&open.plan.fingerprint),
@@ -363,7 +363,7 @@ struct Tag {
     format: u64,
 }
 
-fn verify_open(plan_text: &str, entries_text: &str) -> Result<Open, Error> {
+fn verify_open(plan_text: &str, entries_text: &str) -> Result<OpenPlan, Error> {
     let plan: Plan = serde_json::from_str(plan_text).context(UnreadableSnafu {
         key: PLAN,
         line: 1_usize,
@@ -392,7 +392,7 @@ fn verify_open(plan_text: &str, entries_text: &str) -> Result<Open, Error> {
         previous = hash(line);
         entries.push(entry);
     }
-    Ok(Open {
+    Ok(OpenPlan {
         plan,
         entries,
         state,

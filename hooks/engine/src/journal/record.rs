@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::text::{shortened, text_of};
 use crate::step::Moment;
-use crate::world::Stored;
+use crate::world::StoredJournal;
 
 const PREFIX: &str = "task.";
 
@@ -25,7 +25,7 @@ pub struct Record {
 
 impl Record {
     /// All records, by task name.
-    pub fn all(stored: &Stored) -> impl Iterator<Item = (&str, Self)> {
+    pub fn all(stored: &StoredJournal) -> impl Iterator<Item = (&str, Self)> {
         let entries = stored.data.iter();
         entries.filter_map(|(key, text)| {
             Some((key.strip_prefix(PREFIX)?, serde_json::from_str(text).ok()?))
@@ -34,13 +34,13 @@ impl Record {
 
     /// The checkpoint of the named task.
     #[must_use]
-    pub fn checkpoint<T: DeserializeOwned>(stored: &Stored, task: &str) -> Option<T> {
+    pub fn checkpoint<T: DeserializeOwned>(stored: &StoredJournal, task: &str) -> Option<T> {
         let (_, record) = Self::all(stored).find(|(name, _)| *name == task)?;
         serde_json::from_value(record.checkpoint).ok()
     }
 
     /// Replaces the record of the named task.
-    pub fn write(mut self, stored: &mut Stored, task: &str) {
+    pub fn write(mut self, stored: &mut StoredJournal, task: &str) {
         self.status = shortened(&self.status);
         stored
             .data

@@ -7,7 +7,7 @@ use super::document::{ENTRIES, HISTORY, PLAN, SEAL};
 use super::text::{seal_of, text_of};
 use super::*;
 use crate::step::{Direction, Limits, Problem, Progress};
-use crate::world::Stored;
+use crate::world::StoredJournal;
 
 const UNDOABLE: [bool; 2] = [true, false];
 
@@ -181,7 +181,7 @@ fn fold_never_leaves_the_plan_and_never_undoes_what_cannot_be() {
 
 /// A journal with history, an open plan in its middle, and a note.
 fn sample() -> Journal {
-    let empty = Journal::verify(&Stored::default()).unwrap();
+    let empty = Journal::verify(&StoredJournal::default()).unwrap();
     let finished = empty
         .with_plan(plan(&[true]))
         .and_then(|journal| {
@@ -196,7 +196,7 @@ fn sample() -> Journal {
             ];
             journal.with_events(3, 1_767_225_605_000, &events)
         })
-        .and_then(|journal| journal.closed(3, 1_767_225_606_000, Ending::Unwound))
+        .and_then(|journal| journal.closed(3, 1_767_225_606_000, PlanOutcome::Unwound))
         .unwrap();
     let open = finished
         .with_plan(plan(&[true, true, false]))
@@ -214,7 +214,7 @@ fn sample() -> Journal {
             journal.with_events(4, 1_767_225_620_000, &events)
         })
         .unwrap();
-    open.with_note(&Note {
+    open.with_note(&ProgressNote {
         step: "step_1".to_owned(),
         undoing: false,
         why: "brokers register".to_owned(),
@@ -228,7 +228,7 @@ fn sample() -> Journal {
     })
 }
 
-fn means(journal: &Journal) -> (Option<Open>, Vec<Finished>) {
+fn means(journal: &Journal) -> (Option<OpenPlan>, Vec<FinishedPlan>) {
     (journal.open().cloned(), journal.history().to_vec())
 }
 
@@ -288,7 +288,7 @@ fn a_journal_without_one_of_its_keys_is_refused() {
         torn.data.remove(key);
         assert!(Journal::verify(&torn).is_err(), "{key}");
     }
-    let emptied = Stored {
+    let emptied = StoredJournal {
         version: "9".to_owned(),
         data: BTreeMap::new(),
     };
@@ -296,7 +296,7 @@ fn a_journal_without_one_of_its_keys_is_refused() {
 }
 
 /// Puts texts in place and seals them, as an attacker or a bug that knows the seal would.
-fn resealed(journal: &Journal, key: &str, text: &str) -> Stored {
+fn resealed(journal: &Journal, key: &str, text: &str) -> StoredJournal {
     let mut stored = journal.stored().clone();
     stored.data.insert(key.to_owned(), text.to_owned());
     let seal = seal_of(
@@ -415,7 +415,7 @@ fn a_journal_never_outgrows_its_worst_case() {
             .map(|(key, text)| key.len() + text.len())
             .sum()
     };
-    let mut journal = Journal::verify(&Stored::default()).unwrap();
+    let mut journal = Journal::verify(&StoredJournal::default()).unwrap();
     let mut largest = 0;
     let mut moment = 1_767_225_600_000;
     for _ in 0..FINISHED_KEPT + 3 {
@@ -443,7 +443,7 @@ fn a_journal_never_outgrows_its_worst_case() {
             events.push(Event::UndoStarted { step });
             events.push(Event::UndoFinished { step });
         }
-        let note = Note {
+        let note = ProgressNote {
             step: "s".repeat(3_000),
             undoing: true,
             why: "w".repeat(3_000),
@@ -472,7 +472,9 @@ fn a_journal_never_outgrows_its_worst_case() {
                 .state,
             State::Unwound
         );
-        journal = journal.closed(u64::MAX, moment, Ending::Unwound).unwrap();
+        journal = journal
+            .closed(u64::MAX, moment, PlanOutcome::Unwound)
+            .unwrap();
     }
     assert_eq!(journal.history().len(), FINISHED_KEPT);
     assert!(
@@ -483,7 +485,7 @@ fn a_journal_never_outgrows_its_worst_case() {
 
 #[test]
 fn loops_are_forgotten_and_the_rest_still_verifies() {
-    let mut journal = Journal::verify(&Stored::default())
+    let mut journal = Journal::verify(&StoredJournal::default())
         .unwrap()
         .with_plan(plan(&[true, true]))
         .unwrap();
@@ -528,7 +530,7 @@ finished plans, newest first:
   2026-01-01T00:00:06Z change (after) Unwound, 1 steps, 6 s: broker 1: it is gone
 "
     );
-    assert_eq!(describe(&Stored::default()), "no plan is open\n");
+    assert_eq!(describe(&StoredJournal::default()), "no plan is open\n");
     let mut torn = sample().stored().clone();
     torn.data.remove(SEAL);
     assert!(describe(&torn).starts_with("the journal cannot be read: "));

@@ -1,10 +1,10 @@
 //! The state of a run that holds the lease, and its fenced access to the journal.
 
-use crate::journal::{self, Ending, Event, Journal, Note, State};
+use crate::journal::{self, Event, Journal, PlanOutcome, ProgressNote, State};
 use crate::lease::{self, Lease, StopReason};
 use crate::report::{Outcome, Report};
-use crate::step::{Moment, Operation, Problem, Seen, Step};
-use crate::world::{StoreFault, Stored, World};
+use crate::step::{Moment, Operation, Problem, Responses, Step};
+use crate::world::{StoreFault, StoredJournal, World};
 
 /// The longest pause between two checks of whether the lease needs renewal.
 const PAUSE_MILLISECONDS: u64 = 2_000;
@@ -58,7 +58,7 @@ where
     }
 
     /// Compacts the open plan to a line of the history.
-    pub(super) fn close(&mut self, ending: Ending) -> Result<(), StopReason> {
+    pub(super) fn close(&mut self, ending: PlanOutcome) -> Result<(), StopReason> {
         let now = self.world.now();
         let next = self
             .journal
@@ -77,7 +77,7 @@ where
 
 /// The next version of a journal whose lease has a new holder.
 pub(super) fn taken_over(journal: &Journal, moment: Moment, lease: &Lease) -> Journal {
-    journal.with_note(&Note {
+    journal.with_note(&ProgressNote {
         step: String::new(),
         undoing: false,
         why: "another run has taken over".to_owned(),
@@ -92,7 +92,7 @@ pub(super) fn taken_over(journal: &Journal, moment: Moment, lease: &Lease) -> Jo
 pub(crate) fn write_journal<W: World>(
     world: &mut W,
     lease: &mut Lease,
-    next: &Stored,
+    next: &StoredJournal,
 ) -> Result<String, StopReason> {
     lease.keep(world)?;
     let began = world.now();
@@ -122,7 +122,7 @@ fn reread<W: World>(
     lease: &mut Lease,
     began: Moment,
     why: &str,
-) -> Result<Stored, StopReason> {
+) -> Result<StoredJournal, StopReason> {
     loop {
         if world.now().saturating_sub(began) > JOURNAL_MILLISECONDS {
             return Err(lease::stopped(&format!(
@@ -144,7 +144,7 @@ fn reread<W: World>(
 pub(crate) fn read_journal<W: World>(
     world: &mut W,
     lease: &mut Lease,
-) -> Result<Result<Stored, Problem>, StopReason> {
+) -> Result<Result<StoredJournal, Problem>, StopReason> {
     let began = world.now();
     loop {
         lease.keep(world)?;
@@ -167,7 +167,7 @@ pub(crate) fn read_journal<W: World>(
 pub(super) fn ask<W: World>(
     world: &mut W,
     queries: Vec<W::Query>,
-    seen: &mut Seen<W::Query, W::Answer>,
+    seen: &mut Responses<W::Query, W::Answer>,
 ) -> Result<(), StopReason>
 where
     W::Query: Ord,

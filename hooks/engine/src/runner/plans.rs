@@ -3,11 +3,11 @@
 use super::context::{Runner, broken, defect, tell_end};
 use super::steps::{StepResult, place_of};
 use super::survey::survey;
-use crate::journal::{self, Ending, Event, Open, Plan, State};
+use crate::journal::{self, Event, OpenPlan, Plan, PlanOutcome, State};
 use crate::lease::{self, StopReason};
 use crate::remedy::Remedy::Upgrade;
-use crate::report::{Outcome, Place, Report};
-use crate::step::{Direction, Moment, Operation, Planning, Problem, Step};
+use crate::report::{Outcome, Report, StepPosition};
+use crate::step::{Direction, Moment, Operation, PlanningOutcome, Problem, Step};
 use crate::world::World;
 
 /// The phase under which self-healing records its plans.
@@ -15,7 +15,7 @@ pub(crate) const REPAIR_PHASE: &str = "repair";
 
 /// When the operations of a run are planned.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Surveys {
+pub enum PlanningTime {
     /// Plan all operations before the first acts, so that any refusal comes before any change.
     First,
     /// Plan each operation after the earlier ones are done, because its plan depends on them.
@@ -41,7 +41,7 @@ enum PlanResult {
 }
 
 /// Whether a plan is past its point of no return and may be closed unfinished.
-pub(crate) fn is_abandonable<S: Step>(open: &Open) -> bool {
+pub(crate) fn is_abandonable<S: Step>(open: &OpenPlan) -> bool {
     let steps = open.plan.decode::<S>();
     !open.reversible() && steps.is_ok_and(|steps| steps.iter().all(Step::severable))
 }
@@ -55,7 +55,7 @@ where
     pub(super) fn reconcile(
         &mut self,
         operations: &[&'a dyn Operation<Step = S>],
-        surveys: Surveys,
+        surveys: PlanningTime,
         began: Moment,
     ) -> Result<Outcome, StopReason> {
         let mut changed = false;
@@ -94,7 +94,7 @@ where
     }
 
     /// Resolves the plan that an earlier run left open.
-    fn settle(&mut self, open: &Open) -> Result<OpenPlanResolution, StopReason> {
+    fn settle(&mut self, open: &OpenPlan) -> Result<OpenPlanResolution, StopReason> {
         let plan = &open.plan;
         let same_operation = plan.operation == self.operation.name();
         // The phase is ignored: a plan for the same desired state is continued, and this phase is
@@ -102,7 +102,7 @@ where
         let same = same_operation && plan.fingerprint == self.operation.fingerprint();
         if open.effective() == 0 && open.state != State::Unwound && !same {
             // No step has had an effect, so the plan can be dropped whichever operation created it.
-            self.close(Ending::Superseded)?;
+            self.close(PlanOutcome::Superseded)?;
             return Ok(OpenPlanResolution::Clear { changed: false });
         }
         // Self-healing neither finishes nor undoes Helm's plans, and its own never block Helm.
@@ -138,7 +138,7 @@ where
     /// run's desired state.
     fn continue_or_abandon(
         &mut self,
-        open: &Open,
+        open: &OpenPlan,
         steps: &[S],
         same: bool,
     ) -> Result<OpenPlanResolution, StopReason> {
@@ -207,12 +207,12 @@ where
     /// Cleans up after the current step and closes the plan unfinished.
     fn abandon(&mut self, steps: &[S]) -> Result<OpenPlanResolution, StopReason> {
         self.clean_up_abandoned(steps)?;
-        self.close(Ending::Superseded)?;
+        self.close(PlanOutcome::Superseded)?;
         Ok(OpenPlanResolution::Clear { changed: true })
     }
 
     fn failure(&self) -> Option<Problem> {
-        self.journal.open().and_then(Open::failure).cloned()
+        self.journal.open().and_then(OpenPlan::failure).cloned()
     }
 
     /// Closes the plan in the journal, unless it is stuck, and returns the outcome.
@@ -224,15 +224,15 @@ where
         match (carried, failure) {
             (PlanResult::Stuck(problem), _) => Ok(Outcome::Stuck(problem)),
             (PlanResult::Done, _) => {
-                self.close(Ending::Done)?;
+                self.close(PlanOutcome::Done)?;
                 Ok(Outcome::Done { changed: true })
             }
             (PlanResult::TakenBack, Some(problem)) => {
-                self.close(Ending::Unwound)?;
+                self.close(PlanOutcome::Unwound)?;
                 Ok(Outcome::Unwound(problem))
             }
             (PlanResult::TakenBack, None) => {
-                self.close(Ending::Superseded)?;
+                self.close(PlanOutcome::Superseded)?;
                 Ok(Outcome::Superseded)
             }
         }
@@ -259,17 +259,17 @@ where
     fn run_in_order(
         &mut self,
         operations: &[&'a dyn Operation<Step = S>],
-        surveys: Surveys,
+        surveys: PlanningTime,
         mut changed: bool,
     ) -> Result<Outcome, StopReason> {
         let mut nothing_since = self.observe_all_once(operations)?;
-        let mut found: Vec<Option<Planning<S>>> = Vec::new();
-        if surveys == Surveys::First {
+        let mut found: Vec<Option<PlanningOutcome<S>>> = Vec::new();
+        if surveys == PlanningTime::First {
             for (&operation, since) in operations.iter().zip(&nothing_since) {
                 let began = self.world.now();
                 let planning =
                     survey(operation, Some(self.lease), *since).poll_until_decided(self.world)?;
-                if let Planning::Refused(problem) = planning {
+                if let PlanningOutcome::Refused(problem) = planning {
                     let outcome = Outcome::Refused(problem);
                     tell_end(self.world, operation.name(), &outcome, began);
                     return Ok(outcome);
@@ -303,21 +303,21 @@ where
     }
 
     /// Acts on the result of planning.
-    fn begin(&mut self, planning: Planning<S>) -> Result<Outcome, StopReason> {
+    fn begin(&mut self, planning: PlanningOutcome<S>) -> Result<Outcome, StopReason> {
         let steps = match planning {
-            Planning::Steps(steps) if !steps.is_empty() => steps,
-            Planning::Steps(_) => {
+            PlanningOutcome::Steps(steps) if !steps.is_empty() => steps,
+            PlanningOutcome::Steps(_) => {
                 self.world.report(&Report::NothingToDo {
                     why: "the plan is empty".to_owned(),
                 });
                 return Ok(Outcome::Done { changed: false });
             }
-            Planning::Nothing { why } | Planning::Absent { why } => {
+            PlanningOutcome::Nothing { why } | PlanningOutcome::Absent { why } => {
                 self.world.report(&Report::NothingToDo { why });
                 return Ok(Outcome::Done { changed: false });
             }
-            Planning::Refused(problem)
-            | Planning::Wait {
+            PlanningOutcome::Refused(problem)
+            | PlanningOutcome::Wait {
                 otherwise: problem, ..
             } => {
                 return Ok(Outcome::Refused(problem));
@@ -376,7 +376,7 @@ where
                     if let StepResult::No(problem) =
                         self.establish(steps, Direction::Doing, step, started)?
                     {
-                        if self.journal.open().is_some_and(Open::reversible) {
+                        if self.journal.open().is_some_and(OpenPlan::reversible) {
                             return self.roll_back(steps);
                         }
                         return Ok(PlanResult::Stuck(problem));
@@ -415,7 +415,7 @@ where
         }
     }
 
-    fn place(&self, steps: &[S], direction: Direction) -> Place {
+    fn place(&self, steps: &[S], direction: Direction) -> StepPosition {
         let index = match self.state() {
             State::Doing { step, started } | State::Failed { step, started }
                 if direction == Direction::Undoing =>

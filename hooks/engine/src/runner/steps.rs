@@ -1,11 +1,11 @@
 //! Runs one step: observes, acts and waits within the step's limits.
 
 use super::context::{Runner, ask, defect};
-use crate::journal::{Event, Note, State};
+use crate::journal::{Event, ProgressNote, State};
 use crate::lease::{self, StopReason};
 use crate::remedy::Remedy::{Rollback, Upgrade};
-use crate::report::{Place, Report};
-use crate::step::{Direction, Limits, Memory, Moment, Problem, Progress, Seen, Step, Verdict};
+use crate::report::{Report, StepPosition};
+use crate::step::{Direction, Limits, Memory, Moment, Problem, Progress, Responses, Step, Verdict};
 use crate::takeover;
 use crate::world::{CommandFault, World};
 
@@ -237,7 +237,7 @@ where
         memory: &Memory,
     ) -> Result<ObservationResult<S::Command>, StopReason> {
         let (step, direction) = (effort.step, effort.direction);
-        let mut seen = Seen::new(self.world.now(), memory.clone());
+        let mut seen = Responses::new(self.world.now(), memory.clone());
         for _ in 0..effort.limits.rounds {
             let queries = seen.unasked(step.observe(direction, &seen));
             if queries.is_empty() {
@@ -352,7 +352,7 @@ where
         let noted = self.noted.unwrap_or(effort.began);
         if now.saturating_sub(noted) >= PROGRESS_MILLISECONDS {
             self.noted = Some(now);
-            let next = self.journal.with_note(&Note {
+            let next = self.journal.with_note(&ProgressNote {
                 step: effort.place.name.clone(),
                 undoing: effort.direction == Direction::Undoing,
                 why: why.to_owned(),
@@ -369,7 +369,7 @@ where
 fn judged<S: Step>(
     step: &S,
     direction: Direction,
-    seen: &Seen<S::Query, S::Answer>,
+    seen: &Responses<S::Query, S::Answer>,
 ) -> ObservationResult<S::Command> {
     ObservationResult::Settled {
         verdict: step.assess(direction, seen),
@@ -377,9 +377,9 @@ fn judged<S: Step>(
     }
 }
 
-pub(super) fn place_of<S: Step>(steps: &[S], direction: Direction, index: usize) -> Place {
+pub(super) fn place_of<S: Step>(steps: &[S], direction: Direction, index: usize) -> StepPosition {
     let name = steps.get(index).map_or_else(String::new, Step::name);
-    Place {
+    StepPosition {
         direction,
         index: index + 1,
         total: steps.len(),
@@ -393,7 +393,7 @@ struct StepRun<'s, S> {
     direction: Direction,
     index: usize,
     limits: Limits,
-    place: Place,
+    place: StepPosition,
     began: Moment,
     /// When the step started, or when its last attempt was confirmed.
     idle_since: Moment,

@@ -3,7 +3,7 @@
 use super::context::{ask, defect, pause};
 use crate::lease::{Lease, StopReason};
 use crate::report::Report;
-use crate::step::{Limits, Memory, Moment, Operation, Planning, Seen, Step};
+use crate::step::{Limits, Memory, Moment, Operation, PlanningOutcome, Responses, Step};
 use crate::takeover;
 use crate::world::World;
 
@@ -40,8 +40,11 @@ impl<S: Step> PlanningState<'_, S> {
         pause(world, milliseconds, |world| self.keep(world))
     }
 
-    /// Polls until the operation reaches a decision. Never returns `Planning::Wait`.
-    pub(super) fn poll_until_decided<W>(&mut self, world: &mut W) -> Result<Planning<S>, StopReason>
+    /// Polls until the operation reaches a decision. Never returns `PlanningOutcome::Wait`.
+    pub(super) fn poll_until_decided<W>(
+        &mut self,
+        world: &mut W,
+    ) -> Result<PlanningOutcome<S>, StopReason>
     where
         W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
@@ -59,10 +62,10 @@ impl<S: Step> PlanningState<'_, S> {
             let planning = self.observe_once(world)?;
             let mut pause = poll_milliseconds;
             match planning {
-                Planning::Wait { why, otherwise } => {
+                PlanningOutcome::Wait { why, otherwise } => {
                     let waited = world.now().saturating_sub(began) / 1_000;
                     if waited >= seconds {
-                        return Ok(Planning::Refused(otherwise));
+                        return Ok(PlanningOutcome::Refused(otherwise));
                     }
                     if self.lease.is_some() && takeover::should_yield(world, began) {
                         return Err(StopReason::Yielded);
@@ -90,13 +93,16 @@ impl<S: Step> PlanningState<'_, S> {
     }
 
     /// Observes once, and updates `nothing_since`.
-    pub(super) fn observe_once<W>(&mut self, world: &mut W) -> Result<Planning<S>, StopReason>
+    pub(super) fn observe_once<W>(
+        &mut self,
+        world: &mut W,
+    ) -> Result<PlanningOutcome<S>, StopReason>
     where
         W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
         let planning = self.look(world)?;
         self.nothing_since = match planning {
-            Planning::Nothing { .. } | Planning::Absent { .. } => {
+            PlanningOutcome::Nothing { .. } | PlanningOutcome::Absent { .. } => {
                 self.nothing_since.or(Some(world.now()))
             }
             _ => None,
@@ -104,12 +110,12 @@ impl<S: Step> PlanningState<'_, S> {
         Ok(planning)
     }
 
-    fn look<W>(&mut self, world: &mut W) -> Result<Planning<S>, StopReason>
+    fn look<W>(&mut self, world: &mut W) -> Result<PlanningOutcome<S>, StopReason>
     where
         W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
         let rounds = self.operation.limits().rounds;
-        let mut seen = Seen::new(world.now(), Memory::new());
+        let mut seen = Responses::new(world.now(), Memory::new());
         for _ in 0..rounds {
             let queries = seen.unasked(self.operation.observe(&seen));
             if queries.is_empty() {
@@ -121,7 +127,7 @@ impl<S: Step> PlanningState<'_, S> {
         if seen.unasked(self.operation.observe(&seen)).is_empty() {
             return Ok(self.operation.plan(&seen));
         }
-        Ok(Planning::Refused(defect(
+        Ok(PlanningOutcome::Refused(defect(
             self.operation.name(),
             format!(
                 "the state of the servers was still incomplete after reading it {rounds} times, so no plan was made"

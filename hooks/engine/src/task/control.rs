@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::journal::Record;
 use crate::step::Problem;
-use crate::world::Stored;
+use crate::world::StoredJournal;
 
 #[derive(Debug, Default)]
 pub(super) struct State {
@@ -54,12 +54,12 @@ impl State {
 pub struct Control {
     state: Mutex<State>,
     changed: Condvar,
-    journal: Stored,
+    journal: StoredJournal,
     log: fn(&str),
 }
 
 impl Control {
-    pub(super) fn new(name: &str, journal: Stored, log: fn(&str)) -> Self {
+    pub(super) fn new(name: &str, journal: StoredJournal, log: fn(&str)) -> Self {
         let state = State {
             activity: "starting".to_owned(),
             checkpoint: Record::checkpoint(&journal, name).unwrap_or_default(),
@@ -95,7 +95,7 @@ impl Control {
 
     /// The journal as it was when the lease was taken.
     #[must_use]
-    pub fn journal(&self) -> &Stored {
+    pub fn journal(&self) -> &StoredJournal {
         &self.journal
     }
 

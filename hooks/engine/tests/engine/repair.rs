@@ -1,7 +1,7 @@
 //! Self-healing writes only when a repair is needed, and never continues or blocks Helm's work.
 
-use midships_engine::journal::Ending;
-use midships_engine::repair::{Healing, heal};
+use midships_engine::journal::PlanOutcome;
+use midships_engine::repair::{HealingOutcome, heal};
 use midships_engine::report::Outcome;
 use midships_engine::runner::run;
 use midships_engine::simulation::{Fault, SimulatedWorld, locked};
@@ -18,11 +18,11 @@ fn nothing_is_written_when_no_repair_is_needed_or_possible() {
     let mut world = SimulatedWorld::new(&ground(), "cron");
     assert_eq!(
         heal(&mut world, &[&Correction("repair")], "cron"),
-        Ok(Healing::Healthy)
+        Ok(HealingOutcome::Healthy)
     );
     assert_eq!(
         heal(&mut world, &[&Rollout::Planning], "cron"),
-        Ok(Healing::Skipped("the pod is Pending".to_owned()))
+        Ok(HealingOutcome::Skipped("the pod is Pending".to_owned()))
     );
     assert!(!has_written(&world));
 }
@@ -36,7 +36,10 @@ fn a_refused_repair_does_not_block_the_next_one() {
         &[&ChangeSetting::to(101), &ChangeSetting::to(2)],
         "cron",
     );
-    assert_eq!(healing, Ok(Healing::Ran(Outcome::Done { changed: true })));
+    assert_eq!(
+        healing,
+        Ok(HealingOutcome::Ran(Outcome::Done { changed: true }))
+    );
     assert_eq!(journal(&ground).history()[0].phase, "repair");
     assert_eq!(locked(&ground).simulation.servers[0].loaded, 2);
 }
@@ -54,7 +57,7 @@ fn a_plan_left_by_helm_is_abandoned_if_that_is_safe_and_otherwise_left_alone() {
         heal(&mut world, &[&rollout], "cron").unwrap();
         assert_eq!(has_written(&world), is_safe, "{rollout:?}");
         let ending = journal(&ground).history().first().map(|plan| plan.ending);
-        assert_eq!(ending, is_safe.then_some(Ending::Superseded));
+        assert_eq!(ending, is_safe.then_some(PlanOutcome::Superseded));
     }
 }
 

@@ -3,9 +3,9 @@
 use std::sync::{Arc, Mutex};
 
 use midships_engine::journal::Journal;
-use midships_engine::simulation::{Ground, Shared, locked};
+use midships_engine::simulation::{SharedState, SharedStateHandle, locked};
 use midships_engine::step::{
-    Direction, Limits, Memory, Operation, Planning, Problem, Seen, Step, Verdict,
+    Direction, Limits, Memory, Operation, PlanningOutcome, Problem, Responses, Step, Verdict,
 };
 use serde::{Deserialize, Serialize};
 
@@ -14,11 +14,11 @@ use crate::toy::{Answer, Command, Product, Query};
 /// The key that a rollout adds to the store, and that its cleanup removes.
 pub const MAINTENANCE: &str = "maintenance";
 
-pub fn ground() -> Shared<Product> {
-    Arc::new(Mutex::new(Ground::new(Product::new())))
+pub fn ground() -> SharedStateHandle<Product> {
+    Arc::new(Mutex::new(SharedState::new(Product::new())))
 }
 
-pub fn journal(ground: &Shared<Product>) -> Journal {
+pub fn journal(ground: &SharedStateHandle<Product>) -> Journal {
     Journal::verify(&locked(ground).journal).unwrap()
 }
 
@@ -35,7 +35,7 @@ pub enum Rollout {
     StuckUndo,
 }
 
-fn is_in_maintenance(seen: &Seen<Query, Answer>) -> bool {
+fn is_in_maintenance(seen: &Responses<Query, Answer>) -> bool {
     matches!(seen.answer(&Query::Keys), Some(Ok(Answer::Keys(keys))) if keys.iter().any(|key| key == MAINTENANCE))
 }
 
@@ -48,11 +48,11 @@ impl Step for Rollout {
         "pod_started".to_owned()
     }
 
-    fn observe(&self, _: Direction, _: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, _: Direction, _: &Responses<Query, Answer>) -> Vec<Query> {
         vec![Query::Keys]
     }
 
-    fn assess(&self, direction: Direction, seen: &Seen<Query, Answer>) -> Verdict<Command> {
+    fn assess(&self, direction: Direction, seen: &Responses<Query, Answer>) -> Verdict<Command> {
         let why = "the pod is Pending".to_owned();
         if direction == Direction::Undoing || is_in_maintenance(seen) {
             return Verdict::Wait {
@@ -71,7 +71,7 @@ impl Step for Rollout {
         *self == Self::StuckUndo
     }
 
-    fn relief(&self, seen: &Seen<Query, Answer>) -> Vec<Command> {
+    fn relief(&self, seen: &Responses<Query, Answer>) -> Vec<Command> {
         let key = MAINTENANCE.to_owned();
         Vec::from_iter(is_in_maintenance(seen).then_some(Command::Remove { key }))
     }
@@ -100,13 +100,13 @@ impl Operation for Rollout {
         Limits::default()
     }
 
-    fn observe(&self, _: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, _: &Responses<Query, Answer>) -> Vec<Query> {
         Vec::new()
     }
 
-    fn plan(&self, _: &Seen<Query, Answer>) -> Planning<Self> {
+    fn plan(&self, _: &Responses<Query, Answer>) -> PlanningOutcome<Self> {
         if *self != Self::Planning {
-            return Planning::Steps(vec![*self]);
+            return PlanningOutcome::Steps(vec![*self]);
         }
         let why = "the pod is Pending".to_owned();
         let otherwise = Problem {
@@ -114,7 +114,7 @@ impl Operation for Rollout {
             why: why.clone(),
             remedy: "add a node".to_owned(),
         };
-        Planning::Wait { why, otherwise }
+        PlanningOutcome::Wait { why, otherwise }
     }
 }
 
@@ -140,12 +140,12 @@ impl Operation for Correction {
         Limits::default()
     }
 
-    fn observe(&self, _: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, _: &Responses<Query, Answer>) -> Vec<Query> {
         Vec::new()
     }
 
-    fn plan(&self, _: &Seen<Query, Answer>) -> Planning<Rollout> {
-        Planning::Nothing {
+    fn plan(&self, _: &Responses<Query, Answer>) -> PlanningOutcome<Rollout> {
+        PlanningOutcome::Nothing {
             why: "no change".to_owned(),
         }
     }

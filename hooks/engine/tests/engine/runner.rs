@@ -2,26 +2,26 @@
 
 use std::sync::{Arc, Mutex};
 
-use midships_engine::journal::{Ending, Event, Journal, Plan, State, describe};
+use midships_engine::journal::{Event, Journal, Plan, PlanOutcome, State, describe};
 use midships_engine::report::{Outcome, Report};
 use midships_engine::runner::{plan_only, run};
 use midships_engine::simulation::{
-    BEGINNING, Fault, Ground, Interaction, Obstacle, Shared, SimulatedWorld, Simulation, Touch,
-    locked,
+    BEGINNING, Fault, Interaction, InteractionKind, PermanentFault, SharedState, SharedStateHandle,
+    SimulatedWorld, Simulation, locked,
 };
 use midships_engine::step::{
-    Direction, Limits, Moment, Operation, Planning, Problem, Seen, Unanswered,
+    Direction, Limits, Moment, Operation, PlanningOutcome, Problem, Responses, Unanswered,
 };
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, Stored, World,
+    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, StoredJournal, World,
 };
 
 use crate::toy::{Answer, ChangeSetting, Command, Product, Query, SERVERS, STEP_SECONDS, ToyStep};
 
 type ToyWorld<'a> = SimulatedWorld<'a, Product>;
 
-fn ground() -> Shared<Product> {
-    Arc::new(Mutex::new(Ground::new(Product::new())))
+fn ground() -> SharedStateHandle<Product> {
+    Arc::new(Mutex::new(SharedState::new(Product::new())))
 }
 
 /// Runs without a fault and returns what it did.
@@ -36,7 +36,7 @@ fn trace_of(operation: &ChangeSetting) -> Vec<Interaction> {
 }
 
 /// A world whose runner was killed before an interaction.
-fn killed_before(at: usize, operation: &ChangeSetting) -> Shared<Product> {
+fn killed_before(at: usize, operation: &ChangeSetting) -> SharedStateHandle<Product> {
     let ground = ground();
     let mut world = ToyWorld::new(&ground, "first").with_fault(at, Fault::CrashBefore);
     // At the release of the lease the outcome stands already.
@@ -44,11 +44,14 @@ fn killed_before(at: usize, operation: &ChangeSetting) -> Shared<Product> {
     ground
 }
 
-fn run_on(ground: &Shared<Product>, operation: &ChangeSetting) -> Result<Outcome, Interrupted> {
+fn run_on(
+    ground: &SharedStateHandle<Product>,
+    operation: &ChangeSetting,
+) -> Result<Outcome, Interrupted> {
     run(&mut ToyWorld::new(ground, "fresh"), operation, "fresh")
 }
 
-fn endings(ground: &Shared<Product>) -> Vec<Ending> {
+fn endings(ground: &SharedStateHandle<Product>) -> Vec<PlanOutcome> {
     let journal = Journal::verify(&locked(ground).journal).unwrap();
     assert!(journal.open().is_none());
     journal
@@ -58,7 +61,7 @@ fn endings(ground: &Shared<Product>) -> Vec<Ending> {
         .collect()
 }
 
-fn settings(ground: &Shared<Product>) -> Vec<(u32, u32)> {
+fn settings(ground: &SharedStateHandle<Product>) -> Vec<(u32, u32)> {
     let ground = locked(ground);
     ground
         .simulation
@@ -79,7 +82,7 @@ fn refusal(outcome: Result<Outcome, Interrupted>) -> Problem {
 /// this world also notes the clock of each.
 struct Watched<'a> {
     world: ToyWorld<'a>,
-    ground: Shared<Product>,
+    ground: SharedStateHandle<Product>,
     /// Whether somebody else renews the lease at each pause.
     renewing: bool,
     /// What the store tells of its keys the first time that it alone is asked, whatever it has.
@@ -89,7 +92,7 @@ struct Watched<'a> {
 }
 
 impl Watched<'_> {
-    fn new(ground: &Shared<Product>) -> Self {
+    fn new(ground: &SharedStateHandle<Product>) -> Self {
         Self {
             world: ToyWorld::new(ground, "watched"),
             ground: Arc::clone(ground),
@@ -137,11 +140,11 @@ impl World for Watched<'_> {
         self.world.perform(command, permit)
     }
 
-    fn read_journal(&mut self) -> Result<Stored, StoreFault> {
+    fn read_journal(&mut self) -> Result<StoredJournal, StoreFault> {
         self.world.read_journal()
     }
 
-    fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault> {
+    fn write_journal(&mut self, journal: &StoredJournal) -> Result<String, StoreFault> {
         self.world.write_journal(journal)
     }
 
@@ -159,7 +162,7 @@ impl World for Watched<'_> {
     }
 }
 
-fn held_by_another(ground: &Shared<Product>) {
+fn held_by_another(ground: &SharedStateHandle<Product>) {
     let mut ground = locked(ground);
     ground.lease.holder = Some("another".to_owned());
     ground.lease.epoch = 4;
@@ -223,13 +226,13 @@ fn another_desired_state_settles_the_open_plan_first_wherever_it_was_left() {
             );
             assert_eq!(settings(&ground), vec![(3, 3); SERVERS]);
             let endings = endings(&ground);
-            assert_eq!(endings.last(), Some(&Ending::Done));
+            assert_eq!(endings.last(), Some(&PlanOutcome::Done));
             if endings.len() == 2 && closed.is_empty() {
                 if past {
                     finished += 1;
-                    assert_eq!(endings, [Ending::Done, Ending::Done], "{at}");
+                    assert_eq!(endings, [PlanOutcome::Done, PlanOutcome::Done], "{at}");
                 } else {
-                    superseded += usize::from(endings[0] == Ending::Superseded);
+                    superseded += usize::from(endings[0] == PlanOutcome::Superseded);
                 }
             }
         }
@@ -238,7 +241,7 @@ fn another_desired_state_settles_the_open_plan_first_wherever_it_was_left() {
 }
 
 /// A ground with the same journal if it has no open plan, else an empty one.
-fn ground_if_closed(original: &Shared<Product>) -> Shared<Product> {
+fn ground_if_closed(original: &SharedStateHandle<Product>) -> SharedStateHandle<Product> {
     let journal = locked(original).journal.clone();
     let copy = ground();
     if Journal::verify(&journal).unwrap().open().is_none() {
@@ -266,7 +269,7 @@ fn the_same_desired_state_in_another_phase_carries_the_plan_on_and_then_looks_fo
         assert_eq!(settings(&ground), vec![(2, 2); SERVERS], "{at}");
         let endings = endings(&ground);
         assert!(
-            endings.iter().all(|ending| *ending == Ending::Done),
+            endings.iter().all(|ending| *ending == PlanOutcome::Done),
             "{at}: {endings:?}"
         );
         carried_on += usize::from(closed == 0);
@@ -280,7 +283,7 @@ fn the_same_desired_state_goes_on_in_the_same_plan() {
     let trace = trace_of(&operation);
     let planned = trace
         .iter()
-        .position(|it| it.touch == Touch::WritePlan)
+        .position(|it| it.touch == InteractionKind::WritePlan)
         .unwrap();
     for at in planned + 1..trace.len() {
         let ground = killed_before(at, &operation);
@@ -289,7 +292,7 @@ fn the_same_desired_state_goes_on_in_the_same_plan() {
             matches!(outcome, Ok(Outcome::Done { .. })),
             "{at} {outcome:?}"
         );
-        assert_eq!(endings(&ground), [Ending::Done], "{at}");
+        assert_eq!(endings(&ground), [PlanOutcome::Done], "{at}");
     }
 }
 
@@ -299,7 +302,9 @@ fn a_desired_state_that_comes_back_ends_the_undo_that_the_other_one_began() {
     let trace = trace_of(&one);
     let restarted = trace
         .iter()
-        .position(|it| it.spot == Some((Direction::Doing, 4)) && it.touch == Touch::Perform)
+        .position(|it| {
+            it.spot == Some((Direction::Doing, 4)) && it.touch == InteractionKind::Perform
+        })
         .unwrap();
     // The second run is killed as soon as it has begun to undo.
     let begun = (0..200).find_map(|at| {
@@ -313,7 +318,10 @@ fn a_desired_state_that_comes_back_ends_the_undo_that_the_other_one_began() {
     });
     let ground = begun.unwrap();
     assert_eq!(run_on(&ground, &one), Ok(Outcome::Done { changed: true }));
-    assert_eq!(endings(&ground), [Ending::Superseded, Ending::Done]);
+    assert_eq!(
+        endings(&ground),
+        [PlanOutcome::Superseded, PlanOutcome::Done]
+    );
     assert_eq!(settings(&ground), vec![(2, 2); SERVERS]);
 }
 
@@ -343,7 +351,10 @@ fn the_open_plan_of_another_operation_is_not_touched_once_begun() {
             Some(_) => {
                 closed += 1;
                 assert_eq!(outcome, Ok(Outcome::Done { changed: true }));
-                assert_eq!(endings(&ground), [Ending::Superseded, Ending::Done]);
+                assert_eq!(
+                    endings(&ground),
+                    [PlanOutcome::Superseded, PlanOutcome::Done]
+                );
             }
             None => assert!(matches!(outcome, Ok(Outcome::Done { .. })), "{outcome:?}"),
         }
@@ -352,21 +363,23 @@ fn the_open_plan_of_another_operation_is_not_touched_once_begun() {
 }
 
 trait Journalled {
-    fn clone_journal(&self) -> Stored;
+    fn clone_journal(&self) -> StoredJournal;
 }
 
-impl<S> Journalled for Ground<S> {
-    fn clone_journal(&self) -> Stored {
+impl<S> Journalled for SharedState<S> {
+    fn clone_journal(&self) -> StoredJournal {
         self.journal.clone()
     }
 }
 
-fn half_done() -> Shared<Product> {
+fn half_done() -> SharedStateHandle<Product> {
     let operation = ChangeSetting::to(2);
     let trace = trace_of(&operation);
     let pushed = trace
         .iter()
-        .rposition(|it| it.spot == Some((Direction::Doing, 2)) && it.touch == Touch::Perform)
+        .rposition(|it| {
+            it.spot == Some((Direction::Doing, 2)) && it.touch == InteractionKind::Perform
+        })
         .unwrap();
     killed_before(pushed, &operation)
 }
@@ -412,7 +425,7 @@ fn a_wiped_journal_is_no_journal_and_observation_suffices() {
 }
 
 /// A ground whose journal holds an open plan with one step begun.
-fn with_open_plan(change: impl FnOnce(&mut Plan)) -> Shared<Product> {
+fn with_open_plan(change: impl FnOnce(&mut Plan)) -> SharedStateHandle<Product> {
     let ground = ground();
     let steps = [
         ToyStep::StoreCopied,
@@ -470,7 +483,9 @@ fn what_is_refused_or_done_already_writes_nothing() {
 fn a_step_past_the_point_of_no_return_is_stuck_at_its_limit_and_retried_later() {
     let ground = ground();
     let spot = (Direction::Doing, 7);
-    locked(&ground).obstacles.push((spot, Obstacle::Blind));
+    locked(&ground)
+        .obstacles
+        .push((spot, PermanentFault::Blind));
     let operation = ChangeSetting::to(2);
     let mut world = Watched::new(&ground);
     let outcome = run(&mut world, &operation, "w");
@@ -500,7 +515,7 @@ fn a_step_past_the_point_of_no_return_is_stuck_at_its_limit_and_retried_later() 
         run_on(&ground, &operation),
         Ok(Outcome::Done { changed: true })
     );
-    assert_eq!(endings(&ground), [Ending::Done]);
+    assert_eq!(endings(&ground), [PlanOutcome::Done]);
 }
 
 #[test]
@@ -522,7 +537,7 @@ fn attempts_are_counted_and_spaced() {
     let ground = ground();
     locked(&ground)
         .obstacles
-        .push(((Direction::Doing, 1), Obstacle::Declined { after: 0 }));
+        .push(((Direction::Doing, 1), PermanentFault::Declined { after: 0 }));
     let mut world = Watched::new(&ground);
     let outcome = run(&mut world, &ChangeSetting::to(2), "w");
     let Ok(Outcome::Unwound(problem)) = outcome else {
@@ -564,7 +579,7 @@ fn undoing_goes_backwards_and_says_so() {
     let ground = ground();
     locked(&ground)
         .obstacles
-        .push(((Direction::Doing, 4), Obstacle::BlindAfterAct));
+        .push(((Direction::Doing, 4), PermanentFault::BlindAfterAct));
     let mut world = Watched::new(&ground);
     let outcome = run(&mut world, &ChangeSetting::to(2), "w");
     assert!(matches!(outcome, Ok(Outcome::Unwound(_))), "{outcome:?}");
@@ -589,7 +604,10 @@ fn a_runner_that_was_overtaken_says_so_at_each_of_its_writes() {
     let trace = trace_of(&operation);
     let mut superseded = 0;
     for (at, interaction) in trace.iter().enumerate() {
-        let holds = !matches!(interaction.touch, Touch::TakeLease | Touch::ReleaseLease);
+        let holds = !matches!(
+            interaction.touch,
+            InteractionKind::TakeLease | InteractionKind::ReleaseLease
+        );
         if !interaction.touch.is_write() || !holds {
             continue;
         }
@@ -618,7 +636,7 @@ fn a_runner_is_overtaken_even_by_one_that_had_nothing_to_do() {
     let trace = trace_of(&operation);
     let at = trace
         .iter()
-        .position(|interaction| interaction.touch == Touch::WritePlan);
+        .position(|interaction| interaction.touch == InteractionKind::WritePlan);
     let ground = ground();
     let shared = Arc::clone(&ground);
     let mut world = ToyWorld::new(&ground, "first")
@@ -640,13 +658,13 @@ fn a_runner_is_overtaken_even_by_one_that_had_nothing_to_do() {
 
 #[test]
 fn operations_without_work_share_one_pause_after_a_change() {
-    use midships_engine::runner::{Surveys, run_all};
+    use midships_engine::runner::{PlanningTime, run_all};
 
     let elapsed = |idle: usize| {
         let (ground, operation) = (ground(), ChangeSetting::to(2));
         let mut world = ToyWorld::new(&ground, "first");
         let operations: Vec<&dyn Operation<Step = ToyStep>> = vec![&operation; 1 + idle];
-        let outcome = run_all(&mut world, &operations, Surveys::InTurn, "first");
+        let outcome = run_all(&mut world, &operations, PlanningTime::InTurn, "first");
         assert_eq!(outcome, Ok(Outcome::Done { changed: true }));
         world.now()
     };
@@ -661,7 +679,7 @@ fn planning_alone_tells_the_steps_and_the_open_plan() {
     let operation = ChangeSetting::to(2);
     let preview = plan_only(&mut ToyWorld::new(&ground, "look"), &operation).unwrap();
     assert!(preview.open.is_none());
-    assert!(matches!(preview.planning, Planning::Steps(steps) if steps.len() == 8));
+    assert!(matches!(preview.planning, PlanningOutcome::Steps(steps) if steps.len() == 8));
     let ground = half_done();
     let preview = plan_only(&mut ToyWorld::new(&ground, "look"), &operation).unwrap();
     assert!(
@@ -700,7 +718,7 @@ impl Operation for Curious {
         }
     }
 
-    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let asked = seen.answers.len();
         let all = [
             Query::Keys,
@@ -715,13 +733,13 @@ impl Operation for Curious {
             .collect()
     }
 
-    fn plan(&self, _seen: &Seen<Query, Answer>) -> Planning<ToyStep> {
+    fn plan(&self, _seen: &Responses<Query, Answer>) -> PlanningOutcome<ToyStep> {
         let otherwise = Problem {
             object: "servers".to_owned(),
             why: "they do not come".to_owned(),
             remedy: "start them".to_owned(),
         };
-        Planning::Wait {
+        PlanningOutcome::Wait {
             why: "servers come".to_owned(),
             otherwise,
         }

@@ -4,10 +4,12 @@ use std::sync::Arc;
 
 use midships_engine::report::{Outcome, Report};
 use midships_engine::runner::run;
-use midships_engine::simulation::{BEGINNING, Fault, Shared, SimulatedWorld, Turnstile, locked};
+use midships_engine::simulation::{
+    BEGINNING, Fault, SharedStateHandle, SimulatedWorld, ThreadScheduler, locked,
+};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, Stored, World,
+    CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, StoredJournal, World,
 };
 
 use crate::rollout::{Correction, MAINTENANCE, Rollout, ground, journal};
@@ -22,11 +24,11 @@ struct Ranked<'a> {
     priority: Priority,
     successor_from: Moment,
     /// Stands in for a holder that renews the lease for as long as it is named in it.
-    renewing: Option<Shared<Product>>,
+    renewing: Option<SharedStateHandle<Product>>,
 }
 
 impl Ranked<'_> {
-    fn new(ground: &Shared<Product>, priority: Priority) -> Self {
+    fn new(ground: &SharedStateHandle<Product>, priority: Priority) -> Self {
         Self {
             world: SimulatedWorld::new(ground, "ranked"),
             priority,
@@ -63,11 +65,11 @@ impl World for Ranked<'_> {
         self.world.perform(command, permit)
     }
 
-    fn read_journal(&mut self) -> Result<Stored, StoreFault> {
+    fn read_journal(&mut self) -> Result<StoredJournal, StoreFault> {
         self.world.read_journal()
     }
 
-    fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault> {
+    fn write_journal(&mut self, journal: &StoredJournal) -> Result<String, StoreFault> {
         self.world.write_journal(journal)
     }
 
@@ -92,7 +94,11 @@ impl World for Ranked<'_> {
     }
 }
 
-fn assert_corrected(ground: &Shared<Product>, world: &mut Ranked<'_>, operation: &'static str) {
+fn assert_corrected(
+    ground: &SharedStateHandle<Product>,
+    world: &mut Ranked<'_>,
+    operation: &'static str,
+) {
     let outcome = run(world, &Correction(operation), "new");
     assert!(matches!(outcome, Ok(Outcome::Done { .. })), "{outcome:?}");
     assert!(journal(ground).open().is_none());
@@ -163,7 +169,7 @@ fn revoking_keeps_the_fence_when_runs_interleave_and_freeze() {
     let mut superseded = 0;
     for seed in 0..40 {
         let ground = ground();
-        let turnstile = Arc::new(Turnstile::new(seed, 2));
+        let turnstile = Arc::new(ThreadScheduler::new(seed, 2));
         let world =
             |name, place| SimulatedWorld::new(&ground, name).with_turnstile(&turnstile, place);
         let (old, new) = std::thread::scope(|scope| {

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{
-    Direction, Limits, Memory, Moment, Operation, Planning, Problem, Seen, Step, Unanswered,
-    Verdict,
+    Direction, Limits, Memory, Moment, Operation, PlanningOutcome, Problem, Responses, Step,
+    Unanswered, Verdict,
 };
 use midships_engine::world::CommandFault;
 use serde::{Deserialize, Serialize};
@@ -194,7 +194,7 @@ pub enum ToyStep {
 /// What is slow is told by a limit of its own, so that tests can run into it.
 pub const STEP_SECONDS: u64 = 30;
 
-type ToySeen = Seen<Query, Answer>;
+type ToySeen = Responses<Query, Answer>;
 
 fn wait(why: &str) -> Verdict<Command> {
     Verdict::Wait {
@@ -430,16 +430,16 @@ impl Operation for ChangeSetting {
         queries
     }
 
-    fn plan(&self, seen: &ToySeen) -> Planning<ToyStep> {
+    fn plan(&self, seen: &ToySeen) -> PlanningOutcome<ToyStep> {
         if self.setting > 100 {
-            return Planning::Refused(Problem {
+            return PlanningOutcome::Refused(Problem {
                 object: "setting".to_owned(),
                 why: format!("{} is more than 100", self.setting),
                 remedy: "choose less".to_owned(),
             });
         }
         let Some(servers) = ToyStep::all_servers(seen) else {
-            return Planning::Wait {
+            return PlanningOutcome::Wait {
                 why: "servers answer".to_owned(),
                 otherwise: Problem {
                     object: "servers".to_owned(),
@@ -456,7 +456,7 @@ impl Operation for ChangeSetting {
             .iter()
             .all(|server| server.setting == self.setting && server.loaded == self.setting);
         if settled && !(self.retire && listening) {
-            return Planning::Nothing {
+            return PlanningOutcome::Nothing {
                 why: "every server has the setting".to_owned(),
             };
         }
@@ -484,6 +484,6 @@ impl Operation for ChangeSetting {
         if self.retire {
             steps.extend([ToyStep::ListenerRetired, ToyStep::TrafficSettled]);
         }
-        Planning::Steps(steps)
+        PlanningOutcome::Steps(steps)
     }
 }

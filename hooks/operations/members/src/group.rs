@@ -3,7 +3,7 @@
 
 use midships_client_kubernetes::Claim;
 use midships_engine::step::Moment;
-use midships_operations_workloads::discard::{Extent, Lineage};
+use midships_operations_workloads::discard::{Lineage, LogRange};
 
 /// How the members of a group depend on each other.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -222,9 +222,9 @@ impl Member {
     }
 
     /// The range of the replication log that this member holds.
-    pub(crate) fn extent(&self) -> Extent {
+    pub(crate) fn extent(&self) -> LogRange {
         let end = self.offset.filter(|_| !self.is_empty);
-        Extent::new(self.log_start, end.unwrap_or(0))
+        LogRange::new(self.log_start, end.unwrap_or(0))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_engine::step::{Limits, Moment, Operation, Planning, Problem};
+use midships_engine::step::{Limits, Moment, Operation, PlanningOutcome, Problem};
 
 use crate::group::{Group, Kind, Member, Role};
 use crate::rebuild;
@@ -287,9 +287,9 @@ impl Operation for MemberOperation {
         seen.unasked(self.groups.iter().map(|group| group.name.clone()))
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<MemberStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<MemberStep> {
         if let Some(problem) = self.unsuitable_member() {
-            return Planning::Refused(problem);
+            return PlanningOutcome::Refused(problem);
         }
         let mut steps = Vec::new();
         for name in self.groups.iter().map(|group| &group.name) {
@@ -308,9 +308,11 @@ impl Operation for MemberOperation {
                     group: name.clone(),
                     goal,
                 })),
-                Err(PlanningObstacle::Lasting(problem)) => return Planning::Refused(problem),
+                Err(PlanningObstacle::Lasting(problem)) => {
+                    return PlanningOutcome::Refused(problem);
+                }
                 Err(PlanningObstacle::Passing(otherwise)) => {
-                    return Planning::Wait {
+                    return PlanningOutcome::Wait {
                         why: format!("{}: {}", otherwise.object, otherwise.why),
                         otherwise,
                     };
@@ -318,14 +320,14 @@ impl Operation for MemberOperation {
             }
         }
         if !steps.is_empty() {
-            return Planning::Steps(steps);
+            return PlanningOutcome::Steps(steps);
         }
         let why = match self.request {
             Request::Stop if self.groups.is_empty() => "the masters keep their roles across a stop",
             Request::Reopen => "no master has its writes blocked",
             _ => "the request has been carried out already",
         };
-        Planning::Nothing {
+        PlanningOutcome::Nothing {
             why: why.to_owned(),
         }
     }

@@ -2,7 +2,7 @@
 
 use midships_client_kubernetes::inventory::CREATED_TOGETHER;
 use midships_engine::step::Moment;
-use midships_operations_workloads::discard::{self, Extent, Lineage, Risk};
+use midships_operations_workloads::discard::{self, Lineage, LogRange, Risk};
 
 use crate::group::{Group, Kind, Member, Role};
 
@@ -168,7 +168,7 @@ fn check_master(group: &Group, master: &Member) -> Result<(), DiscardObjection> 
         }
     }
     // Writes stop until the successor has caught up, so its present end does not matter.
-    let caught_up = Extent::new(successor.log_start, u64::MAX);
+    let caught_up = LogRange::new(successor.log_start, u64::MAX);
     discard::check(master.extent(), caught_up, successor.lineage).map_err(|risk| {
         let remedy = match risk {
             Risk::Older => "run `reconcile` first, which copies the older data to the replica",

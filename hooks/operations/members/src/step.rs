@@ -1,6 +1,6 @@
 //! The steps as the journal stores them, and their implementation of the engine's `Step` trait.
 
-use midships_engine::step::{Direction, Limits, Seen, Step, Verdict};
+use midships_engine::step::{Direction, Limits, Responses, Step, Verdict};
 use midships_operations_workloads::verdict::{act, remembering, wait};
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +11,7 @@ use crate::switchover::{self, NextAction};
 /// The memory key that records that the previous observation already called for a command.
 const DUE: &str = "due";
 
-pub(crate) type Observation = Seen<String, Group>;
+pub(crate) type Observation = Responses<String, Group>;
 
 /// What a step establishes.
 #[derive(Clone, Debug, Deserialize, Serialize)]

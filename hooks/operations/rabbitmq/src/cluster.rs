@@ -10,13 +10,13 @@ use midships_client_kubernetes::inventory::Inventory;
 use midships_client_kubernetes::{Claim, ConfigMap, Pod, StatefulSet};
 use midships_client_rabbitmq::definitions::{Definitions, Id};
 use midships_client_rabbitmq::{FeatureFlag, Queue};
-use midships_engine::step::{Problem, Seen, Unanswered};
+use midships_engine::step::{Problem, Responses, Unanswered};
 use midships_model::rabbitmq::MAX_REPLICAS;
 
 use crate::agent::{Mode, Report, Server};
-use crate::{Activity, Answer, Inspection, Names, Query, Read, StreamReplica, health};
+use crate::{Answer, CommandActivity, Inspection, Names, Query, Read, StreamReplica, health};
 
-pub(crate) type Observation = Seen<Query, Answer>;
+pub(crate) type Observation = Responses<Query, Answer>;
 
 /// Why there is no result yet.
 #[derive(Debug)]
@@ -88,7 +88,7 @@ pub(crate) struct Cluster<'a> {
     pub(crate) names: &'a Names,
     /// The desired number of nodes.
     pub(crate) replicas: u32,
-    pub(crate) activity: Activity,
+    pub(crate) activity: CommandActivity,
     pub(crate) inventory: &'a Inventory,
     /// The agents that responded.
     pub(crate) reports: BTreeMap<u32, &'a Report>,
@@ -96,7 +96,7 @@ pub(crate) struct Cluster<'a> {
 
 impl<'a> Cluster<'a> {
     pub(crate) fn observe(seen: &'a Observation, names: &'a Names, replicas: u32) -> Result<Self> {
-        let activity = *read!(seen, Query::Activity, Activity);
+        let activity = *read!(seen, Query::Activity, CommandActivity);
         if activity.is_busy {
             return Err(PendingReason::Wait(
                 "the last command is still running".to_owned(),

@@ -13,7 +13,7 @@ use crate::agent::{Mode, Record, Report, Role, Server};
 
 /// The inputs of an agent's decision.
 #[derive(Clone, Copy, Debug)]
-pub struct Situation<'a> {
+pub struct FormationInputs<'a> {
     /// The names of the release.
     pub names: &'a Names,
     /// The ordinal of this pod.
@@ -25,6 +25,9 @@ pub struct Situation<'a> {
     /// The other agents that responded, by ordinal.
     pub peers: &'a BTreeMap<u32, Report>,
 }
+
+/// The former name of [`FormationInputs`].
+pub use self::FormationInputs as Situation;
 
 /// The agent's next action.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -43,7 +46,7 @@ pub enum Decision {
     Restart,
 }
 
-impl Situation<'_> {
+impl FormationInputs<'_> {
     /// Decides the next action from this pod's record and its peers' reports.
     #[must_use]
     pub fn decide(&self) -> Decision {

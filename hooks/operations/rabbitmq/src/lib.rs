@@ -25,6 +25,8 @@ mod vocabulary;
 
 pub use desired::Desired;
 pub use names::Names;
+/// The former name of [`CommandActivity`].
+pub use vocabulary::CommandActivity as Activity;
 pub use vocabulary::{
-    Action, Activity, Answer, Command, Inspection, Query, Read, StreamReplica, Write,
+    Action, Answer, Command, CommandActivity, Inspection, Query, Read, StreamReplica, Write,
 };

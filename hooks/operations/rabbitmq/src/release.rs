@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
-use midships_engine::runner::Surveys;
-use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
+use midships_engine::runner::PlanningTime;
+use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem};
 
 use crate::cluster::{Cluster, Observation, PendingReason};
 use crate::plans::{
@@ -104,10 +104,10 @@ pub fn repairs(desired: &Desired) -> Vec<RabbitmqOperation> {
 
 /// Before the apply, all operations are planned first, so that a refusal changes nothing.
 #[must_use]
-pub fn surveys(phase: Phase) -> Surveys {
+pub fn surveys(phase: Phase) -> PlanningTime {
     match phase {
-        Phase::Before => Surveys::First,
-        Phase::After => Surveys::InTurn,
+        Phase::Before => PlanningTime::First,
+        Phase::After => PlanningTime::InTurn,
     }
 }
 
@@ -129,7 +129,7 @@ fn bind(
 }
 
 impl RabbitmqOperation {
-    fn evaluate(&self, seen: &Observation) -> Result<Planning<RabbitmqStep>, PendingReason> {
+    fn evaluate(&self, seen: &Observation) -> Result<PlanningOutcome<RabbitmqStep>, PendingReason> {
         let desired = &*self.desired;
         let cluster = Cluster::observe(seen, &desired.names, desired.values.replicas)?;
         let is_installed = cluster.set().is_some();
@@ -139,18 +139,18 @@ impl RabbitmqOperation {
             run: self.run,
         })?;
         Ok(if !goals.is_empty() {
-            Planning::Steps(
+            PlanningOutcome::Steps(
                 goals
                     .into_iter()
                     .map(|goal| RabbitmqStep::new(desired, goal))
                     .collect(),
             )
         } else if is_installed {
-            Planning::Nothing {
+            PlanningOutcome::Nothing {
                 why: "no change is needed".to_owned(),
             }
         } else {
-            Planning::Absent {
+            PlanningOutcome::Absent {
                 why: "the StatefulSet does not exist".to_owned(),
             }
         })
@@ -190,14 +190,14 @@ impl Operation for RabbitmqOperation {
         }
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RabbitmqStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RabbitmqStep> {
         let why = match self.evaluate(seen) {
             Ok(planning) => return planning,
-            Err(PendingReason::Refused(problem)) => return Planning::Refused(problem),
+            Err(PendingReason::Refused(problem)) => return PlanningOutcome::Refused(problem),
             Err(PendingReason::Queries(_)) => "the current state has not been read yet".to_owned(),
             Err(PendingReason::Wait(why)) => why,
         };
-        Planning::Wait {
+        PlanningOutcome::Wait {
             otherwise: Problem {
                 object: format!("StatefulSet {}", self.desired.names.stateful_set),
                 why: why.clone(),

@@ -95,7 +95,7 @@ pub enum Action {
 /// The state of the commands that this process has started. Server commands can outlast the
 /// engine's time limit, so they continue in the background.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub struct Activity {
+pub struct CommandActivity {
     /// Whether a command is still running.
     pub is_busy: bool,
     /// How often leaders were rebalanced.
@@ -123,7 +123,7 @@ pub enum Answer {
     /// The response to [`Query::Applied`].
     Applied(Option<ConfigMap>),
     /// The response to [`Query::Activity`].
-    Activity(Activity),
+    Activity(CommandActivity),
     /// The response to [`Read::Report`].
     Report(Box<Report>),
     /// The response to [`Read::Queues`] and [`Read::Depths`].

@@ -11,12 +11,12 @@ use std::time::{Duration, Instant};
 
 use midships_client_redis::migration::{Moved, Tally, carry};
 use midships_client_redis::{CallError, Client, NodeId, Request, Slots, slot_imports};
-use midships_engine::step::{Direction, Memory, Seen, Step, Unanswered, Verdict};
+use midships_engine::step::{Direction, Memory, Responses, Step, Unanswered, Verdict};
 use midships_model::redis::persistence::Flush;
-use midships_operations_redis::flushing::Flushing;
+use midships_operations_redis::flushing::FsyncPolicies;
 use midships_operations_redis::layout;
 use midships_operations_redis::steps::{RedisStep, ShardSlots};
-use midships_operations_redis::view::{Landscape, View};
+use midships_operations_redis::view::{ClusterTopology, View};
 use midships_operations_redis::{Answer, Command, Query, Server, Shard};
 
 /// How long one go takes.
@@ -28,8 +28,8 @@ const REFUSALS: u32 = 3;
 type Failure = Box<dyn Error>;
 
 /// Asks everything that a step wants to know.
-async fn look(client: &Client, step: &RedisStep) -> Seen<Query, Answer> {
-    let mut seen = Seen::new(0, Memory::new());
+async fn look(client: &Client, step: &RedisStep) -> Responses<Query, Answer> {
+    let mut seen = Responses::new(0, Memory::new());
     loop {
         let queries = step.observe(Direction::Doing, &seen);
         if queries.is_empty() {
@@ -51,7 +51,7 @@ async fn look(client: &Client, step: &RedisStep) -> Seen<Query, Answer> {
 }
 
 /// Who has which slots, and who shall have them.
-fn places(landscape: &Landscape<'_>, staying: usize) -> (Vec<ShardSlots>, Vec<ShardSlots>) {
+fn places(landscape: &ClusterTopology<'_>, staying: usize) -> (Vec<ShardSlots>, Vec<ShardSlots>) {
     let masters = landscape.shards().iter().filter_map(|shard| {
         let master = landscape.master(shard)?.myself();
         Some((shard.number, master.id.clone(), master.slots.clone()))
@@ -96,7 +96,7 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
         before,
         after,
         // As with the chart's defaults, whether or not these have replicas.
-        flushing: Some(Flushing {
+        flushing: Some(FsyncPolicies {
             moving: Flush::Never,
             otherwise: Flush::EverySecond,
         }),

@@ -5,13 +5,13 @@
 
 use midships_client_kubernetes::inventory::Inventory;
 use midships_client_kubernetes::pinning::{Policy, Relocation};
-use midships_engine::step::{Limits, Operation, Planning, Unanswered, Verdict};
+use midships_engine::step::{Limits, Operation, PlanningOutcome, Unanswered, Verdict};
 use midships_operations_workloads::reset::Reset;
 
 use crate::desired::Desired;
 use crate::query::Observation;
 use crate::steps::RedisStep;
-use crate::steps::workloads::Adjustment;
+use crate::steps::workloads::StatefulSetChange;
 use crate::survey::{Trigger, absent, nothing};
 use crate::view::{View, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
@@ -36,7 +36,7 @@ impl AdjustWorkloads {
         Self { desired, task, run }
     }
 
-    fn adjustment(&self, view: View<'_>) -> Result<Option<Adjustment>, Unanswered> {
+    fn adjustment(&self, view: View<'_>) -> Result<Option<StatefulSetChange>, Unanswered> {
         let desired = &self.desired;
         Ok(match self.task {
             AdjustmentKind::Pin => self.pin(),
@@ -48,7 +48,7 @@ impl AdjustWorkloads {
                     .iter()
                     .map(|shard| shard.number)
                     .collect();
-                (!leftovers.is_empty()).then(|| Adjustment::RemoveLeftovers {
+                (!leftovers.is_empty()).then(|| StatefulSetChange::RemoveLeftovers {
                     standing: desired.standing(sets),
                     leftovers,
                 })
@@ -56,7 +56,7 @@ impl AdjustWorkloads {
         })
     }
 
-    fn pin(&self) -> Option<Adjustment> {
+    fn pin(&self) -> Option<StatefulSetChange> {
         let requirements = &self.desired.requirements;
         let storage = requirements.host_path()?;
         let policies = self.desired.shards.iter().map(|shard| Policy {
@@ -70,10 +70,10 @@ impl AdjustWorkloads {
                 Relocation::Steer
             },
         });
-        Some(Adjustment::Pin(policies.collect()))
+        Some(StatefulSetChange::Pin(policies.collect()))
     }
 
-    fn recreate(&self, inventory: &Inventory) -> Adjustment {
+    fn recreate(&self, inventory: &Inventory) -> StatefulSetChange {
         let (desired, requirements) = (&self.desired, &self.desired.requirements);
         let servers = desired.shards.iter().map(|shard| {
             (
@@ -100,7 +100,7 @@ impl AdjustWorkloads {
                 );
             }
         }
-        Adjustment::Recreate {
+        StatefulSetChange::Recreate {
             orphaned: reset.orphaned,
             unbound: reset.unbound,
         }
@@ -143,14 +143,14 @@ impl Operation for AdjustWorkloads {
         })
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         let (view, cluster) = (View::new(seen), self.desired.full_name.clone());
         let planned = self.adjustment(view).and_then(|adjustment| {
             Ok(match adjustment {
                 Some(adjustment)
                     if !matches!(adjustment.assess(&cluster, view)?, Verdict::Done) =>
                 {
-                    Planning::Steps(vec![RedisStep::WorkloadsAdjusted {
+                    PlanningOutcome::Steps(vec![RedisStep::WorkloadsAdjusted {
                         cluster,
                         adjustment,
                     }])

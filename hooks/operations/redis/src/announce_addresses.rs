@@ -9,7 +9,7 @@
 //! address, the change is undone without affecting clients. Before Redis 7.0, servers read these
 //! settings only at startup, so an upgrade that closes an announced port is refused.
 
-use midships_engine::step::{Operation, Phase, Planning, Problem, Unanswered};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, Unanswered};
 use midships_operations_workloads::operation;
 
 use crate::announcement::Announcement;
@@ -71,7 +71,7 @@ impl AnnounceAddresses {
     }
 
     /// Plans the pre-upgrade phase: servers whose address will change announce their pod address.
-    fn plan_before(&self, shards: &[Shard], view: View<'_>) -> Planning<RedisStep> {
+    fn plan_before(&self, shards: &[Shard], view: View<'_>) -> PlanningOutcome<RedisStep> {
         let mut changes = Vec::new();
         for (server, wanted) in self.wanted(shards) {
             // A server that is down announces nothing.
@@ -84,7 +84,7 @@ impl AnnounceAddresses {
                 let mut ports = now.ports.values();
                 let stays = |port: &u32| wanted.ports.values().any(|other| other == port);
                 if let Some(port) = ports.find(|port| !stays(port)) {
-                    return Planning::Refused(closed(server, *port));
+                    return PlanningOutcome::Refused(closed(server, *port));
                 }
             } else if now != wanted && now != at_pod {
                 changes.push((server, now, at_pod));
@@ -100,7 +100,7 @@ impl AnnounceAddresses {
 
     /// Plans the post-upgrade phase: servers announce the configured address. Outdated pods are
     /// skipped, because they read it when they restart.
-    fn plan_after(&self, view: View<'_>) -> Result<Planning<RedisStep>, Unanswered> {
+    fn plan_after(&self, view: View<'_>) -> Result<PlanningOutcome<RedisStep>, Unanswered> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let mut changes = Vec::new();
@@ -127,9 +127,9 @@ fn planned(
     mut changes: Vec<(&Server, Announcement, Announcement)>,
     view: View<'_>,
     nothing: &str,
-) -> Planning<RedisStep> {
+) -> PlanningOutcome<RedisStep> {
     if changes.is_empty() {
-        return Planning::Nothing {
+        return PlanningOutcome::Nothing {
             why: nothing.to_owned(),
         };
     }
@@ -146,7 +146,7 @@ fn planned(
             before,
             after,
         });
-    Planning::Steps(steps.collect())
+    PlanningOutcome::Steps(steps.collect())
 }
 
 impl Operation for AnnounceAddresses {
@@ -171,7 +171,7 @@ impl Operation for AnnounceAddresses {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         let view = View::new(seen);
         if self.phase == Phase::Before {
             // A server that is down or has not joined may need the new values, and reads its address when it starts.

@@ -12,7 +12,7 @@ use midships_operations_workloads::verdict::wait_with;
 use crate::desired::Shard;
 use crate::imports::{Imports, batch_size};
 use crate::query::Observation;
-use crate::view::{Landscape, Standing, View};
+use crate::view::{ClusterTopology, ServerClusterView, View};
 use crate::vocabulary::{Answer, Command, Query};
 
 /// The number of consecutive failed migrations between two masters that fails the step.
@@ -26,7 +26,7 @@ const TELLING: i64 = 5_000;
 /// The atomic slot migrations that the masters report.
 pub(crate) struct Migrations<'a> {
     /// Each master with its outgoing and incoming migrations, newest first.
-    told: Vec<(Standing<'a>, &'a [SlotMigration])>,
+    told: Vec<(ServerClusterView<'a>, &'a [SlotMigration])>,
     /// Whether every server supports atomic migration. Replicas must too, because the migration is
     /// replicated to them.
     can: bool,
@@ -39,7 +39,10 @@ impl<'a> Migrations<'a> {
     ///
     /// # Errors
     /// Fails if a server did not respond.
-    pub(crate) fn seen(landscape: &Landscape<'a>, view: View<'a>) -> Result<Self, Unanswered> {
+    pub(crate) fn seen(
+        landscape: &ClusterTopology<'a>,
+        view: View<'a>,
+    ) -> Result<Self, Unanswered> {
         let (mut told, mut can) = (Vec::new(), true);
         for one in landscape.servers() {
             match view.slot_migrations(one.server)? {
@@ -62,7 +65,7 @@ impl<'a> Migrations<'a> {
     }
 
     /// The running migrations, each with the master that reports it.
-    fn under_way(&self) -> impl Iterator<Item = (&Standing<'a>, &'a SlotMigration)> {
+    fn under_way(&self) -> impl Iterator<Item = (&ServerClusterView<'a>, &'a SlotMigration)> {
         self.told.iter().flat_map(|(one, migrations)| {
             let under_way = migrations.iter();
             let under_way = under_way.filter(|migration| migration.stage == Stage::UnderWay);
@@ -75,7 +78,7 @@ impl<'a> Migrations<'a> {
     }
 
     /// The running migrations as their sources report them.
-    fn outgoing(&self) -> impl Iterator<Item = (&Standing<'a>, &'a SlotMigration)> {
+    fn outgoing(&self) -> impl Iterator<Item = (&ServerClusterView<'a>, &'a SlotMigration)> {
         self.under_way()
             .filter(|(one, migration)| migration.from.as_ref() == Some(&one.myself().id))
     }
@@ -189,7 +192,7 @@ pub(crate) fn ask_keys(shards: &[Shard], seen: &Observation) -> Vec<Query> {
     }
 }
 
-fn keys(one: &Standing<'_>, migration: &SlotMigration) -> Query {
+fn keys(one: &ServerClusterView<'_>, migration: &SlotMigration) -> Query {
     Query::redis(
         &one.server.address,
         Request::KeyCounts(migration.slots.clone()),

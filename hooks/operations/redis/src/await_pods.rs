@@ -1,6 +1,6 @@
 //! `await_pods`: Helm reports success only when every server and Sentinel is ready, including those that were replaced or rejoined.
 
-use midships_engine::step::Planning;
+use midships_engine::step::PlanningOutcome;
 
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
@@ -20,7 +20,7 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     seen.unasked([ask_pods(&job.desired.full_name)])
 }
 
-fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let pods = match View::new(seen).pods(&job.desired.full_name) {
         Ok(pods) => pods,
         Err(unanswered) => return absent(&describe_failures(&[unanswered])),

@@ -8,7 +8,7 @@
 //!
 //! The values may leave a shard with only its master. For adding replicas, see `create_cluster`.
 
-use midships_engine::step::{Operation, Phase, Planning, Verdict};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Verdict};
 use midships_operations_workloads::operation;
 
 use crate::departure::{self, ScaleInServers};
@@ -16,7 +16,7 @@ use crate::desired::{Desired, Server, Shard, Watch};
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::condition::Condition;
-use crate::steps::leaving::{LEAST, Leaving};
+use crate::steps::leaving::{LEAST, SentinelScaleIn};
 use crate::survey::{absent, nothing, waiting};
 use crate::view::{View, ask_keyspace, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
@@ -75,11 +75,11 @@ impl ChangeReplicas {
 
 impl ChangeReplicas {
     /// The removed and remaining servers of a Sentinel release, or `None` if none is removed.
-    fn leaving(&self, watch: &Watch, view: View<'_>) -> Option<Leaving> {
+    fn leaving(&self, watch: &Watch, view: View<'_>) -> Option<SentinelScaleIn> {
         let parted = self.split_servers(view)?;
         let servers = |shards: Vec<Shard>| shards.into_iter().flat_map(|shard| shard.servers);
         let least = self.desired.settings.get(LEAST);
-        let set = Leaving {
+        let set = SentinelScaleIn {
             cluster: self.desired.full_name.clone(),
             staying: servers(parted.staying).collect(),
             leaving: servers(parted.leaving).collect(),
@@ -90,7 +90,11 @@ impl ChangeReplicas {
     }
 
     /// Plans the scale-in of a Sentinel release.
-    fn plan_sentinel_scale_in(&self, watch: &Watch, seen: &Observation) -> Planning<RedisStep> {
+    fn plan_sentinel_scale_in(
+        &self,
+        watch: &Watch,
+        seen: &Observation,
+    ) -> PlanningOutcome<RedisStep> {
         let view = View::new(seen);
         if view.stateful_sets(&self.desired.full_name).is_err() {
             return absent(UNTOLD);
@@ -112,7 +116,7 @@ impl ChangeReplicas {
                     &departure::remedy(),
                 )
             }
-            Some(set) => Planning::Steps(vec![RedisStep::WatchedMasterStays { set }]),
+            Some(set) => PlanningOutcome::Steps(vec![RedisStep::WatchedMasterStays { set }]),
         }
     }
 }
@@ -145,7 +149,7 @@ impl Operation for ChangeReplicas {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         if self.phase == Phase::After {
             return nothing("replicas are removed in the pre-upgrade hook");
         }
@@ -190,7 +194,7 @@ impl Operation for ChangeReplicas {
             };
             shard.servers.extend(part.servers.iter().cloned());
         }
-        Planning::Steps(vec![
+        PlanningOutcome::Steps(vec![
             RedisStep::MastersStay {
                 shards,
                 staying: staying.clone(),

@@ -4,7 +4,7 @@
 
 use midships_client_kubernetes::growth;
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::step::{Planning, Problem, Verdict};
+use midships_engine::step::{PlanningOutcome, Problem, Verdict};
 use midships_model::redis::takeover::SourceWrites;
 
 use crate::desired::Server;
@@ -39,10 +39,10 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     seen.unasked(queries)
 }
 
-fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let site = site(job, View::new(seen));
     if let Some(problem) = check_last_copy(job, &site, seen) {
-        return Planning::Refused(problem);
+        return PlanningOutcome::Refused(problem);
     }
     if job.run == Trigger::Before {
         return validate(job, &site, seen);
@@ -54,9 +54,9 @@ fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     let is_allowed = job.run == Trigger::After || (!site.is_standby() && site.has_master(seen));
     match (is_allowed && site.is_involved(seen)).then(|| standby::assess(&site, seen)) {
         None | Some(Verdict::Done) => nothing("no server has to change its replication role"),
-        Some(Verdict::Fail(problem)) => Planning::Refused(problem),
+        Some(Verdict::Fail(problem)) => PlanningOutcome::Refused(problem),
         Some(Verdict::Wait { why, memory, .. }) if memory.is_empty() => absent(&why),
-        Some(_) => Planning::Steps(vec![RedisStep::RoleChanged { site }]),
+        Some(_) => PlanningOutcome::Steps(vec![RedisStep::RoleChanged { site }]),
     }
 }
 
@@ -74,7 +74,7 @@ fn take_over(
     site: &Site,
     writes: SourceWrites,
     seen: &Observation,
-) -> Planning<RedisStep> {
+) -> PlanningOutcome<RedisStep> {
     if let Some(why) = site.unknown(seen, |_| false) {
         return absent(&why);
     }
@@ -83,16 +83,16 @@ fn take_over(
     if job.desired.servers().any(|server| {
         changes_template(job, server, view) == Some(true) || site.is_outdated(server, view)
     }) {
-        return Planning::Refused(Problem::new(
+        return PlanningOutcome::Refused(Problem::new(
             "replication.role",
             "the cutover cannot be combined with a rolling restart",
             "apply the other changes while the role is still Standby, then promote",
         ));
     }
     match Takeover::plan(site, writes, seen) {
-        Err(problem) => Planning::Refused(problem),
+        Err(problem) => PlanningOutcome::Refused(problem),
         Ok(_) if job.run == Trigger::Before => nothing("the source can be taken over"),
-        Ok(takeover) => Planning::Steps(vec![
+        Ok(takeover) => PlanningOutcome::Steps(vec![
             RedisStep::SourceFenced {
                 takeover: takeover.clone(),
             },
@@ -116,7 +116,7 @@ fn site(job: &PlanInput, view: View<'_>) -> Site {
     site
 }
 
-fn validate(job: &PlanInput, site: &Site, seen: &Observation) -> Planning<RedisStep> {
+fn validate(job: &PlanInput, site: &Site, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let (view, name) = (View::new(seen), job.desired.after_config_map());
     if let Err(unanswered) = view.config_map(&name) {
         return absent(&describe_failures(&[unanswered]));
@@ -124,13 +124,13 @@ fn validate(job: &PlanInput, site: &Site, seen: &Observation) -> Planning<RedisS
     let applied = view.applied(&name, "/replication/role");
     let changes = (applied.as_deref() == Some("Standby")) != site.is_standby();
     if changes && let Some(problem) = obstacle(job, site, applied.as_deref(), seen) {
-        return Planning::Refused(problem);
+        return PlanningOutcome::Refused(problem);
     }
     if let Some(writes) = cutover(job, site, seen) {
         return take_over(job, site, writes, seen);
     }
     match site.is_involved(seen).then(|| standby::assess(site, seen)) {
-        Some(Verdict::Fail(problem)) => Planning::Refused(problem),
+        Some(Verdict::Fail(problem)) => PlanningOutcome::Refused(problem),
         // Writes are never stopped, and a pod is never restarted as a master, while the state of a server is unknown.
         Some(Verdict::Wait { why, memory, .. })
             if changes

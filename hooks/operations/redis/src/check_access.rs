@@ -3,9 +3,9 @@
 use midships_client_kubernetes::Pod;
 use midships_client_redis::connection::is_about_credentials;
 use midships_engine::remedy::Remedy::SkipHooks;
-use midships_engine::step::{Planning, Problem};
+use midships_engine::step::{PlanningOutcome, Problem};
 
-use crate::desired::{Desired, Server, Shown};
+use crate::desired::{Desired, ProvidedPasswords, Server};
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::RedisStep;
@@ -45,12 +45,12 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     ]))
 }
 
-fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let view = View::new(seen);
     match view.pods(&job.desired.full_name) {
         Ok(pods) => refusal(job, &ready(job, pods), view).map_or_else(
             || nothing("authentication and TLS allow a rolling restart"),
-            Planning::Refused,
+            PlanningOutcome::Refused,
         ),
         Err(unanswered) => absent(&describe_failures(&[unanswered])),
     }
@@ -81,7 +81,7 @@ fn refusal(job: &PlanInput, ready: &[(&Server, &Pod)], view: View<'_>) -> Option
         .collect();
     if let Some(errors) = errors {
         if errors.iter().any(|error| is_about_credentials(&error.why)) {
-            return Some(if desired.shown == Shown::Nothing {
+            return Some(if desired.shown == ProvidedPasswords::Nothing {
                 problem(
                     desired,
                     "authentication.source",
@@ -136,7 +136,7 @@ fn refusal(job: &PlanInput, ready: &[(&Server, &Pod)], view: View<'_>) -> Option
     let has_replicas = desired.shards.iter().any(|shard| shard.servers.len() > 1);
     if !has_users
         && has_replicas
-        && desired.shown != Shown::Nothing
+        && desired.shown != ProvidedPasswords::Nothing
         && applied("/authentication/source").as_deref() == Some("None")
     {
         let why = format!(

@@ -3,7 +3,7 @@
 //! It runs before Helm applies anything, and again just before the rolling restart, because clients write and slots move in between.
 
 use midships_client_kubernetes::{DataVolume, StatefulSet, growth};
-use midships_engine::step::{Planning, Problem};
+use midships_engine::step::{PlanningOutcome, Problem};
 use midships_model::fields::{Bytes, StorageMode};
 
 use crate::desired::{Server, Shard};
@@ -48,7 +48,7 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     seen.unasked(queries)
 }
 
-fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let view = View::new(seen);
     let sets = match view.stateful_sets(&job.desired.full_name) {
         Ok(sets) => sets,
@@ -68,7 +68,7 @@ fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     let problem = problem.or_else(|| sets.iter().find_map(|set| claim_template(job, set)));
     problem.map_or_else(
         || nothing("the data fits the new values"),
-        Planning::Refused,
+        PlanningOutcome::Refused,
     )
 }
 

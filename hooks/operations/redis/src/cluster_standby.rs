@@ -14,7 +14,7 @@ mod site;
 mod step;
 
 use midships_client_redis::Information;
-use midships_engine::step::{Limits, Operation, Phase, Planning};
+use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome};
 use midships_model::manifest::values::ClusterReplication;
 use midships_model::redis::replication::Role;
 
@@ -22,7 +22,9 @@ pub use self::command::SiteCommand;
 use self::plans::{Plan, SiteOperation};
 use self::site::Site;
 pub use self::site::configuration;
-pub use self::step::{OwnStep, SiteStep};
+/// The former name of [`RoleChangeStep`].
+pub use self::step::RoleChangeStep as OwnStep;
+pub use self::step::{RoleChangeStep, SiteStep};
 use crate::desired::{Desired, Kind};
 use crate::formats::ReleaseLine;
 use crate::query::{Observation, Query};
@@ -147,20 +149,20 @@ impl Operation for GatedOperation {
         queries
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<SiteStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<SiteStep> {
         if self.is_skipped(seen) {
-            return Planning::Nothing {
+            return PlanningOutcome::Nothing {
                 why: "the standby is being promoted".to_owned(),
             };
         }
         match self.operation.plan(seen) {
-            Planning::Steps(steps) => {
-                Planning::Steps(steps.into_iter().map(SiteStep::Usual).collect())
+            PlanningOutcome::Steps(steps) => {
+                PlanningOutcome::Steps(steps.into_iter().map(SiteStep::Usual).collect())
             }
-            Planning::Nothing { why } => Planning::Nothing { why },
-            Planning::Absent { why } => Planning::Absent { why },
-            Planning::Wait { why, otherwise } => Planning::Wait { why, otherwise },
-            Planning::Refused(problem) => Planning::Refused(problem),
+            PlanningOutcome::Nothing { why } => PlanningOutcome::Nothing { why },
+            PlanningOutcome::Absent { why } => PlanningOutcome::Absent { why },
+            PlanningOutcome::Wait { why, otherwise } => PlanningOutcome::Wait { why, otherwise },
+            PlanningOutcome::Refused(problem) => PlanningOutcome::Refused(problem),
         }
     }
 }

@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::Information;
-use midships_engine::step::{Operation, Phase, Planning, Problem, Unanswered};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, Unanswered};
 use midships_model::redis::version::Version;
 use midships_operations_workloads::operation;
 
@@ -129,7 +129,7 @@ impl ConfigureServers {
     }
 
     /// Refuses settings that a running server of the desired version does not support.
-    fn check_supported(&self, view: View<'_>) -> Planning<RedisStep> {
+    fn check_supported(&self, view: View<'_>) -> PlanningOutcome<RedisStep> {
         for server in self.validating_servers(view) {
             let (Ok(program), Ok(known)) = (
                 view.program(&server),
@@ -145,7 +145,7 @@ impl ConfigureServers {
             }
             let mut named = self.desired.named.iter();
             return match named.find(|name| !known.contains_key(*name)) {
-                Some(name) => Planning::Refused(settings::unknown(&server.pod, name)),
+                Some(name) => PlanningOutcome::Refused(settings::unknown(&server.pod, name)),
                 None => nothing("the servers support every key of tuning.configuration"),
             };
         }
@@ -202,11 +202,11 @@ impl Operation for ConfigureServers {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         let view = View::new(seen);
         if self.phase == Phase::Before {
             if let Some(problem) = self.unreadable(view) {
-                return Planning::Refused(problem);
+                return PlanningOutcome::Refused(problem);
             }
             return if self.desired.named.is_empty() {
                 nothing("tuning.configuration has no version-dependent keys")
@@ -229,13 +229,13 @@ impl Operation for ConfigureServers {
             match settings::differing(server, wanted, found) {
                 Ok(differing) if differing.is_empty() => {}
                 Ok(_) => others.push(server.clone()),
-                Err(problem) => return Planning::Refused(problem),
+                Err(problem) => return PlanningOutcome::Refused(problem),
             }
         }
         if others.is_empty() {
             return nothing("all servers have the configured settings");
         }
-        Planning::Steps(vec![RedisStep::ServersConfigured {
+        PlanningOutcome::Steps(vec![RedisStep::ServersConfigured {
             servers: others,
             settings: wanted.clone(),
         }])

@@ -1,6 +1,6 @@
 //! `copy_definitions`: new shards get the cluster's functions and ACL users before any slot, and new replicas get their master's users.
 
-use midships_engine::step::{Planning, Verdict};
+use midships_engine::step::{PlanningOutcome, Verdict};
 
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
@@ -24,7 +24,7 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     ))
 }
 
-fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let (view, is_cluster) = (View::new(seen), job.desired.is_cluster());
     let mut shards = job.desired.shards.clone();
     // Only a cluster upgrade must not skip a server, because slots move next.
@@ -39,7 +39,7 @@ fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
         Verdict::Done => nothing("no server lacks ACL users or functions"),
         Verdict::Wait { why, .. } => absent(&why),
         Verdict::Act { .. } | Verdict::Fail(_) => {
-            Planning::Steps(vec![RedisStep::DefinitionsCopied { shards, is_cluster }])
+            PlanningOutcome::Steps(vec![RedisStep::DefinitionsCopied { shards, is_cluster }])
         }
     }
 }

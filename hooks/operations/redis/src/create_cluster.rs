@@ -6,7 +6,7 @@
 
 use midships_client_redis::{Request, Slots};
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
-use midships_engine::step::{Operation, Phase, Planning, Problem};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem};
 use midships_operations_workloads::operation;
 
 use crate::desired::Desired;
@@ -15,7 +15,7 @@ use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
 use crate::steps::RedisStep;
 use crate::survey::{nothing, patient_limits};
-use crate::view::{Landscape, View, ask_nodes, describe_failures, without_master};
+use crate::view::{ClusterTopology, View, ask_nodes, describe_failures, without_master};
 use crate::vocabulary::Query;
 
 /// Forms or extends a cluster once Helm has created its pods. Before the upgrade, it only resumes
@@ -35,7 +35,7 @@ impl CreateCluster {
 }
 
 /// Refuses a topology with a foreign node, or with a shard that has several masters or none.
-fn refusal(landscape: &Landscape<'_>) -> Option<Problem> {
+fn refusal(landscape: &ClusterTopology<'_>) -> Option<Problem> {
     if let Some((server, stranger)) = landscape.strangers().next() {
         return Some(Problem {
             object: format!("pod {}", server.pod),
@@ -64,7 +64,7 @@ fn refusal(landscape: &Landscape<'_>) -> Option<Problem> {
 }
 
 /// The unassigned slots, grouped by the shard that should own them.
-fn unowned(landscape: &Landscape<'_>) -> Vec<ShardSlots> {
+fn unowned(landscape: &ClusterTopology<'_>) -> Vec<ShardSlots> {
     let owned = landscape.owned();
     let shards = landscape.shards();
     let ranges = layout::fresh(shards.len());
@@ -95,7 +95,7 @@ impl Operation for CreateCluster {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         if self.phase == Phase::Before {
             return nothing("servers join the cluster in the post-upgrade hook");
         }
@@ -105,7 +105,7 @@ impl Operation for CreateCluster {
             Err(silent) => return wait_for_unresponsive(&describe_failures(&silent)),
         };
         if let Some(problem) = refusal(&landscape) {
-            return Planning::Refused(problem);
+            return PlanningOutcome::Refused(problem);
         }
         let shards = self.desired.shards.clone();
         let mut steps = Vec::new();
@@ -114,7 +114,9 @@ impl Operation for CreateCluster {
             for server in self.desired.servers() {
                 match view.keys(server) {
                     Ok(0) => {}
-                    Ok(keys) => return Planning::Refused(with_keys(&server.pod, keys, &slots)),
+                    Ok(keys) => {
+                        return PlanningOutcome::Refused(with_keys(&server.pod, keys, &slots));
+                    }
                     Err(unanswered) => {
                         return wait_for_unresponsive(&describe_failures(&[unanswered]));
                     }
@@ -147,7 +149,7 @@ impl Operation for CreateCluster {
             return nothing("all servers are members of the cluster, and all slots are assigned");
         }
         steps.push(RedisStep::ClusterServing { shards });
-        Planning::Steps(steps)
+        PlanningOutcome::Steps(steps)
     }
 }
 
@@ -163,8 +165,8 @@ fn with_keys(pod: &str, keys: u64, slots: &[ShardSlots]) -> Problem {
 }
 
 /// Waits for servers that do not respond, and refuses when the time limit is reached.
-fn wait_for_unresponsive(why: &str) -> Planning<RedisStep> {
-    Planning::Wait {
+fn wait_for_unresponsive(why: &str) -> PlanningOutcome<RedisStep> {
+    PlanningOutcome::Wait {
         why: format!("servers are not responding: {why}"),
         otherwise: Problem {
             object: "servers".to_owned(),

@@ -6,7 +6,7 @@ use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::Unanswered;
 
 use crate::desired::{Server, Shard};
-use crate::view::{Landscape, View, ask_nodes, ask_pods, ask_stateful_sets};
+use crate::view::{ClusterTopology, View, ask_nodes, ask_pods, ask_stateful_sets};
 use crate::vocabulary::Query;
 
 /// The remedy for a scale-in that is blocked by a server that is down.
@@ -146,7 +146,7 @@ pub(crate) fn never_served(cluster: &str, server: &Server, view: View<'_>) -> bo
 }
 
 /// Whether the other servers show that those of a shard which are down neither own nor import slots.
-fn owns_nothing<'a>(shard: &'a Shard, landscape: &Landscape<'a>) -> bool {
+fn owns_nothing<'a>(shard: &'a Shard, landscape: &ClusterTopology<'a>) -> bool {
     if landscape.owner(shard).is_some() {
         return true;
     }

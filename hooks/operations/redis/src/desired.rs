@@ -41,7 +41,7 @@ pub enum Kind {
 /// Which passwords the release's Secret provides for authentication.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Shown {
+pub enum ProvidedPasswords {
     /// Authentication is disabled.
     Nothing,
     /// Only the current password.
@@ -49,6 +49,9 @@ pub enum Shown {
     /// The current password and the previous one, which clients may still use.
     WithPrevious,
 }
+
+/// The former name of [`ProvidedPasswords`].
+pub use self::ProvidedPasswords as Shown;
 
 /// The Sentinels that monitor a master and its replicas.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -96,7 +99,7 @@ pub struct Desired {
     /// The custom keys of `tuning.configuration`, which some versions may not support.
     pub named: Vec<String>,
     /// The passwords that the servers must accept.
-    pub shown: Shown,
+    pub shown: ProvidedPasswords,
     /// Whether HAProxy runs in front of the servers. It authenticates to them too.
     pub has_haproxy: bool,
     /// The size of each server's PVC in MiB, if the servers use PVCs.
@@ -221,7 +224,7 @@ impl Desired {
             version: groups.version,
             settings: values.online_settings(),
             named: named(&groups.tuning.configuration),
-            shown: Shown::Nothing,
+            shown: ProvidedPasswords::Nothing,
             has_haproxy: false,
             volume_mebibytes: claimed(&groups.persistence.storage),
             sentinel_mebibytes: None,
@@ -237,7 +240,7 @@ impl Desired {
 
     /// Sets the passwords that the servers must accept, and updates the digest.
     #[must_use]
-    pub fn showing(mut self, shown: Shown) -> Self {
+    pub fn showing(mut self, shown: ProvidedPasswords) -> Self {
         self.shown = shown;
         self.digest = hash(&format!("{} {shown:?}", self.digest));
         self

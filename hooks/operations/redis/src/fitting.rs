@@ -5,7 +5,7 @@ use midships_engine::step::{Problem, Unanswered};
 
 use crate::desired::Server;
 use crate::shard_slots::ShardSlots;
-use crate::view::{Landscape, View, another, ask_memory};
+use crate::view::{ClusterTopology, View, another, ask_memory};
 use crate::vocabulary::Query;
 
 pub(crate) const MEBIBYTE: u64 = 1024 * 1024;
@@ -20,7 +20,7 @@ struct SlotChange<'a> {
 }
 
 fn changes<'a>(
-    landscape: &Landscape<'a>,
+    landscape: &ClusterTopology<'a>,
     before: &[ShardSlots],
     after: &[ShardSlots],
 ) -> Vec<SlotChange<'a>> {
@@ -67,7 +67,7 @@ fn at_risk<'a>(
 
 /// The queries for the memory of the masters and, where it is tight, of each slot that moves.
 pub(crate) fn queries(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     before: &[ShardSlots],
     after: &[ShardSlots],
     view: View<'_>,
@@ -90,7 +90,7 @@ pub(crate) fn queries(
 /// # Errors
 /// Fails if a server did not respond.
 pub(crate) fn overfull(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     before: &[ShardSlots],
     after: &[ShardSlots],
     view: View<'_>,

@@ -23,14 +23,17 @@ pub const SETTING: &str = "appendfsync";
 
 /// The `appendfsync` policies of the masters during and after a slot migration.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Flushing {
+pub struct FsyncPolicies {
     /// The policy that replaces `everysec` while slots migrate.
     pub moving: Flush,
     /// The configured policy, which is restored after the migration.
     pub otherwise: Flush,
 }
 
-impl Flushing {
+/// The former name of [`FsyncPolicies`].
+pub use self::FsyncPolicies as Flushing;
+
+impl FsyncPolicies {
     /// Chooses the policies for a migration between `shards`. Returns `None` without an AOF.
     ///
     /// An fsync per batch of keys makes both masters and their clients wait for the disks. `always`

@@ -2,7 +2,7 @@
 
 use midships_client_kubernetes::StatefulSet;
 use midships_client_kubernetes::growth::{GrownClaim, Resized};
-use midships_engine::step::{Operation, Phase, Planning};
+use midships_engine::step::{Operation, Phase, PlanningOutcome};
 use midships_operations_workloads::operation;
 use midships_operations_workloads::volumes::{Planner, UNCHANGED, has_bound_claim};
 
@@ -72,7 +72,7 @@ impl Operation for GrowVolumes {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         if self.phase == Phase::After {
             return nothing("volumes are expanded in the pre-upgrade hook");
         }

@@ -1,5 +1,5 @@
 //! The redundancy checks for restarting a server or a Sentinel. Only this module can create the
-//! `Clearance` that an eviction requires.
+//! `EvictionPermit` that an eviction requires.
 
 #[cfg(test)]
 mod tests;
@@ -8,7 +8,7 @@ use midships_client_kubernetes::Pod;
 use midships_client_redis::Information;
 
 use crate::desired::{Server, Shard, Watch};
-use crate::view::{Landscape, View, describe_failures};
+use crate::view::{ClusterTopology, View, describe_failures};
 
 /// The replication lag, in bytes, up to which a replica counts as in sync while clients write.
 const LAG: u64 = 1024 * 1024;
@@ -16,12 +16,15 @@ const LAG: u64 = 1024 * 1024;
 /// Permission to evict one pod, based on the latest observation. The fields are private, so that
 /// only this module can create one.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Clearance {
+pub struct EvictionPermit {
     pod: String,
     uid: String,
 }
 
-impl Clearance {
+/// The former name of [`EvictionPermit`].
+pub use self::EvictionPermit as Clearance;
+
+impl EvictionPermit {
     fn of(pod: &Pod) -> Self {
         Self {
             pod: pod.name.clone(),
@@ -51,9 +54,9 @@ pub fn clear(
     server: &Server,
     pod: &Pod,
     pods: &[Pod],
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     view: View<'_>,
-) -> Result<Clearance, String> {
+) -> Result<EvictionPermit, String> {
     for other in landscape.servers().filter(|one| one.server != server) {
         let name = &other.server.pod;
         allows(name, pod, pods)?;
@@ -73,18 +76,18 @@ pub fn clear(
             None => drop(copied(other.server, view)?),
         }
     }
-    Ok(Clearance::of(pod))
+    Ok(EvictionPermit::of(pod))
 }
 
 /// Allows the restart of a pod that is not ready and whose server does not respond.
 #[must_use]
-pub fn clear_silent(pod: &Pod, answers: bool) -> Option<Clearance> {
-    (!pod.ready && !answers).then(|| Clearance::of(pod))
+pub fn clear_silent(pod: &Pod, answers: bool) -> Option<EvictionPermit> {
+    (!pod.ready && !answers).then(|| EvictionPermit::of(pod))
 }
 
 /// Allows the restart of a pod that the caller has just found to serve no clients.
-pub(crate) fn clear_dead(pod: &Pod) -> Clearance {
-    Clearance::of(pod)
+pub(crate) fn clear_dead(pod: &Pod) -> EvictionPermit {
+    EvictionPermit::of(pod)
 }
 
 /// Whether another pod allows the restart of `restarted`. If that is not ready itself, the other need not be: a broken sidecar keeps all
@@ -110,9 +113,9 @@ pub fn clear_of_set(
     servers: &[Server],
     watch: Option<&Watch>,
     view: View<'_>,
-) -> Result<Clearance, String> {
+) -> Result<EvictionPermit, String> {
     if servers.len() == 1 {
-        return Ok(Clearance::of(pod));
+        return Ok(EvictionPermit::of(pod));
     }
     let others = || servers.iter().filter(|other| *other != server);
     for other in others() {
@@ -125,7 +128,7 @@ pub fn clear_of_set(
     if let (Some(watch), true) = (watch, server == master) {
         all_may_replace(watch, pods, servers.len() - 1, view)?;
     }
-    Ok(Clearance::of(pod))
+    Ok(EvictionPermit::of(pod))
 }
 
 /// Allows the eviction of a master that a scale-in removes. Every remaining server must be ready,
@@ -139,7 +142,7 @@ pub fn clear_leaving(
     staying: &[Server],
     watch: &Watch,
     view: View<'_>,
-) -> Result<Clearance, String> {
+) -> Result<EvictionPermit, String> {
     let pod = pods.iter().find(|pod| pod.name == master.pod);
     let pod = pod.ok_or_else(|| format!("pod {} does not exist", master.pod))?;
     for replica in staying {
@@ -147,7 +150,7 @@ pub fn clear_leaving(
         in_step(replica, master, view)?;
     }
     all_may_replace(watch, pods, staying.len(), view)?;
-    Ok(Clearance::of(pod))
+    Ok(EvictionPermit::of(pod))
 }
 
 /// Allows the restart of a Sentinel if all the others are ready and report a quorum.
@@ -160,12 +163,12 @@ pub fn clear_sentinel(
     pods: &[Pod],
     watch: &Watch,
     view: View<'_>,
-) -> Result<Clearance, String> {
+) -> Result<EvictionPermit, String> {
     for other in watch.sentinels.iter().filter(|other| *other != sentinel) {
         serving(&other.pod, pods)?;
         check_quorum(other, watch, view)?;
     }
-    Ok(Clearance::of(pod))
+    Ok(EvictionPermit::of(pod))
 }
 
 /// Checks that a Sentinel reports the quorum for a failover.
@@ -303,7 +306,7 @@ pub fn copied(replica: &Server, view: View<'_>) -> Result<u64, String> {
 pub fn heir<'a>(
     shard: &'a Shard,
     master: &Server,
-    landscape: &Landscape<'a>,
+    landscape: &ClusterTopology<'a>,
     view: View<'_>,
 ) -> Result<&'a Server, String> {
     let written = master_offset(master, view)?;

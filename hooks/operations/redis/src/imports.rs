@@ -9,7 +9,7 @@ use midships_client_redis::{self as redis, NodeId, Request, SlotMigration, Stage
 use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::verdict::{act, wait};
 
-use crate::view::{Landscape, Standing, View};
+use crate::view::{ClusterTopology, ServerClusterView, View};
 use crate::vocabulary::Command;
 
 /// After this many retries, an import is canceled.
@@ -18,11 +18,11 @@ const RETRIES: u32 = 2;
 const CANCELLATIONS: usize = 4;
 
 /// The masters that have `CLUSTER MIGRATION`, with their migrations.
-pub(crate) struct Imports<'a>(Vec<(Standing<'a>, &'a SlotImports)>);
+pub(crate) struct Imports<'a>(Vec<(ServerClusterView<'a>, &'a SlotImports)>);
 
 impl<'a> Imports<'a> {
     /// Returns `None` if no master has the command.
-    pub(crate) fn seen(landscape: &Landscape<'a>, view: View<'a>) -> Option<Self> {
+    pub(crate) fn seen(landscape: &ClusterTopology<'a>, view: View<'a>) -> Option<Self> {
         let masters = landscape.servers().filter(|one| one.myself().is_master());
         let masters: Vec<_> = masters
             .filter_map(
@@ -98,13 +98,13 @@ impl<'a> Imports<'a> {
             .collect()
     }
 
-    fn running(&self) -> impl Iterator<Item = (Standing<'a>, &'a SlotMigration)> {
+    fn running(&self) -> impl Iterator<Item = (ServerClusterView<'a>, &'a SlotMigration)> {
         self.0
             .iter()
             .filter_map(|&(master, imports)| Some((master, active(imports)?)))
     }
 
-    fn failing(&self) -> impl Iterator<Item = (Standing<'a>, &'a SlotMigration)> {
+    fn failing(&self) -> impl Iterator<Item = (ServerClusterView<'a>, &'a SlotMigration)> {
         let retrying = self
             .0
             .iter()

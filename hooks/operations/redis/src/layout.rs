@@ -8,7 +8,7 @@ use midships_client_redis::{NodeId, SLOTS, Slot, Slots};
 
 /// Slots that move from one master to another.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Move {
+pub struct SlotMove {
     /// The source master.
     pub from: NodeId,
     /// The target master.
@@ -16,6 +16,9 @@ pub struct Move {
     /// The slots to migrate.
     pub slots: Slots,
 }
+
+/// The former name of [`SlotMove`].
+pub use self::SlotMove as Move;
 
 /// A master and the number of slots that it must give or receive.
 struct SlotQuota<'a> {
@@ -32,7 +35,7 @@ struct SlotQuota<'a> {
 ///
 /// Unassigned slots stay unassigned: create or repair the cluster first.
 #[must_use]
-pub fn moves(owners: &BTreeMap<NodeId, Slots>, staying: &[NodeId]) -> Vec<Move> {
+pub fn moves(owners: &BTreeMap<NodeId, Slots>, staying: &[NodeId]) -> Vec<SlotMove> {
     let has = |id: &NodeId| owners.get(id).map_or(0, Slots::len);
     let all: u16 = owners
         .values()
@@ -82,7 +85,7 @@ pub fn moves(owners: &BTreeMap<NodeId, Slots>, staying: &[NodeId]) -> Vec<Move> 
             }
             let slots = last(&left, number);
             left = left.without(&slots);
-            moves.push(Move {
+            moves.push(SlotMove {
                 from: giver.id.clone(),
                 to: taker.id.clone(),
                 slots,
@@ -96,7 +99,7 @@ pub fn moves(owners: &BTreeMap<NodeId, Slots>, staying: &[NodeId]) -> Vec<Move> 
 
 /// The slot owners after applying `moves`.
 #[must_use]
-pub fn after(owners: &BTreeMap<NodeId, Slots>, moves: &[Move]) -> BTreeMap<NodeId, Slots> {
+pub fn after(owners: &BTreeMap<NodeId, Slots>, moves: &[SlotMove]) -> BTreeMap<NodeId, Slots> {
     let mut after = owners.clone();
     for one in moves {
         if let Some(giver) = after.get_mut(&one.from) {
@@ -151,7 +154,7 @@ mod tests {
     }
 
     /// The owners after some moves, which must be of slots that the giver has.
-    fn after(owners: &BTreeMap<NodeId, Slots>, moves: &[Move]) -> BTreeMap<NodeId, Slots> {
+    fn after(owners: &BTreeMap<NodeId, Slots>, moves: &[SlotMove]) -> BTreeMap<NodeId, Slots> {
         let mut owners = owners.clone();
         for one in moves {
             let given = owners[&one.from].and(&one.slots);
@@ -162,7 +165,7 @@ mod tests {
         owners
     }
 
-    fn moved(moves: &[Move]) -> u16 {
+    fn moved(moves: &[SlotMove]) -> u16 {
         moves.iter().map(|one| one.slots.len()).sum()
     }
 

@@ -58,20 +58,28 @@ pub mod view;
 pub mod vocabulary;
 mod waits;
 
-pub use desired::{Desired, Kind, Outside, Server, Shard, Shown, Watch};
+/// The former name of [`ProvidedPasswords`].
+pub use desired::ProvidedPasswords as Shown;
+pub use desired::{Desired, Kind, Outside, ProvidedPasswords, Server, Shard, Watch};
 pub use vocabulary::{Answer, Command, Query};
 
 /// The stored input of the step `pods_replaced`.
 pub mod dead_pods {
-    pub use crate::steps::dead_pods::Fleet;
+    pub use crate::steps::dead_pods::ReleasePods;
+    /// The former name of [`ReleasePods`].
+    pub use crate::steps::dead_pods::ReleasePods as Fleet;
 }
 
 /// The stored input of the step `watched_master_stays`.
 pub mod leaving {
-    pub use crate::steps::leaving::Leaving;
+    pub use crate::steps::leaving::SentinelScaleIn;
+    /// The former name of [`SentinelScaleIn`].
+    pub use crate::steps::leaving::SentinelScaleIn as Leaving;
 }
 
 /// The stored input of the step `workloads_adjusted`.
 pub mod workloads {
-    pub use crate::steps::workloads::Adjustment;
+    pub use crate::steps::workloads::StatefulSetChange;
+    /// The former name of [`StatefulSetChange`].
+    pub use crate::steps::workloads::StatefulSetChange as Adjustment;
 }

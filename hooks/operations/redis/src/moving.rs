@@ -11,7 +11,7 @@ use crate::atomic::Migrations;
 use crate::fitting;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
-use crate::view::{Landscape, Standing, View, describe_failures, without_master};
+use crate::view::{ClusterTopology, ServerClusterView, View, describe_failures, without_master};
 use crate::vocabulary::Command;
 use crate::waits::patient;
 
@@ -21,7 +21,7 @@ const STRAYS: &str = "strays";
 /// A shard's master and the slots that it should own.
 struct ShardMaster<'a> {
     shard: u32,
-    master: Standing<'a>,
+    master: ServerClusterView<'a>,
     wanted: Slots,
     /// The slots in which it has keys without owning them. Empty unless key counts were queried.
     strays: Slots,
@@ -49,7 +49,7 @@ impl ShardMaster<'_> {
 
 /// Compares the slot owners with `wanted`, and migrates the slots that differ.
 pub(crate) fn assess(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     view: View<'_>,
     before: &[ShardSlots],
     wanted: &[ShardSlots],
@@ -87,7 +87,7 @@ pub(crate) fn assess(
 ///
 /// The target serves nothing for these slots until it learns their new owner. It keeps importing
 /// them from the former master, which later shows that a key may exist on both sides.
-pub(crate) fn reopened(landscape: &Landscape<'_>) -> Vec<Command> {
+pub(crate) fn reopened(landscape: &ClusterTopology<'_>) -> Vec<Command> {
     let masters = || landscape.servers().filter(|one| one.myself().is_master());
     let mut open: BTreeMap<_, Slots> = BTreeMap::new();
     for target in masters() {
@@ -113,8 +113,9 @@ pub(crate) fn reopened(landscape: &Landscape<'_>) -> Vec<Command> {
                 Some(_) => true,
             };
             if has_taken_over && owner.myself().id != target.myself().id && !is_settled {
-                let party =
-                    |one: &Standing<'_>| (one.server.address.clone(), one.myself().id.clone());
+                let party = |one: &ServerClusterView<'_>| {
+                    (one.server.address.clone(), one.myself().id.clone())
+                };
                 let slots = open.entry((party(&owner), party(&target))).or_default();
                 slots.insert(*slot);
             }
@@ -143,7 +144,7 @@ pub(crate) fn reopened(landscape: &Landscape<'_>) -> Vec<Command> {
 /// # Errors
 /// Fails if a master did not report in which slots it has keys.
 pub(crate) fn repair(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     view: View<'_>,
     seen: &Observation,
 ) -> Result<Verdict<Command>, Unanswered> {
@@ -189,7 +190,7 @@ pub(crate) fn repair(
 
 /// The commands that assign each unassigned slot with keys to a master that has keys in it,
 /// preferring the master with the most such slots. Empty slots stay unassigned.
-fn orphans(landscape: &Landscape<'_>, holders: &[ShardMaster<'_>]) -> Vec<Command> {
+fn orphans(landscape: &ClusterTopology<'_>, holders: &[ShardMaster<'_>]) -> Vec<Command> {
     // A slot counts as assigned as long as any server lists an owner for it.
     let mut left = Slots::all().without(&landscape.assigned());
     let mut commands = Vec::new();
@@ -208,7 +209,7 @@ fn orphans(landscape: &Landscape<'_>, holders: &[ShardMaster<'_>]) -> Vec<Comman
 
 /// Migrates slots once the servers agree on ownership and every master is healthy.
 fn moved(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     view: View<'_>,
     holders: &[ShardMaster<'_>],
     seen: &Observation,
@@ -299,7 +300,7 @@ fn moving(before: &[ShardSlots], wanted: &[ShardSlots]) -> u16 {
 }
 
 /// Describes how the servers disagree about slot ownership, if they do.
-fn disagreement(landscape: &Landscape<'_>, holders: &[ShardMaster<'_>]) -> Option<String> {
+fn disagreement(landscape: &ClusterTopology<'_>, holders: &[ShardMaster<'_>]) -> Option<String> {
     let mut taken = Slots::default();
     for holder in holders {
         let both = taken.and(holder.has());
@@ -339,7 +340,10 @@ fn disagreement(landscape: &Landscape<'_>, holders: &[ShardMaster<'_>]) -> Optio
 }
 
 /// Detects a slot that is migrating to a node outside the release.
-fn foreign_migration(landscape: &Landscape<'_>, holders: &[ShardMaster<'_>]) -> Option<Problem> {
+fn foreign_migration(
+    landscape: &ClusterTopology<'_>,
+    holders: &[ShardMaster<'_>],
+) -> Option<Problem> {
     for holder in holders {
         for (slot, migration) in &holder.master.myself().migrations {
             if let Migration::To(id) = migration
@@ -366,7 +370,7 @@ fn foreign_migration(landscape: &Landscape<'_>, holders: &[ShardMaster<'_>]) -> 
 
 /// The index in `holders` of the master of the shard that contains the node `id`.
 fn destination(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     holders: &[ShardMaster<'_>],
     id: &NodeId,
 ) -> Option<usize> {
@@ -389,7 +393,7 @@ struct OpenSlots {
 
 /// The open slots, keyed by the indexes of their source and target in `holders`.
 fn open_slots(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     holders: &[ShardMaster<'_>],
 ) -> BTreeMap<(usize, usize), OpenSlots> {
     let mut all: BTreeMap<(usize, usize), OpenSlots> = BTreeMap::new();
@@ -429,7 +433,7 @@ fn is_sent(from: &ShardMaster<'_>, to: &ShardMaster<'_>, slot: Slot) -> bool {
 
 /// The commands that clear the migrating or importing state of slots whose ownership has already
 /// changed.
-fn leftovers(landscape: &Landscape<'_>) -> Vec<Command> {
+fn leftovers(landscape: &ClusterTopology<'_>) -> Vec<Command> {
     let mut commands = Vec::new();
     // Valkey replicas report this state too, but reject the command.
     let masters = landscape.servers().filter(|one| one.myself().is_master());

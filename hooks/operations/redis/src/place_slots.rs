@@ -7,35 +7,39 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::{NodeId, Slot, Slots};
-use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
+use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem};
 
 use crate::departure::{self, ScaleInServers};
 use crate::desired::{Desired, SHARD_LABEL, Shard};
-use crate::flushing::Flushing;
+use crate::flushing::FsyncPolicies;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
 use crate::steps::RedisStep;
 use crate::survey::{nothing, waiting};
 use crate::view::{
-    Landscape, View, ask_nodes, ask_pods, ask_stateful_sets, describe_failures, without_master,
+    ClusterTopology, View, ask_nodes, ask_pods, ask_stateful_sets, describe_failures,
+    without_master,
 };
 use crate::vocabulary::Query;
 use crate::{fitting, layout};
 
 /// The purpose of a slot migration, which determines its phase.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Placing {
+pub enum MigrationPurpose {
     /// Drains the shards that a scale-in removes, before Helm deletes them.
     DrainShards,
     /// Balances the slots after Helm has created new shards.
     RebalanceSlots,
 }
 
+/// The former name of [`MigrationPurpose`].
+pub use self::MigrationPurpose as Placing;
+
 /// Migrates slots for a scale-in or a scale-out.
 #[derive(Clone, Debug)]
 pub struct PlaceSlots {
     desired: Desired,
-    placing: Placing,
+    placing: MigrationPurpose,
     phase: Phase,
     may_defer: bool,
 }
@@ -52,7 +56,7 @@ struct Placement {
 impl PlaceSlots {
     /// Creates the operation. Outside the phase of `placing`, it only resumes an open plan.
     #[must_use]
-    pub fn new(desired: Desired, placing: Placing, phase: Phase) -> Self {
+    pub fn new(desired: Desired, placing: MigrationPurpose, phase: Phase) -> Self {
         Self {
             desired,
             placing,
@@ -74,8 +78,8 @@ impl PlaceSlots {
     fn is_other_phase(&self) -> bool {
         self.phase
             != match self.placing {
-                Placing::DrainShards => Phase::Before,
-                Placing::RebalanceSlots => Phase::After,
+                MigrationPurpose::DrainShards => Phase::Before,
+                MigrationPurpose::RebalanceSlots => Phase::After,
             }
     }
 
@@ -98,9 +102,9 @@ impl PlaceSlots {
     }
 
     /// The servers that take part, or the result of planning if that is known without a layout.
-    fn involved(&self, view: View<'_>) -> Result<ScaleInServers, Planning<RedisStep>> {
+    fn involved(&self, view: View<'_>) -> Result<ScaleInServers, PlanningOutcome<RedisStep>> {
         let desired = &self.desired;
-        if self.placing == Placing::RebalanceSlots {
+        if self.placing == MigrationPurpose::RebalanceSlots {
             return Ok(ScaleInServers {
                 staying: desired.shards.clone(),
                 leaving: Vec::new(),
@@ -140,14 +144,14 @@ impl PlaceSlots {
     }
 
     /// Where the slots are and where they go, or the result of planning if none can or must move.
-    fn placement(&self, view: View<'_>) -> Result<Placement, Planning<RedisStep>> {
+    fn placement(&self, view: View<'_>) -> Result<Placement, PlanningOutcome<RedisStep>> {
         let ScaleInServers {
             staying,
             leaving,
             has_slots,
         } = self.involved(view)?;
         if !leaving.is_empty() && !has_slots {
-            return Err(Planning::Steps(vec![RedisStep::NodesForgotten {
+            return Err(PlanningOutcome::Steps(vec![RedisStep::NodesForgotten {
                 staying,
                 leaving,
             }]));
@@ -159,7 +163,7 @@ impl PlaceSlots {
                 describe_failures(&down)
             ))
         })?;
-        let before = owned(&landscape, &leaving).map_err(Planning::Refused)?;
+        let before = owned(&landscape, &leaving).map_err(PlanningOutcome::Refused)?;
         let lacking = Slots::all().without(&landscape.owned());
         if !lacking.is_empty() {
             let why = format!("slots {lacking} have no running master");
@@ -184,7 +188,7 @@ impl PlaceSlots {
 /// The slots of each shard, as its master reports them. A removed shard that is already drained has
 /// no master and is left out.
 fn owned(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     leaving: &[Shard],
 ) -> Result<Vec<(ShardSlots, NodeId)>, Problem> {
     let mut owned = Vec::new();
@@ -255,8 +259,8 @@ impl Operation for PlaceSlots {
 
     fn name(&self) -> &'static str {
         match self.placing {
-            Placing::DrainShards => "drain_shards",
-            Placing::RebalanceSlots => "rebalance_slots",
+            MigrationPurpose::DrainShards => "drain_shards",
+            MigrationPurpose::RebalanceSlots => "rebalance_slots",
         }
     }
 
@@ -278,7 +282,7 @@ impl Operation for PlaceSlots {
         }
         let view = View::new(seen);
         let mut wanted = Vec::new();
-        if self.placing == Placing::DrainShards {
+        if self.placing == MigrationPurpose::DrainShards {
             wanted.push(ask_stateful_sets(&self.desired.full_name));
             wanted.push(ask_pods(&self.desired.full_name));
             if let Ok(sets) = view.stateful_sets(&self.desired.full_name)
@@ -309,7 +313,7 @@ impl Operation for PlaceSlots {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         if self.is_other_phase() {
             return nothing(format!(
                 "this operation does not run {} Helm applies the release",
@@ -332,11 +336,11 @@ impl Operation for PlaceSlots {
             Ok(Some(_)) if self.may_defer => {
                 return nothing("slots are rebalanced after the memory settings are applied");
             }
-            Ok(Some(problem)) => return Planning::Refused(problem),
+            Ok(Some(problem)) => return PlanningOutcome::Refused(problem),
             Err(unanswered) => return wait_for_cluster(&describe_failures(&[unanswered])),
         }
         let mut steps = Vec::new();
-        let flushing = Flushing::of(&self.desired, &shards);
+        let flushing = FsyncPolicies::of(&self.desired, &shards);
         let middle = keeping_last_slot(&before, &after);
         if middle != before {
             steps.push(RedisStep::SlotsPlaced {
@@ -360,12 +364,12 @@ impl Operation for PlaceSlots {
         if steps.is_empty() {
             return nothing("slots are balanced across the shards");
         }
-        Planning::Steps(steps)
+        PlanningOutcome::Steps(steps)
     }
 }
 
 /// Waits for a cluster whose state cannot be evaluated yet.
-fn wait_for_cluster(why: &str) -> Planning<RedisStep> {
+fn wait_for_cluster(why: &str) -> PlanningOutcome<RedisStep> {
     waiting(
         why,
         "get a master running in every shard (check `kubectl describe pod`), then run the upgrade again",

@@ -1,6 +1,6 @@
 //! Turns two functions into an operation, so that each operation does not repeat its phase, fingerprint and limits.
 
-use midships_engine::step::{Limits, Operation, Planning};
+use midships_engine::step::{Limits, Operation, PlanningOutcome};
 
 use crate::desired::Desired;
 use crate::query::Observation;
@@ -20,7 +20,7 @@ pub(crate) struct Planner {
     /// Whether planning waits as long as servers may take to start.
     pub waits_for_servers: bool,
     pub observe: fn(&PlanInput, &Observation) -> Vec<Query>,
-    pub plan: fn(&PlanInput, &Observation) -> Planning<RedisStep>,
+    pub plan: fn(&PlanInput, &Observation) -> PlanningOutcome<RedisStep>,
 }
 
 impl Planner {
@@ -57,7 +57,7 @@ impl Operation for BoundPlanner {
         (self.0.observe)(&self.1, seen)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         (self.0.plan)(&self.1, seen)
     }
 }

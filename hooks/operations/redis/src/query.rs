@@ -1,7 +1,7 @@
 //! The queries of an observation, and their responses.
 
 use midships_client_kubernetes::inventory::Inventory;
-use midships_engine::step::Seen;
+use midships_engine::step::Responses;
 use {midships_client_kubernetes as kubernetes, midships_client_redis as redis};
 
 /// A read-only request to Kubernetes or to a server.
@@ -47,4 +47,4 @@ impl Query {
 }
 
 /// The responses, the time and the memory from which a step decides.
-pub type Observation = Seen<Query, Answer>;
+pub type Observation = Responses<Query, Answer>;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_engine::step::Planning;
+use midships_engine::step::PlanningOutcome;
 use midships_model::fields::Bytes;
 
 use crate::desired::{Server, Shard};
@@ -39,7 +39,7 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     seen.unasked(queries)
 }
 
-fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let view = View::new(seen);
     let bytes = bytes(job, view).unwrap_or(0);
     let mut servers = importing(job, view);
@@ -50,7 +50,7 @@ fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     if servers.is_empty() {
         return nothing("no open slot is waiting for a higher maxmemory");
     }
-    Planning::Steps(vec![RedisStep::ServersConfigured {
+    PlanningOutcome::Steps(vec![RedisStep::ServersConfigured {
         servers,
         settings: BTreeMap::from([(MAXMEMORY.to_owned(), bytes.to_string())]),
     }])

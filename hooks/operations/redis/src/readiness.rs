@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::Information;
-use midships_engine::step::Planning;
+use midships_engine::step::PlanningOutcome;
 use midships_model::redis::replication::Role;
 
 use crate::desired::Desired;
@@ -78,7 +78,7 @@ fn observe(PlanInput { desired, .. }: &PlanInput, seen: &Observation) -> Vec<Que
     seen.unasked(wanted)
 }
 
-fn plan(PlanInput { desired, .. }: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
+fn plan(PlanInput { desired, .. }: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let view = View::new(seen);
     let servers: Vec<_> = desired.servers().cloned().collect();
     let is_settled = has_unready_server(desired, view) && sole_master(&servers, view).is_ok();
@@ -99,7 +99,7 @@ fn plan(PlanInput { desired, .. }: &PlanInput, seen: &Observation) -> Planning<R
         });
     match steps.collect::<Vec<_>>() {
         steps if steps.is_empty() => nothing("no setting keeps a server from being ready"),
-        steps => Planning::Steps(steps),
+        steps => PlanningOutcome::Steps(steps),
     }
 }
 

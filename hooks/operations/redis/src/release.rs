@@ -1,6 +1,6 @@
 //! The ordered lists of operations for an upgrade and for a scheduled repair.
 
-use midships_engine::runner::Surveys;
+use midships_engine::runner::PlanningTime;
 use midships_engine::step::{Operation, Phase};
 
 use crate::adjust_workloads::{AdjustWorkloads, AdjustmentKind};
@@ -15,7 +15,7 @@ use crate::copy_definitions::COPY_DEFINITIONS;
 use crate::create_cluster::CreateCluster;
 use crate::desired::{Desired, Kind};
 use crate::grow_volumes::GrowVolumes;
-use crate::place_slots::{PlaceSlots, Placing};
+use crate::place_slots::{MigrationPurpose, PlaceSlots};
 use crate::raise_memory::RAISE_MEMORY;
 use crate::readiness;
 use crate::repair_members::REPAIR_MEMBERS;
@@ -78,9 +78,12 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
         // This precedes the scale-in, so that servers being removed learn the new addresses while
         // clients still use them.
         when(is_cluster, AnnounceAddresses::new(own(), phase)),
-        when(is_cluster, place(Placing::DrainShards)),
+        when(is_cluster, place(MigrationPurpose::DrainShards)),
         when(!desired.is_standby(), ChangeReplicas::new(own(), phase)),
-        when(is_cluster, place(Placing::RebalanceSlots).deferring()),
+        when(
+            is_cluster,
+            place(MigrationPurpose::RebalanceSlots).deferring(),
+        ),
         when(is_after, CHECK_DATA.bind(own(), run)),
         when(true, ConfigureServers::new(own(), phase)),
         when(
@@ -89,7 +92,10 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
         ),
         when(is_cluster, RestartNodes::new(own(), phase)),
         when(!is_cluster, RestartServers::new(own(), phase)),
-        when(is_after && is_cluster, place(Placing::RebalanceSlots)),
+        when(
+            is_after && is_cluster,
+            place(MigrationPurpose::RebalanceSlots),
+        ),
         // These two run last before the apply, because earlier operations read the StatefulSets
         // that they delete.
         when(true, GrowVolumes::new(own(), phase)),
@@ -147,9 +153,9 @@ fn when(
 /// When the operations of a phase are planned. Before the upgrade, all are planned first, so that
 /// any refusal comes before the first change.
 #[must_use]
-pub fn surveys(phase: Phase) -> Surveys {
+pub fn surveys(phase: Phase) -> PlanningTime {
     match phase {
-        Phase::Before => Surveys::First,
-        Phase::After => Surveys::InTurn,
+        Phase::Before => PlanningTime::First,
+        Phase::After => PlanningTime::InTurn,
     }
 }

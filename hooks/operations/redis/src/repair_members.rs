@@ -1,6 +1,6 @@
 //! `repair_members`: servers that lost their volume rejoin the cluster, and node IDs without a pod are forgotten.
 
-use midships_engine::step::{Planning, Verdict};
+use midships_engine::step::{PlanningOutcome, Verdict};
 
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
@@ -21,7 +21,7 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     seen.unasked(ask_nodes(shards).chain(membership::queries(shards, View::new(seen))))
 }
 
-fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let (view, shards) = (View::new(seen), &job.desired.shards);
     let is_upgrade = job.run == Trigger::After;
     // The rest of an upgrade needs every server. A scheduled run repairs the shards that it can.
@@ -34,9 +34,9 @@ fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
     let discards_lost_slots = is_upgrade && job.desired.requirements.discards_lost_slots;
     match membership::assess(shards, discards_lost_slots, view) {
         Verdict::Done => nothing("no server needs to rejoin the cluster"),
-        Verdict::Fail(problem) => Planning::Refused(problem),
+        Verdict::Fail(problem) => PlanningOutcome::Refused(problem),
         Verdict::Act { .. } | Verdict::Wait { .. } => {
-            Planning::Steps(vec![RedisStep::MembersRepaired {
+            PlanningOutcome::Steps(vec![RedisStep::MembersRepaired {
                 shards: shards.clone(),
                 discards_lost_slots,
             }])

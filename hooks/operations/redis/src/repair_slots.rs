@@ -7,12 +7,12 @@
 //! is overwritten, and the conflict is reported to the user.
 
 use midships_client_redis::Slots;
-use midships_engine::step::{Operation, Phase, Planning, Verdict};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Verdict};
 use midships_operations_workloads::operation;
 
 use crate::departure::{self, ScaleInServers};
 use crate::desired::{Desired, Shard};
-use crate::flushing::Flushing;
+use crate::flushing::FsyncPolicies;
 use crate::moving;
 use crate::query::Observation;
 use crate::steps::RedisStep;
@@ -114,7 +114,7 @@ impl Operation for RepairSlots {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         let view = View::new(seen);
         let Some(shards) = self.shards(view) else {
             return absent("cannot list StatefulSets from the Kubernetes API");
@@ -139,10 +139,10 @@ impl Operation for RepairSlots {
             Verdict::Done => nothing("no open slots and no misplaced keys"),
             // Planning does not wait here, because the planned step waits for the same condition.
             Verdict::Act { .. } | Verdict::Wait { .. } => {
-                let flushing = Flushing::of(&self.desired, &shards);
-                Planning::Steps(vec![RedisStep::SlotsRepaired { shards, flushing }])
+                let flushing = FsyncPolicies::of(&self.desired, &shards);
+                PlanningOutcome::Steps(vec![RedisStep::SlotsRepaired { shards, flushing }])
             }
-            Verdict::Fail(problem) => Planning::Refused(problem),
+            Verdict::Fail(problem) => PlanningOutcome::Refused(problem),
         }
     }
 }

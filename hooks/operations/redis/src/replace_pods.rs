@@ -1,12 +1,12 @@
 //! `replace_pods`: Pending and crash-looping pods on an outdated template are replaced before anything waits for them.
 
-use midships_engine::step::{Planning, Verdict};
+use midships_engine::step::{PlanningOutcome, Verdict};
 
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::condition::{Condition, PendingReason};
-use crate::steps::dead_pods::Fleet;
+use crate::steps::dead_pods::ReleasePods;
 use crate::survey::{Trigger, absent, nothing};
 use crate::vocabulary::Query;
 
@@ -21,15 +21,15 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     seen.unasked(fleet(job).queries(seen))
 }
 
-fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let fleet = fleet(job);
     match fleet.assess(seen) {
         Ok(Verdict::Done) => nothing("no unhealthy pods on an outdated revision"),
-        Ok(_) => Planning::Steps(vec![RedisStep::PodsReplaced { fleet }]),
+        Ok(_) => PlanningOutcome::Steps(vec![RedisStep::PodsReplaced { fleet }]),
         Err(PendingReason(why)) => absent(&why),
     }
 }
 
-fn fleet(job: &PlanInput) -> Fleet {
-    Fleet::of(&job.desired, job.run == Trigger::Scheduled)
+fn fleet(job: &PlanInput) -> ReleasePods {
+    ReleasePods::of(&job.desired, job.run == Trigger::Scheduled)
 }

@@ -5,7 +5,7 @@
 //! replica itself. Clients pause during the switchover, and no acknowledged write is lost. Roles
 //! are read again at every observation.
 
-use midships_engine::step::{Operation, Phase, Planning, Unanswered};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Unanswered};
 use midships_operations_workloads::operation;
 
 use crate::desired::Desired;
@@ -72,7 +72,7 @@ impl Operation for RestartNodes {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         if self.phase == Phase::Before {
             return nothing("the rolling restart runs in the post-upgrade hook");
         }
@@ -93,6 +93,6 @@ impl Operation for RestartNodes {
                 shards: self.desired.shards.clone(),
                 renewal,
             });
-        Planning::Steps(steps.collect())
+        PlanningOutcome::Steps(steps.collect())
     }
 }

@@ -6,7 +6,7 @@
 //! switches over before it stops. A standalone server is down while it restarts.
 
 use midships_client_kubernetes::{Pod, StatefulSet};
-use midships_engine::step::{Operation, Phase, Planning, Unanswered};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Unanswered};
 use midships_operations_workloads::operation;
 
 use crate::desired::{Desired, Server};
@@ -146,13 +146,13 @@ impl Operation for RestartServers {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         if self.phase == Phase::Before {
             return nothing("the rolling restart runs in the post-upgrade hook");
         }
         match self.steps(View::new(seen)) {
             Ok(steps) if steps.is_empty() => nothing("all pods are on the current revision"),
-            Ok(steps) => Planning::Steps(steps),
+            Ok(steps) => PlanningOutcome::Steps(steps),
             Err(unanswered) => absent(&describe_failures(&[unanswered])),
         }
     }

@@ -10,15 +10,17 @@
 
 use midships_client_redis::Holder;
 use midships_client_redis::connection::is_about_credentials;
-use midships_engine::step::{Operation, Phase, Planning, Problem, Unanswered, Verdict};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, Unanswered, Verdict};
 use midships_operations_workloads::operation;
 
 use crate::check_access::rejected_password;
-use crate::desired::{Desired, Kind, Server, Shown};
+use crate::desired::{Desired, Kind, ProvidedPasswords, Server};
 use crate::query::Observation;
 use crate::steps::RedisStep;
+pub use crate::steps::passwords::RotationTargets;
+/// The former name of [`RotationTargets`].
+pub use crate::steps::passwords::RotationTargets as Told;
 use crate::steps::passwords::TAKEN;
-pub use crate::steps::passwords::Told;
 use crate::survey::{absent, nothing};
 use crate::view::{View, ask_passwords, ask_pods, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
@@ -42,7 +44,7 @@ impl RotatePasswords {
 
     /// Refuses a previous password on versions that support only one password.
     fn refusal(&self) -> Option<Problem> {
-        if self.desired.shown != Shown::WithPrevious {
+        if self.desired.shown != ProvidedPasswords::WithPrevious {
             return None;
         }
         let refused = |why: String, remedy: &str| {
@@ -78,7 +80,7 @@ impl RotatePasswords {
 
     /// The servers and Sentinels to configure: those with ready pods. The others read the Secret
     /// when they start.
-    fn rotation_targets(&self, view: View<'_>) -> Result<Told, Unanswered> {
+    fn rotation_targets(&self, view: View<'_>) -> Result<RotationTargets, Unanswered> {
         let pods = view.pods(&self.desired.full_name)?;
         let is_ready = |server: &Server| {
             let mut pods = pods.iter().filter(|pod| pod.ready && !pod.terminating);
@@ -100,7 +102,7 @@ impl RotatePasswords {
             .desired
             .servers()
             .filter(|server| is_ready(server) || responds(server));
-        Ok(Told {
+        Ok(RotationTargets {
             servers: servers.cloned().collect(),
             watch,
             has_haproxy: self.desired.has_haproxy,
@@ -131,7 +133,7 @@ impl RotatePasswords {
             Some(_) => version.has_sentinel_users(),
             None => version.has_users(),
         };
-        has_users && self.desired.shown != Shown::Nothing
+        has_users && self.desired.shown != ProvidedPasswords::Nothing
     }
 }
 
@@ -160,9 +162,9 @@ impl Operation for RotatePasswords {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         if let Some(problem) = self.refusal() {
-            return Planning::Refused(problem);
+            return PlanningOutcome::Refused(problem);
         }
         if !self.is_wanted() {
             return nothing(
@@ -181,16 +183,16 @@ impl Operation for RotatePasswords {
             Verdict::Done => nothing("all servers accept exactly the passwords in the Secret"),
             // Planning does not wait for HAProxy, because the planned step does.
             Verdict::Wait { memory, .. } if memory.contains_key(TAKEN) => {
-                Planning::Steps(vec![step(everybody)])
+                PlanningOutcome::Steps(vec![step(everybody)])
             }
             Verdict::Wait { .. } if self.is_restarted(View::new(seen)) => {
                 nothing("the server reads the password when it restarts")
             }
             Verdict::Wait { why, .. } if is_about_credentials(&why) => {
-                Planning::Refused(rejected_password(&self.desired))
+                PlanningOutcome::Refused(rejected_password(&self.desired))
             }
             Verdict::Wait { why, .. } => absent(&why),
-            _ => Planning::Steps(vec![step(everybody)]),
+            _ => PlanningOutcome::Steps(vec![step(everybody)]),
         }
     }
 }

@@ -30,7 +30,7 @@ use midships_engine::step::Moment;
 use midships_model::redis::servers::Servers;
 use midships_model::redis::version::Version;
 
-use crate::desired::{Desired, Kind, Outside, Server, Shard, Shown, Watch};
+use crate::desired::{Desired, Kind, Outside, ProvidedPasswords, Server, Shard, Watch};
 use crate::requirements::Requirements;
 use crate::steps::leaving::LEAST;
 
@@ -97,10 +97,10 @@ struct PasswordState {
 
 impl PasswordState {
     /// The state of a server that started after the Secret changed.
-    fn fresh(shown: Shown) -> Self {
+    fn fresh(shown: ProvidedPasswords) -> Self {
         Self {
             takes: true,
-            takes_before: shown == Shown::WithPrevious,
+            takes_before: shown == ProvidedPasswords::WithPrevious,
             shows: true,
         }
     }
@@ -113,10 +113,10 @@ impl PasswordState {
     };
 
     /// The response to a password query.
-    fn told(self, shown: Shown) -> redis::Answer {
+    fn told(self, shown: ProvidedPasswords) -> redis::Answer {
         let before = match shown {
-            Shown::WithPrevious => Password::Previous,
-            Shown::Alone | Shown::Nothing => Password::Other,
+            ProvidedPasswords::WithPrevious => Password::Previous,
+            ProvidedPasswords::Alone | ProvidedPasswords::Nothing => Password::Other,
         };
         let taken = [(self.takes, Password::Current), (self.takes_before, before)];
         let taken = taken.into_iter().filter(|(is_taken, _)| *is_taken);
@@ -127,10 +127,10 @@ impl PasswordState {
     }
 
     /// Accepts the passwords in the Secret. With `only`, it drops any other.
-    fn take(&mut self, shown: Shown, only: bool) {
+    fn take(&mut self, shown: ProvidedPasswords, only: bool) {
         self.takes = true;
         match shown {
-            Shown::WithPrevious => self.takes_before = true,
+            ProvidedPasswords::WithPrevious => self.takes_before = true,
             _ if only => self.takes_before = false,
             _ => {}
         }
@@ -239,7 +239,7 @@ pub fn desired(shards: u32, replicas: u32) -> Desired {
         version: Version::Redis7_0,
         settings: midships_model::redis_cluster::Values::default().online_settings(),
         named: Vec::new(),
-        shown: Shown::Alone,
+        shown: ProvidedPasswords::Alone,
         has_haproxy: false,
         volume_mebibytes: Some(1_024),
         sentinel_mebibytes: None,

@@ -1,6 +1,6 @@
 //! `spread_masters`: no zone has half of a cluster's masters. The scheduler places pods, but failovers and restarts decide their roles.
 
-use midships_engine::step::{Planning, Verdict};
+use midships_engine::step::{PlanningOutcome, Verdict};
 
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
@@ -22,13 +22,15 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     ))
 }
 
-fn plan(job: &PlanInput, seen: &Observation) -> Planning<RedisStep> {
+fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let (cluster, shards) = (job.desired.full_name.clone(), job.desired.shards.clone());
     match master_zones::assess(&cluster, &shards, seen) {
         Verdict::Done => nothing("no zone has half of the masters"),
-        Verdict::Act { .. } => Planning::Steps(vec![RedisStep::MastersSpread { cluster, shards }]),
+        Verdict::Act { .. } => {
+            PlanningOutcome::Steps(vec![RedisStep::MastersSpread { cluster, shards }])
+        }
         Verdict::Wait { why, .. } if job.run == Trigger::Scheduled => nothing(&why),
         Verdict::Wait { why, .. } => absent(&why),
-        Verdict::Fail(problem) => Planning::Refused(problem),
+        Verdict::Fail(problem) => PlanningOutcome::Refused(problem),
     }
 }

@@ -28,15 +28,15 @@ use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
 use self::condition::{Condition, PendingReason};
-use self::dead_pods::Fleet;
-use self::leaving::Leaving;
+use self::dead_pods::ReleasePods;
+use self::leaving::SentinelScaleIn;
 use self::migration::{Migration, SlotGoal};
-use self::passwords::Told;
+use self::passwords::RotationTargets;
 use self::restart::Renewal;
-use self::workloads::Adjustment;
+use self::workloads::StatefulSetChange;
 use crate::announcement::Announcement;
-use crate::desired::{Server, Shard, Shown, Watch};
-use crate::flushing::Flushing;
+use crate::desired::{ProvidedPasswords, Server, Shard, Watch};
+use crate::flushing::FsyncPolicies;
 pub use crate::query::Observation;
 pub use crate::shard_slots::ShardSlots;
 use crate::standby::{Site, Takeover};
@@ -64,7 +64,7 @@ steps! {
             /// The desired slot owners.
             after: Vec<ShardSlots>,
             /// The `appendfsync` override during the migration, if the servers use an AOF.
-            flushing: Option<Flushing>,
+            flushing: Option<FsyncPolicies>,
         } as "slots_placed"
             => &Migration { shards, flushing: *flushing, goal: SlotGoal::Placed(before, after) },
         /// The shards being removed own no slots. This cannot be undone: a master that loses its
@@ -77,7 +77,7 @@ steps! {
             /// The desired slot owners.
             after: Vec<ShardSlots>,
             /// The `appendfsync` override during the migration, if the servers use an AOF.
-            flushing: Option<Flushing>,
+            flushing: Option<FsyncPolicies>,
         } as "shards_emptied"
             => &Migration { shards, flushing: *flushing, goal: SlotGoal::Emptied(before, after) },
         /// No slot is open, and no master has keys in a slot that it does not own.
@@ -85,7 +85,7 @@ steps! {
             /// The shards of the cluster, including those being removed.
             shards: Vec<Shard>,
             /// The `appendfsync` override during the migration, if the servers use an AOF.
-            flushing: Option<Flushing>,
+            flushing: Option<FsyncPolicies>,
         } as "slots_repaired" => &Migration { shards, flushing: *flushing, goal: SlotGoal::Repaired },
         /// The remaining servers have forgotten the removed ones (`CLUSTER FORGET`).
         NodesForgotten {
@@ -144,15 +144,15 @@ steps! {
         /// replicas than will remain.
         WatchedMasterStays {
             /// The removed and the remaining servers.
-            set: Leaving,
+            set: SentinelScaleIn,
         } as "watched_master_stays" => set,
         /// Running servers and Sentinels accept exactly the passwords in the Secret.
         PasswordsRotated {
             /// The servers and Sentinels to configure.
             #[serde(flatten)]
-            everybody: Told,
+            everybody: RotationTargets,
             /// The passwords that the Secret provides.
-            shown: Shown,
+            shown: ProvidedPasswords,
         } as "passwords_rotated" => &passwords::PasswordsRotated { everybody, shown: *shown },
         /// A cluster server announces a new address, and all other servers are connected to it
         /// there.
@@ -196,12 +196,12 @@ steps! {
             /// The release's full name.
             cluster: String,
             /// The change to make.
-            adjustment: Adjustment,
+            adjustment: StatefulSetChange,
         } as adjustment.name() => &workloads::WorkloadsAdjusted { cluster, adjustment },
         /// No Pending or crash-looping pod is on an outdated template.
         PodsReplaced {
             /// The pods of the release.
-            fleet: Fleet,
+            fleet: ReleasePods,
         } as "pods_replaced" => fleet,
         /// Servers that lost their volume are members again, and their old node IDs are forgotten.
         MembersRepaired {

@@ -1,7 +1,7 @@
 //! Planning results and limits that several operations share.
 
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
-use midships_engine::step::{Limits, Phase, Planning, Problem};
+use midships_engine::step::{Limits, Phase, PlanningOutcome, Problem};
 
 use crate::desired::Desired;
 use crate::steps::RedisStep;
@@ -27,13 +27,13 @@ impl Trigger {
 }
 
 /// The result of planning when there is nothing to do.
-pub(crate) fn nothing(why: impl Into<String>) -> Planning<RedisStep> {
-    Planning::Nothing { why: why.into() }
+pub(crate) fn nothing(why: impl Into<String>) -> PlanningOutcome<RedisStep> {
+    PlanningOutcome::Nothing { why: why.into() }
 }
 
 /// Waits for a condition, and refuses with `remedy` when the time limit is reached.
-pub(crate) fn waiting(why: &str, remedy: &str) -> Planning<RedisStep> {
-    Planning::Wait {
+pub(crate) fn waiting(why: &str, remedy: &str) -> PlanningOutcome<RedisStep> {
+    PlanningOutcome::Wait {
         why: why.to_owned(),
         otherwise: Problem {
             object: "the cluster".to_owned(),
@@ -44,7 +44,7 @@ pub(crate) fn waiting(why: &str, remedy: &str) -> Planning<RedisStep> {
 }
 
 /// Waits for servers or objects that the user may have to restore.
-pub(crate) fn absent(why: &str) -> Planning<RedisStep> {
+pub(crate) fn absent(why: &str) -> PlanningOutcome<RedisStep> {
     waiting(
         why,
         &format!(

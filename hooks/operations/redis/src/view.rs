@@ -8,7 +8,7 @@ use midships_client_redis::{
     self as redis, Holder, Information, Node, NodeId, Nodes, Passwords, Request, SlotMigration,
     Slots,
 };
-use midships_engine::step::{Problem, Seen, Unanswered};
+use midships_engine::step::{Problem, Responses, Unanswered};
 
 use crate::desired::{Server, Shard, Watch};
 use crate::query::{Answer, Query};
@@ -25,13 +25,13 @@ const KEYSPACE: &str = "keyspace";
 /// Typed accessors for the responses in an observation.
 #[derive(Clone, Copy, Debug)]
 pub struct View<'a> {
-    seen: &'a Seen<Query, Answer>,
+    seen: &'a Responses<Query, Answer>,
 }
 
 impl<'a> View<'a> {
     /// Wraps an observation.
     #[must_use]
-    pub fn new(seen: &'a Seen<Query, Answer>) -> Self {
+    pub fn new(seen: &'a Responses<Query, Answer>) -> Self {
         Self { seen }
     }
 
@@ -287,7 +287,7 @@ impl<'a> View<'a> {
     ///
     /// # Errors
     /// Returns the servers that did not respond.
-    pub fn landscape(self, shards: &'a [Shard]) -> Result<Landscape<'a>, Vec<Unanswered>> {
+    pub fn landscape(self, shards: &'a [Shard]) -> Result<ClusterTopology<'a>, Vec<Unanswered>> {
         let landscape = self.answering(shards);
         let servers = shards.iter().flat_map(|shard| &shard.servers);
         let silent: Vec<Unanswered> = servers
@@ -303,11 +303,11 @@ impl<'a> View<'a> {
 
     /// The cluster topology, from only the servers of `shards` that responded.
     #[must_use]
-    pub fn answering(self, shards: &'a [Shard]) -> Landscape<'a> {
+    pub fn answering(self, shards: &'a [Shard]) -> ClusterTopology<'a> {
         let servers = shards.iter().flat_map(|shard| &shard.servers);
         let answered =
             servers.filter_map(|server| Some((server.address.as_str(), self.nodes(server).ok()?)));
-        Landscape {
+        ClusterTopology {
             shards,
             servers: answered.collect(),
         }
@@ -437,21 +437,27 @@ pub fn ask_filled(view: View<'_>, shards: &[Shard]) -> Vec<Query> {
 
 /// The topology of a cluster: the `CLUSTER NODES` response of each server.
 #[derive(Clone, Debug)]
-pub struct Landscape<'a> {
+pub struct ClusterTopology<'a> {
     shards: &'a [Shard],
     servers: BTreeMap<&'a str, &'a Nodes>,
 }
 
+/// The former name of [`ClusterTopology`].
+pub use self::ClusterTopology as Landscape;
+
 /// A server with its `CLUSTER NODES` response.
 #[derive(Clone, Copy, Debug)]
-pub struct Standing<'a> {
+pub struct ServerClusterView<'a> {
     /// The server that responded.
     pub server: &'a Server,
     /// The nodes that it knows, including itself.
     pub nodes: &'a Nodes,
 }
 
-impl<'a> Standing<'a> {
+/// The former name of [`ServerClusterView`].
+pub use self::ServerClusterView as Standing;
+
+impl<'a> ServerClusterView<'a> {
     /// The server's own entry in `CLUSTER NODES`.
     #[must_use]
     pub fn myself(&self) -> &'a Node {
@@ -486,23 +492,23 @@ impl<'a> Standing<'a> {
     }
 }
 
-impl<'a> Landscape<'a> {
+impl<'a> ClusterTopology<'a> {
     /// All servers, shard by shard.
-    pub fn servers(&self) -> impl Iterator<Item = Standing<'a>> + '_ {
+    pub fn servers(&self) -> impl Iterator<Item = ServerClusterView<'a>> + '_ {
         self.shards.iter().flat_map(|shard| self.of(shard))
     }
 
     /// All servers, with the numbers of their shards.
-    pub fn numbered(&self) -> impl Iterator<Item = (u32, Standing<'a>)> + '_ {
+    pub fn numbered(&self) -> impl Iterator<Item = (u32, ServerClusterView<'a>)> + '_ {
         let shards = self.shards.iter();
         shards.flat_map(|shard| self.of(shard).map(|one| (shard.number, one)))
     }
 
     /// The servers of a shard.
-    pub fn of<'b>(&'b self, shard: &'a Shard) -> impl Iterator<Item = Standing<'a>> + 'b {
+    pub fn of<'b>(&'b self, shard: &'a Shard) -> impl Iterator<Item = ServerClusterView<'a>> + 'b {
         shard.servers.iter().filter_map(|server| {
             let nodes = self.servers.get(server.address.as_str())?;
-            Some(Standing { server, nodes })
+            Some(ServerClusterView { server, nodes })
         })
     }
 
@@ -515,7 +521,7 @@ impl<'a> Landscape<'a> {
     /// The master of a shard. If several servers have that role, the one with slots is preferred,
     /// then one with a replica in the shard, then the first.
     #[must_use]
-    pub fn master(&self, shard: &'a Shard) -> Option<Standing<'a>> {
+    pub fn master(&self, shard: &'a Shard) -> Option<ServerClusterView<'a>> {
         let masters = || {
             self.of(shard)
                 .filter(|standing| standing.myself().is_master())
@@ -535,7 +541,7 @@ impl<'a> Landscape<'a> {
     }
 
     /// The master of a shard, if it responded and has slots.
-    pub(crate) fn owner(&self, shard: &'a Shard) -> Option<Standing<'a>> {
+    pub(crate) fn owner(&self, shard: &'a Shard) -> Option<ServerClusterView<'a>> {
         self.master(shard)
             .filter(|master| !master.myself().slots.is_empty())
     }
@@ -546,7 +552,7 @@ impl<'a> Landscape<'a> {
     }
 
     /// Whether a replica follows a master with slots that none of the responding servers owns.
-    pub(crate) fn is_last_copy(&self, replica: &Standing<'_>) -> bool {
+    pub(crate) fn is_last_copy(&self, replica: &ServerClusterView<'_>) -> bool {
         let master = replica
             .followed()
             .and_then(|id| replica.nodes.others.get(id));

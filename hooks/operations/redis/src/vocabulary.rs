@@ -5,7 +5,7 @@ use midships_client_kubernetes::inventory::Change;
 use midships_client_redis as redis;
 use midships_client_redis::migration::Task;
 
-use crate::guard::Clearance;
+use crate::guard::EvictionPermit;
 pub use crate::query::{Answer, Query};
 
 /// A change to a server or to Kubernetes. Each is safe to repeat or to deliver late.
@@ -19,7 +19,7 @@ pub enum Command {
         request: redis::Request,
     },
     /// Evict a pod that has passed the redundancy checks.
-    Restart(Clearance),
+    Restart(EvictionPermit),
     /// Raise the storage request of a PVC.
     GrowClaim(ClaimGrowth),
     /// Delete a StatefulSet, orphaning its pods, so that Helm recreates it.

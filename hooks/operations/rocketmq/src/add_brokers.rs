@@ -25,7 +25,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::{ElectedBroker, Request, TopicConfiguration};
-use midships_engine::step::{Operation, Planning, Problem, Seen, Unanswered};
+use midships_engine::step::{Operation, PlanningOutcome, Problem, Responses, Unanswered};
 use midships_model::fields::StorageMode;
 use midships_model::rocketmq::{KeptVolumes, OrderedTopics};
 use midships_operations_workloads::operation;
@@ -34,10 +34,10 @@ use crate::desired::{Broker, Desired, Phase};
 use crate::health::{self, Health};
 use crate::metadata::{self, MARK, user_groups, user_topics};
 use crate::recovery::lost_volumes;
-use crate::scene::Scene;
+use crate::scene::PlanContext;
 use crate::steps::addition::{agreed_order, copied_topics, version};
 use crate::steps::key_values::order_queries;
-use crate::steps::{Addition, AdditionPart, Gone, RocketmqStep};
+use crate::steps::{AdditionPart, DeletedBrokers, RocketmqStep, ScaleOutCopy};
 use crate::survey::{self, nothing, wait_for_unresponsive};
 use crate::view::{
     View, ask_claims, ask_config_map, ask_elections, ask_inventory, ask_log_end, ask_pods,
@@ -69,7 +69,7 @@ enum MasterState {
 }
 
 /// The source and targets of the copy, and the state of each master.
-type AdditionFindings = (Addition, Vec<(Broker, MasterState)>);
+type AdditionFindings = (ScaleOutCopy, Vec<(Broker, MasterState)>);
 
 impl AddBrokers {
     /// Creates the operation that fills a release's new groups.
@@ -114,8 +114,12 @@ impl AddBrokers {
     }
 
     /// The controllers' stale records of brokers that will be added with empty volumes.
-    fn stale_registrations(&self, coming: &[&Broker], view: View<'_>) -> Result<Gone, Unanswered> {
-        let mut gone = Gone {
+    fn stale_registrations(
+        &self,
+        coming: &[&Broker],
+        view: View<'_>,
+    ) -> Result<DeletedBrokers, Unanswered> {
+        let mut gone = DeletedBrokers {
             controllers: self.desired.controllers.clone(),
             cluster: coming
                 .first()
@@ -188,7 +192,7 @@ impl AddBrokers {
     }
 
     /// Refuses to add brokers that would start on retained PVCs, unless the values allow it.
-    fn plan_before(&self, view: View<'_>) -> Result<Planning<RocketmqStep>, Unanswered> {
+    fn plan_before(&self, view: View<'_>) -> Result<PlanningOutcome<RocketmqStep>, Unanswered> {
         let (sets, _) = view.sets_and_pods(&self.desired.full_name)?;
         if sets.is_empty() {
             return Ok(survey::release_absent());
@@ -197,9 +201,9 @@ impl AddBrokers {
         let gone = self.stale_registrations(&coming, view)?;
         let forgetting = |why: String| {
             if gone.groups.is_empty() {
-                Planning::Nothing { why }
+                PlanningOutcome::Nothing { why }
             } else {
-                Planning::Steps(vec![RocketmqStep::BrokersForgotten { gone: gone.clone() }])
+                PlanningOutcome::Steps(vec![RocketmqStep::BrokersForgotten { gone: gone.clone() }])
             }
         };
         // A rollback cannot change `keptVolumes`, and these are the volumes that its revision had.
@@ -225,7 +229,7 @@ impl AddBrokers {
         }
         let named: Vec<&str> = kept.iter().take(NAMED).map(String::as_str).collect();
         let named = named.join(" ");
-        Ok(Planning::Refused(Problem {
+        Ok(PlanningOutcome::Refused(Problem {
             object: "brokers.keptVolumes".to_owned(),
             why: format!(
                 "{} brokers to be added have retained PVCs with old messages, topics and offsets: {named}",
@@ -271,7 +275,7 @@ impl AddBrokers {
             .filter(|(master, _)| lost_volumes::only_copy(master, &self.desired, view).is_none())
             .map(|(master, _)| master.clone())
             .collect();
-        let addition = Addition {
+        let addition = ScaleOutCopy {
             source: source.clone(),
             targets,
             name_servers: self.desired.name_servers.clone(),
@@ -280,10 +284,10 @@ impl AddBrokers {
         Ok(Some((addition, found)))
     }
 
-    fn survey(&self, view: View<'_>) -> Result<Planning<RocketmqStep>, Unanswered> {
-        let nothing = |why: String| Ok(Planning::Nothing { why });
+    fn survey(&self, view: View<'_>) -> Result<PlanningOutcome<RocketmqStep>, Unanswered> {
+        let nothing = |why: String| Ok(PlanningOutcome::Nothing { why });
         let Some((addition, found)) = self.addition(view)? else {
-            return Ok(Planning::Refused(Problem {
+            return Ok(PlanningOutcome::Refused(Problem {
                 object: "brokers.newGroupsFrom".to_owned(),
                 why: format!("the release has no group `{}`", self.desired.source_group),
                 remedy: "set it to the zero-based index of an existing group".to_owned(),
@@ -300,7 +304,7 @@ impl AddBrokers {
             .iter()
             .any(|(master, state)| *state == MasterState::Marked && master.name == source.name)
         {
-            return Ok(Planning::Refused(Problem {
+            return Ok(PlanningOutcome::Refused(Problem {
                 object: format!("broker {}", source.pod),
                 why: "it is the source for new groups, but the copy of its own topics is incomplete"
                     .to_owned(),
@@ -318,23 +322,23 @@ impl AddBrokers {
             ));
         }
         if let Some(problem) = Self::check_attributes(&addition, &topics, view)? {
-            return Ok(Planning::Refused(problem));
+            return Ok(PlanningOutcome::Refused(problem));
         }
         if addition.spread
             && let Err(problem) = agreed_order(&addition, view)?
         {
-            return Ok(Planning::Refused(problem));
+            return Ok(PlanningOutcome::Refused(problem));
         }
         let empty = found.into_iter().filter(|(master, state)| {
             *state == MasterState::Empty && addition.targets.contains(master)
         });
         let unmarked = empty.map(|(master, _)| master.name).collect();
-        Ok(Planning::Steps(self.steps(&addition, unmarked)))
+        Ok(PlanningOutcome::Steps(self.steps(&addition, unmarked)))
     }
 
     /// Refuses topics with attributes that a new master's version does not support.
     fn check_attributes(
-        addition: &Addition,
+        addition: &ScaleOutCopy,
         topics: &[&TopicConfiguration],
         view: View<'_>,
     ) -> Result<Option<Problem>, Unanswered> {
@@ -361,7 +365,7 @@ impl AddBrokers {
         Ok(None)
     }
 
-    fn steps(&self, addition: &Addition, unmarked: Vec<String>) -> Vec<RocketmqStep> {
+    fn steps(&self, addition: &ScaleOutCopy, unmarked: Vec<String>) -> Vec<RocketmqStep> {
         let mut parts = Vec::new();
         if !unmarked.is_empty() {
             parts.push(AdditionPart::GroupsMarked(unmarked));
@@ -384,7 +388,7 @@ impl AddBrokers {
         };
         let mut steps: Vec<RocketmqStep> = parts.into_iter().map(step).collect();
         steps.push(RocketmqStep::BrokersRegistered {
-            scene: Scene::of(&self.desired, self.desired.name_servers.clone()),
+            scene: PlanContext::of(&self.desired, self.desired.name_servers.clone()),
         });
         steps.push(step(AdditionPart::MarksRemoved));
         steps
@@ -429,7 +433,7 @@ impl Operation for AddBrokers {
         survey::limits(&self.desired, self.phase)
     );
 
-    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = vec![ask_pods(cluster)];
@@ -467,7 +471,7 @@ impl Operation for AddBrokers {
         view.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+    fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let view = View::new(seen);
         if self.phase == Phase::Before {
             return self.plan_before(view).unwrap_or_else(|unanswered| {

@@ -19,7 +19,7 @@ use midships_client_kubernetes::{self as kubernetes, DataVolume};
 use midships_client_rocketmq::Request;
 use midships_engine::journal::hexadecimal;
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
+use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses};
 use midships_model::fields::StorageMode;
 use sha2::{Digest, Sha256};
 
@@ -27,8 +27,8 @@ use crate::desired::{Broker, Desired, Phase};
 use crate::fixed;
 use crate::health::{self, Health};
 use crate::recovery::stateful_sets;
-use crate::scene::Scene;
-use crate::steps::{self, Reason, RocketmqStep, ToldBroker};
+use crate::scene::PlanContext;
+use crate::steps::{self, BrokerNameServers, Reason, RocketmqStep};
 use crate::survey::{self, PlanningResult, nothing, or_wait};
 use crate::view::{BrokerSettings, View, ask_config_map, ask_pods, ask_stateful_sets, list_of};
 use crate::vocabulary::{Answer, Query};
@@ -40,7 +40,7 @@ const EXPIRY_SECONDS: u64 = 150;
 /// The margin added to a broker's longest interval between reloads of its list, in seconds.
 const RELOAD_MARGIN_SECONDS: u64 = 5;
 
-type Observation = Seen<Query, Answer>;
+type Observation = Responses<Query, Answer>;
 
 /// Moves a release's brokers to the desired name server list.
 #[derive(Clone, Debug)]
@@ -148,7 +148,7 @@ impl Operation for ChangeNameServers {
         view.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RocketmqStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RocketmqStep> {
         let view = View::new(seen);
         or_wait(match self.phase {
             Phase::Before => self.plan_before(view),
@@ -260,7 +260,7 @@ impl ChangeNameServers {
             fixed::changed(&self.desired, &binding, configuration.filter(|_| has_store))
                 .or_else(|| fixed::encrypted_together(&self.desired, sets, &started))
         {
-            return Ok(Planning::Refused(problem));
+            return Ok(PlanningOutcome::Refused(problem));
         }
         if !self.changes(view, &leaving) {
             return Ok(nothing("the name server list is unchanged"));
@@ -316,7 +316,7 @@ impl ChangeNameServers {
                 "none of the new name servers responds yet: `{}`",
                 self.desired.list()
             );
-            return Ok(Planning::Wait {
+            return Ok(PlanningOutcome::Wait {
                 why: why.clone(),
                 otherwise: in_two_upgrades("nameServers", why),
             });
@@ -346,7 +346,7 @@ impl ChangeNameServers {
         &self,
         view: View<'_>,
         leaving: &ServerChanges<'_>,
-    ) -> Option<Planning<RocketmqStep>> {
+    ) -> Option<PlanningOutcome<RocketmqStep>> {
         let going = leaving.brokers.iter();
         let going = going.filter_map(|set| self.desired.standing_broker(set));
         let own: BTreeSet<String> = self
@@ -369,7 +369,7 @@ impl ChangeNameServers {
                 .collect();
             if !strangers.is_empty() {
                 let names = strangers.join(", ");
-                return Some(Planning::Wait {
+                return Some(PlanningOutcome::Wait {
                     why: format!("{server} lists brokers of other releases: {names}"),
                     otherwise: Problem {
                         object: format!("name server {server}"),
@@ -388,7 +388,7 @@ impl ChangeNameServers {
         &self,
         view: View<'_>,
         settings: &[(&Broker, BrokerSettings<'_>)],
-    ) -> Option<Planning<RocketmqStep>> {
+    ) -> Option<PlanningOutcome<RocketmqStep>> {
         let list = self.desired.list();
         let wanted = list_of(&list);
         for (broker, found) in settings {
@@ -397,7 +397,7 @@ impl ChangeNameServers {
             if used.is_disjoint(&wanted)
                 && used.iter().any(|server| view.cluster_info(server).is_ok())
             {
-                return Some(Planning::Refused(in_two_upgrades(
+                return Some(PlanningOutcome::Refused(in_two_upgrades(
                     &format!("broker {}", broker.pod),
                     format!(
                         "it uses the name servers `{}`, and none of them is in the new list `{list}`",
@@ -416,7 +416,7 @@ impl ChangeNameServers {
             .iter()
             .find_map(
                 |namespace| match steps::key_values::agreed(&kept, namespace, view) {
-                    Ok(Err(problem)) => Some(Planning::Refused(problem)),
+                    Ok(Err(problem)) => Some(PlanningOutcome::Refused(problem)),
                     Ok(Ok(_)) => None,
                     Err(unanswered) => Some(survey::wait_for_unresponsive(
                         &unanswered.object,
@@ -470,7 +470,7 @@ impl ChangeNameServers {
         view: View<'_>,
         settings: &[(&Broker, BrokerSettings<'_>)],
         sets: &[kubernetes::StatefulSet],
-    ) -> Option<Planning<RocketmqStep>> {
+    ) -> Option<PlanningOutcome<RocketmqStep>> {
         let desired: BTreeSet<&str> = self
             .desired
             .name_servers
@@ -486,7 +486,7 @@ impl ChangeNameServers {
             .collect();
         for (broker, found) in &restarting {
             if !self.desired.allow_restart {
-                return Some(Planning::Refused(Problem {
+                return Some(PlanningOutcome::Refused(Problem {
                     object: format!("broker {}", broker.pod),
                     why: format!(
                         "RocketMQ {} reads its name server list only when it starts, and \
@@ -504,7 +504,7 @@ impl ChangeNameServers {
                 |found| found.data == DataVolume::EmptyDir,
             );
             if is_volatile {
-                return Some(Planning::Refused(Problem {
+                return Some(PlanningOutcome::Refused(Problem {
                     object: format!("broker {}", broker.pod),
                     why: format!(
                         "RocketMQ {} needs a restart to change its name server list, and with `brokers.storage.mode: \
@@ -530,7 +530,7 @@ impl ChangeNameServers {
         leaving: &ServerChanges<'_>,
         settings: &[(&Broker, BrokerSettings<'_>)],
         remaining: Vec<String>,
-    ) -> Planning<RocketmqStep> {
+    ) -> PlanningOutcome<RocketmqStep> {
         let list = remaining.join(";");
         let (online, restarted): (Vec<_>, Vec<_>) = settings
             .iter()
@@ -545,16 +545,16 @@ impl ChangeNameServers {
             if !known {
                 let why = format!("it is not registered with any remaining name server: `{list}`");
                 let object = format!("broker {}", broker.pod);
-                return Planning::Wait {
+                return PlanningOutcome::Wait {
                     why: format!("{object}: {why}"),
                     otherwise: in_two_upgrades(&object, why),
                 };
             }
         }
-        let told: Vec<ToldBroker> = online
+        let told: Vec<BrokerNameServers> = online
             .iter()
             .filter(|(_, found)| found.name_servers() != list)
-            .map(|(broker, found)| ToldBroker {
+            .map(|(broker, found)| BrokerNameServers {
                 broker: (*broker).clone(),
                 previous: found.name_servers().to_owned(),
             })
@@ -574,10 +574,10 @@ impl ChangeNameServers {
         if !targets.is_empty() {
             steps.push(self.copy_key_values_step(leaving.servers.clone(), targets));
         }
-        let scene = Scene {
+        let scene = PlanContext {
             brokers: brokers.clone(),
             name_servers: remaining,
-            ..Scene::of(&self.desired, Vec::new())
+            ..PlanContext::of(&self.desired, Vec::new())
         };
         steps.push(RocketmqStep::BrokersTold {
             list: list.clone(),
@@ -589,7 +589,7 @@ impl ChangeNameServers {
             brokers,
             seconds,
         });
-        Planning::Steps(steps)
+        PlanningOutcome::Steps(steps)
     }
 
     /// The name servers that list no broker of this release, which means that they are new.
@@ -613,7 +613,7 @@ impl ChangeNameServers {
         let Ok(_) = view.stateful_sets(&self.desired.full_name) else {
             return Vec::new();
         };
-        let scene = Scene::of(&self.desired, Vec::new()).as_seen(view);
+        let scene = PlanContext::of(&self.desired, Vec::new()).as_seen(view);
         let mut wanted = steps::registration::queries(&scene);
         wanted.extend(
             self.desired
@@ -655,7 +655,7 @@ impl ChangeNameServers {
         &self,
         view: View<'_>,
         pods: &[kubernetes::Pod],
-    ) -> Option<Planning<RocketmqStep>> {
+    ) -> Option<PlanningOutcome<RocketmqStep>> {
         let mut missing = Vec::new();
         for server in &self.desired.name_servers {
             if let Err(unanswered) = view.cluster_info(server) {
@@ -695,7 +695,7 @@ impl ChangeNameServers {
             ));
         }
         let why = why.join("; ");
-        Some(Planning::Wait {
+        Some(PlanningOutcome::Wait {
             why: why.clone(),
             otherwise: Problem {
                 object: "nameServers".to_owned(),
@@ -708,7 +708,7 @@ impl ChangeNameServers {
     }
 
     /// Refuses if the ConfigMap would give brokers a different list at their next start.
-    fn check_config_map(&self, view: View<'_>) -> Option<Planning<RocketmqStep>> {
+    fn check_config_map(&self, view: View<'_>) -> Option<PlanningOutcome<RocketmqStep>> {
         let name = self.desired.broker_config_map();
         let found = match view.config_map(&name) {
             Ok(found) => found.and_then(|map| map.data.get("name-servers")),
@@ -722,7 +722,7 @@ impl ChangeNameServers {
         if found.map(|list| list.trim()) == Some(self.desired.list().as_str()) {
             return None;
         }
-        Some(Planning::Refused(Problem {
+        Some(PlanningOutcome::Refused(Problem {
             object: format!("ConfigMap {name}, key `name-servers`"),
             why: format!(
                 "brokers would read `{}` at their next start, but the values require `{}`",
@@ -739,7 +739,7 @@ impl ChangeNameServers {
         &self,
         view: View<'_>,
         settings: &[(&Broker, BrokerSettings<'_>)],
-    ) -> Planning<RocketmqStep> {
+    ) -> PlanningOutcome<RocketmqStep> {
         let list = self.desired.list();
         let wanted = list_of(&list);
         let mut told = Vec::new();
@@ -747,7 +747,7 @@ impl ChangeNameServers {
         for (broker, found) in settings {
             let online = found.version.reloads_name_servers() == Some(true);
             if online && found.name_servers() != list {
-                told.push(ToldBroker {
+                told.push(BrokerNameServers {
                     broker: (*broker).clone(),
                     previous: found.name_servers().to_owned(),
                 });
@@ -756,7 +756,7 @@ impl ChangeNameServers {
             }
         }
         let (kept, targets) = self.kept_and_new(settings);
-        let scene = Scene::of(&self.desired, kept.clone());
+        let scene = PlanContext::of(&self.desired, kept.clone());
         if told.is_empty() && restarted.is_empty() {
             return Self::plan_nothing(view, &scene);
         }
@@ -789,12 +789,12 @@ impl ChangeNameServers {
             });
         }
         steps.push(RocketmqStep::BrokersRegistered { scene });
-        Planning::Steps(steps)
+        PlanningOutcome::Steps(steps)
     }
 
     /// Handles brokers that all have the desired list: only their registrations may still be
     /// pending.
-    fn plan_nothing(view: View<'_>, scene: &Scene) -> Planning<RocketmqStep> {
+    fn plan_nothing(view: View<'_>, scene: &PlanContext) -> PlanningOutcome<RocketmqStep> {
         let scene = scene.as_seen(view);
         let (missing, done, total) = steps::registration::missing(&scene, view);
         if missing.is_empty() {
@@ -805,7 +805,7 @@ impl ChangeNameServers {
             ));
         }
         let why = format!("{done} of {total} registrations: {}", missing.join("; "));
-        Planning::Wait {
+        PlanningOutcome::Wait {
             why: why.clone(),
             otherwise: Problem {
                 object: "brokers".to_owned(),

@@ -4,12 +4,12 @@
 mod tests;
 
 use midships_client_rocketmq::{Request, TopicConfiguration, system};
-use midships_engine::step::{Operation, Planning, Problem, Seen, Unanswered};
+use midships_engine::step::{Operation, PlanningOutcome, Problem, Responses, Unanswered};
 use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopics};
 use midships_operations_workloads::operation;
 
 use crate::desired::{Desired, Phase};
-use crate::scene::Scene;
+use crate::scene::PlanContext;
 use crate::steps::condition::Condition;
 use crate::steps::{Declaration, RocketmqStep};
 use crate::survey::{self, nothing};
@@ -59,7 +59,7 @@ impl DeclareTopics {
     #[must_use]
     pub fn new(desired: Desired, phase: Phase) -> Self {
         let declaration = Declaration {
-            scene: Scene::of(&desired, Vec::new()),
+            scene: PlanContext::of(&desired, Vec::new()),
             declared: desired.declared.clone(),
             spread: desired.ordered_topics == OrderedTopics::Spread,
         };
@@ -74,7 +74,7 @@ impl DeclareTopics {
     ///
     /// # Errors
     /// When a master or a name server did not respond.
-    pub fn differences(&self, seen: &Seen<Query, Answer>) -> Result<Vec<String>, Unanswered> {
+    pub fn differences(&self, seen: &Responses<Query, Answer>) -> Result<Vec<String>, Unanswered> {
         let view = View::new(seen);
         let mut differences = Vec::new();
         for command in self.declaration.commands(view)? {
@@ -180,7 +180,7 @@ impl Operation for DeclareTopics {
         survey::limits(&self.desired, self.phase)
     );
 
-    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let mut queries = self.declaration.queries(false, View::new(seen));
         if self.phase == Phase::Before {
             queries.push(ask_config_map(&self.desired.after_config_map()));
@@ -188,15 +188,15 @@ impl Operation for DeclareTopics {
         seen.unasked(queries)
     }
 
-    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+    fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let view = View::new(seen);
         if let Some(problem) = reserved_name(&self.desired) {
-            return Planning::Refused(problem);
+            return PlanningOutcome::Refused(problem);
         }
         if self.phase == Phase::Before {
             return self.remapping(view).map_or_else(
                 || nothing("the declared topics are valid"),
-                Planning::Refused,
+                PlanningOutcome::Refused,
             );
         }
         match self.declaration.commands(view) {
@@ -204,7 +204,7 @@ impl Operation for DeclareTopics {
             Ok(commands) if commands.is_empty() => {
                 nothing("topics and consumer groups are as declared")
             }
-            Ok(_) => Planning::Steps(vec![
+            Ok(_) => PlanningOutcome::Steps(vec![
                 RocketmqStep::TopicsDeclared {
                     declaration: Box::new(self.declaration.clone()),
                 },

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
+use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses};
 
 use crate::desired::{Broker, Desired, Phase, without_one_master};
 use crate::steps::RocketmqStep;
@@ -12,7 +12,7 @@ use crate::view::{View, ask_pods, ask_stateful_sets, settings_query};
 use crate::vocabulary::{Answer, Query};
 
 /// An operation on a release whose masters are elected.
-pub struct Elected<O> {
+pub struct ElectedMastersOperation<O> {
     desired: Desired,
     make: fn(Desired, Phase) -> O,
     phase: Phase,
@@ -20,7 +20,10 @@ pub struct Elected<O> {
     unseen: O,
 }
 
-impl<O: Operation<Step = RocketmqStep>> Elected<O> {
+/// The former name of [`ElectedMastersOperation`].
+pub use self::ElectedMastersOperation as Elected;
+
+impl<O: Operation<Step = RocketmqStep>> ElectedMastersOperation<O> {
     /// Wraps the operation that `make` builds from the desired state and the observed broker IDs.
     #[must_use]
     pub fn new(desired: Desired, phase: Phase, make: fn(Desired, Phase) -> O) -> Self {
@@ -62,7 +65,7 @@ impl<O: Operation<Step = RocketmqStep>> Elected<O> {
     }
 }
 
-impl<O: Operation<Step = RocketmqStep>> Operation for Elected<O> {
+impl<O: Operation<Step = RocketmqStep>> Operation for ElectedMastersOperation<O> {
     type Step = RocketmqStep;
 
     fn name(&self) -> &'static str {
@@ -86,7 +89,7 @@ impl<O: Operation<Step = RocketmqStep>> Operation for Elected<O> {
         }
     }
 
-    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = vec![ask_stateful_sets(cluster), ask_pods(cluster)];
@@ -99,7 +102,7 @@ impl<O: Operation<Step = RocketmqStep>> Operation for Elected<O> {
         }
     }
 
-    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+    fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let view = View::new(seen);
         // Check only after the upgrade, because the new values may be the fix for a group without a
         // master.

@@ -2,7 +2,7 @@
 
 use midships_client_kubernetes::StatefulSet;
 use midships_client_kubernetes::growth::{GrownClaim, Resized};
-use midships_engine::step::{Operation, Planning, Seen};
+use midships_engine::step::{Operation, PlanningOutcome, Responses};
 use midships_operations_workloads::operation;
 use midships_operations_workloads::volumes::{Planner, UNCHANGED};
 
@@ -65,7 +65,7 @@ impl Operation for GrowVolumes {
     type Step = RocketmqStep;
     operation!(self, "grow_volumes");
 
-    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = vec![ask_stateful_sets(cluster)];
@@ -80,7 +80,7 @@ impl Operation for GrowVolumes {
         view.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+    fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
         let sets = match view.stateful_sets(cluster) {

@@ -3,22 +3,25 @@
 use std::collections::BTreeSet;
 
 use midships_client_kubernetes::Pod;
-use midships_engine::step::Seen;
+use midships_engine::step::Responses;
 
 use crate::desired::Broker;
 use crate::query::{Answer, Query};
-use crate::restart_targets::{NameServerRenewal, Silent};
+use crate::restart_targets::{NameServerRestart, UnresponsivePod};
 use crate::view::View;
 
 /// Permission to evict one pod, based on the latest observation. Its fields are private, so that
 /// only [`clear`] and the other checks of this module can create one.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Clearance {
+pub struct EvictionPermit {
     pod: String,
     uid: String,
 }
 
-impl Clearance {
+/// The former name of [`EvictionPermit`].
+pub use self::EvictionPermit as Clearance;
+
+impl EvictionPermit {
     /// The pod's name.
     #[must_use]
     pub fn pod(&self) -> &str {
@@ -47,8 +50,8 @@ pub fn clear(
     name_servers: &[String],
     cluster: &str,
     affected: Option<&Broker>,
-    seen: &Seen<Query, Answer>,
-) -> Result<Clearance, String> {
+    seen: &Responses<Query, Answer>,
+) -> Result<EvictionPermit, String> {
     let view = View::new(seen);
     let pods = view.pods(cluster).map_err(|unanswered| unanswered.why)?;
     let others: BTreeSet<&str> = brokers
@@ -95,7 +98,7 @@ pub fn clear(
             return Err(format!("broker {} is read-only", other.pod));
         }
     }
-    Ok(Clearance {
+    Ok(EvictionPermit {
         pod: pod.name.clone(),
         uid: pod.uid.clone(),
     })
@@ -108,10 +111,10 @@ pub fn clear(
 /// # Errors
 /// The reason for the refusal, which names the servers.
 pub fn clear_name_server(
-    renewal: &NameServerRenewal,
+    renewal: &NameServerRestart,
     pod: &Pod,
-    seen: &Seen<Query, Answer>,
-) -> Result<Clearance, String> {
+    seen: &Responses<Query, Answer>,
+) -> Result<EvictionPermit, String> {
     let view = View::new(seen);
     // A name server that does not respond provides no routes that the others must cover.
     let listed = view.cluster_info(&renewal.address).ok();
@@ -138,7 +141,7 @@ pub fn clear_name_server(
             ));
         }
     }
-    Ok(Clearance {
+    Ok(EvictionPermit {
         pod: pod.name.clone(),
         uid: pod.uid.clone(),
     })
@@ -146,9 +149,13 @@ pub fn clear_name_server(
 
 /// Approves the eviction of a pod that is not ready and whose server does not respond.
 #[must_use]
-pub fn clear_silent(silent: &Silent, pod: &Pod, seen: &Seen<Query, Answer>) -> Option<Clearance> {
+pub fn clear_silent(
+    silent: &UnresponsivePod,
+    pod: &Pod,
+    seen: &Responses<Query, Answer>,
+) -> Option<EvictionPermit> {
     let answers = matches!(seen.answer(&silent.query()), Some(Ok(_)) | None);
-    (!pod.ready && !answers).then(|| Clearance {
+    (!pod.ready && !answers).then(|| EvictionPermit {
         pod: pod.name.clone(),
         uid: pod.uid.clone(),
     })

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use midships_client_rocketmq::Request;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Problem, Unanswered};
-use midships_operations_workloads::discard::{self, Extent, Lineage};
+use midships_operations_workloads::discard::{self, Lineage, LogRange};
 use serde::{Deserialize, Serialize};
 
 use crate::desired::Broker;
@@ -109,7 +109,7 @@ pub(crate) fn replica_ahead(
     let Ok(end @ 1..) = view.log_end(&replica.address) else {
         return Ok(None);
     };
-    let extent = |end: i64| Extent::new(0, end.max(0).unsigned_abs());
+    let extent = |end: i64| LogRange::new(0, end.max(0).unsigned_abs());
     // The Job has compared the contents of the logs before it runs the operations.
     let checked = discard::check(
         extent(end),

@@ -1,7 +1,7 @@
 //! The queries of an observation, and their responses.
 
 use midships_client_kubernetes::inventory::Inventory;
-use midships_engine::step::Seen;
+use midships_engine::step::Responses;
 use {midships_client_kubernetes as kubernetes, midships_client_rocketmq as rocketmq};
 
 /// A read-only request of a step or an operation.
@@ -85,4 +85,4 @@ impl Query {
     }
 }
 
-pub(crate) type Observation = Seen<Query, Answer>;
+pub(crate) type Observation = Responses<Query, Answer>;

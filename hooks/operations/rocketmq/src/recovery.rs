@@ -8,7 +8,7 @@ pub(crate) mod lost_volumes;
 mod read_only;
 pub(crate) mod stateful_sets;
 
-use midships_engine::step::{Limits, Operation, Planning, Seen};
+use midships_engine::step::{Limits, Operation, PlanningOutcome, Responses};
 
 use crate::desired::{Desired, Phase};
 use crate::steps::{RocketmqStep, order_serving};
@@ -93,7 +93,7 @@ impl Operation for Recovery {
         }
     }
 
-    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let (desired, view) = (&self.desired, View::new(seen));
         view.unasked(match self.task {
             Task::PinKnownPods | Task::PinAllPods => vec![ask_inventory(&desired.full_name)],
@@ -107,7 +107,7 @@ impl Operation for Recovery {
         })
     }
 
-    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+    fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let (desired, view) = (&self.desired, View::new(seen));
         let planned = match self.task {
             Task::PinKnownPods => host_paths::plan(desired, self.phase, view),

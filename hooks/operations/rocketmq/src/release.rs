@@ -1,13 +1,13 @@
 //! The operations that run before and after an upgrade of a release, in order.
 
-use midships_engine::runner::Surveys;
+use midships_engine::runner::PlanningTime;
 use midships_engine::step::Operation;
 
 use crate::add_brokers::AddBrokers;
 use crate::change_name_servers::ChangeNameServers;
 use crate::declare_topics::DeclareTopics;
 use crate::desired::{Desired, Phase};
-use crate::elected::Elected;
+use crate::elected::ElectedMastersOperation;
 use crate::grow_volumes::GrowVolumes;
 use crate::recovery::{Recovery, Task};
 use crate::remove_brokers::RemoveBrokers;
@@ -25,7 +25,7 @@ where
     O: Operation<Step = RocketmqStep> + 'static,
 {
     if desired.is_elected() {
-        Box::new(Elected::new(desired.clone(), phase, make))
+        Box::new(ElectedMastersOperation::new(desired.clone(), phase, make))
     } else {
         Box::new(make(desired.clone(), phase))
     }
@@ -138,9 +138,9 @@ fn pinning(task: Task, desired: &Desired, phase: Phase) -> Option<BoxedOperation
 /// When a phase's operations are planned. The pre-upgrade phase plans all of them first, so that
 /// any refusal comes before any change.
 #[must_use]
-pub fn surveys(phase: Phase) -> Surveys {
+pub fn surveys(phase: Phase) -> PlanningTime {
     match phase {
-        Phase::Before => Surveys::First,
-        Phase::After => Surveys::InTurn,
+        Phase::Before => PlanningTime::First,
+        Phase::After => PlanningTime::InTurn,
     }
 }

@@ -22,7 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_client_kubernetes::StatefulSet;
 use midships_client_rocketmq::Request;
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::step::{Limits, Operation, Planning, Problem, Seen, Unanswered};
+use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses, Unanswered};
 use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopics};
 
 use crate::desired::{Broker, Desired, Phase, without_one_master};
@@ -30,9 +30,9 @@ use crate::health::{self, Health};
 use crate::lag;
 use crate::losses::{self, Safeguards, check_topics_remain_writable, dead_letters};
 use crate::metadata::{DRAINED_MARK, LEAVING_MARK, is_compacted, static_topics, user_topics};
-use crate::scene::Scene;
+use crate::scene::PlanContext;
 use crate::steps::key_values::{disagreement, order_queries};
-use crate::steps::{Removal, RemovalPart, RocketmqStep, ShortenedEntry};
+use crate::steps::{BrokerRemoval, RemovalPart, RocketmqStep, ShortenedEntry};
 use crate::survey::{self, PlanningResult, nothing, or_wait, wait_for_unresponsive, waiting};
 use crate::view::{View, ask_log_end, list_of, settings_query};
 use crate::vocabulary::{Answer, Query};
@@ -148,7 +148,7 @@ impl RemoveBrokers {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         // Use the brokers that exist now: added ones are not created yet, and removed ones still
         // run.
-        let mut scene = Scene::of(&self.desired, Vec::new());
+        let mut scene = PlanContext::of(&self.desired, Vec::new());
         scene
             .brokers
             .retain(|broker| sets.iter().any(|set| set.name == broker.stateful_set()));
@@ -252,9 +252,9 @@ impl RemoveBrokers {
     }
 
     /// Plans the switchovers. The same upgrade must not remove a whole group.
-    fn plan_switchovers(&self, view: View<'_>) -> Planning<RocketmqStep> {
+    fn plan_switchovers(&self, view: View<'_>) -> PlanningOutcome<RocketmqStep> {
         if let Some(master) = self.leaving_masters(view).first() {
-            return Planning::Refused(Problem {
+            return PlanningOutcome::Refused(Problem {
                 object: "brokers.groups".to_owned(),
                 why: format!(
                     "this upgrade removes group {} and, through `brokers.replicasPerGroup`, also \
@@ -266,15 +266,19 @@ impl RemoveBrokers {
             });
         }
         match self.switchover_steps(view) {
-            Ok(steps) => Planning::Steps(steps),
+            Ok(steps) => PlanningOutcome::Steps(steps),
             Err(unanswered) => wait_for_unresponsive(&unanswered.object, &unanswered.why),
         }
     }
 
-    fn plan_leaving(&self, leaving: &[&StatefulSet], view: View<'_>) -> Planning<RocketmqStep> {
+    fn plan_leaving(
+        &self,
+        leaving: &[&StatefulSet],
+        view: View<'_>,
+    ) -> PlanningOutcome<RocketmqStep> {
         let staying = self.staying_masters(view);
         if self.desired.brokers.is_empty() {
-            return Planning::Refused(Problem {
+            return PlanningOutcome::Refused(Problem {
                 object: "brokers".to_owned(),
                 why: "the new values remove every group, so no broker could take over the topics"
                     .to_owned(),
@@ -283,7 +287,7 @@ impl RemoveBrokers {
         }
         let is_unknown = |set: &&&StatefulSet| self.desired.standing_broker(set).is_none();
         if let Some(set) = leaving.iter().find(is_unknown) {
-            return Planning::Refused(Problem {
+            return PlanningOutcome::Refused(Problem {
                 object: format!("StatefulSet {}", set.name),
                 why: "it has this release's label, but its name and environment do not identify a \
                       broker"
@@ -313,7 +317,7 @@ impl RemoveBrokers {
             return planning;
         }
         if let Some(problem) = self.check_last_replica(view) {
-            return Planning::Refused(problem);
+            return PlanningOutcome::Refused(problem);
         }
         if masters.is_empty() {
             let number = leaving.len();
@@ -364,7 +368,7 @@ impl RemoveBrokers {
     /// A replica that does not respond is skipped, because it may be removed for being broken. The
     /// whole check is skipped if the user has accepted the loss with
     /// `brokers.discardUnreadMessages`.
-    fn check_replicas(&self, view: View<'_>) -> Option<Planning<RocketmqStep>> {
+    fn check_replicas(&self, view: View<'_>) -> Option<PlanningOutcome<RocketmqStep>> {
         if self.desired.drain.discard_unread {
             return None;
         }
@@ -412,21 +416,21 @@ impl RemoveBrokers {
         masters: &[Broker],
         staying: &[&Broker],
         view: View<'_>,
-    ) -> Result<Planning<RocketmqStep>, Unanswered> {
+    ) -> Result<PlanningOutcome<RocketmqStep>, Unanswered> {
         for master in masters {
             if let Some(problem) = self.obstacle(master, staying, view)? {
-                return Ok(Planning::Refused(problem));
+                return Ok(PlanningOutcome::Refused(problem));
             }
         }
         let name_servers = self.name_servers(staying, view)?;
         let entries = match self.entries(masters, &name_servers, view)? {
             Ok(entries) => entries,
-            Err(problem) => return Ok(Planning::Refused(problem)),
+            Err(problem) => return Ok(PlanningOutcome::Refused(problem)),
         };
         let discard_unread = self.desired.drain.discard_unread;
         for master in masters.iter().filter(|_| !discard_unread) {
             if let Some(problem) = losses::unread(master, view)? {
-                return Ok(Planning::Refused(problem));
+                return Ok(PlanningOutcome::Refused(problem));
             }
         }
         if entries.is_empty() && all_drained(masters, discard_unread, view)? {
@@ -450,7 +454,7 @@ impl RemoveBrokers {
             .leaving_replicas(view)
             .into_iter()
             .filter(|_| !discard_unread);
-        let removal = Removal {
+        let removal = BrokerRemoval {
             safeguards: Safeguards {
                 remaining,
                 replicas: replicas
@@ -479,7 +483,9 @@ impl RemoveBrokers {
             removal: removal.clone(),
             part,
         };
-        Ok(Planning::Steps(parts.into_iter().map(step).collect()))
+        Ok(PlanningOutcome::Steps(
+            parts.into_iter().map(step).collect(),
+        ))
     }
 
     /// The reason why a master cannot be removed, if any.
@@ -586,12 +592,12 @@ impl RemoveBrokers {
 }
 
 /// Plans to make marked masters writable again after a cancelled scale-in.
-fn opening(marked: impl Iterator<Item = Broker>) -> Planning<RocketmqStep> {
+fn opening(marked: impl Iterator<Item = Broker>) -> PlanningOutcome<RocketmqStep> {
     let masters: Vec<Broker> = marked.collect();
     if masters.is_empty() {
         return nothing("no broker needs to be drained or made writable again");
     }
-    Planning::Steps(vec![RocketmqStep::MastersOpened { masters }])
+    PlanningOutcome::Steps(vec![RocketmqStep::MastersOpened { masters }])
 }
 
 /// The name servers that these brokers use now. The desired ones may not exist yet.
@@ -688,7 +694,7 @@ impl Operation for RemoveBrokers {
         }
     }
 
-    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
         let ask = |broker: &Broker, request| Query::rocketmq(&broker.address, request);
@@ -747,7 +753,7 @@ impl Operation for RemoveBrokers {
         view.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+    fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let view = View::new(seen);
         or_wait(match self.phase {
             Phase::Before => self.plan_before(view),

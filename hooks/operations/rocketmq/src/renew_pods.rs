@@ -7,14 +7,14 @@
 use std::collections::BTreeSet;
 
 use midships_client_kubernetes::DataVolume;
-use midships_engine::step::{Operation, Planning, Seen};
+use midships_engine::step::{Operation, PlanningOutcome, Responses};
 use midships_operations_workloads::operation;
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{Desired, Phase};
 use crate::guard;
 use crate::health::{self, Health};
-use crate::restart_targets::{Server, Silent};
+use crate::restart_targets::{Server, UnresponsivePod};
 use crate::steps::RocketmqStep;
 use crate::survey::{self, nothing, wait_for_unresponsive};
 use crate::view::View;
@@ -35,16 +35,16 @@ impl RenewPods {
     }
 
     /// Every desired pod of the release.
-    fn pods(&self) -> impl Iterator<Item = Silent> + '_ {
+    fn pods(&self) -> impl Iterator<Item = UnresponsivePod> + '_ {
         let desired = &self.desired;
-        let name_servers = desired.own_name_servers.iter().map(|pod| Silent {
+        let name_servers = desired.own_name_servers.iter().map(|pod| UnresponsivePod {
             cluster: desired.full_name.clone(),
             pod: pod.clone(),
             stateful_set: desired.name_server_set(),
             address: desired.own_address(pod),
             server: Server::NameServer,
         });
-        let brokers = desired.brokers.iter().map(|broker| Silent {
+        let brokers = desired.brokers.iter().map(|broker| UnresponsivePod {
             cluster: desired.full_name.clone(),
             pod: broker.pod.clone(),
             stateful_set: broker.stateful_set().to_owned(),
@@ -55,7 +55,7 @@ impl RenewPods {
             .controllers
             .iter()
             .enumerate()
-            .map(|(number, address)| Silent {
+            .map(|(number, address)| UnresponsivePod {
                 cluster: desired.full_name.clone(),
                 pod: format!("{}-{number}", desired.controller_set()),
                 stateful_set: desired.controller_set(),
@@ -70,7 +70,7 @@ impl Operation for RenewPods {
     type Step = RocketmqStep;
     operation!(self, "renew_pods");
 
-    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = health::queries(cluster, view);
@@ -87,7 +87,7 @@ impl Operation for RenewPods {
         view.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+    fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
         let (sets, pods) = match view.sets_and_pods(cluster) {
@@ -127,7 +127,7 @@ impl Operation for RenewPods {
         if steps.is_empty() {
             nothing("no unhealthy pods on an outdated revision")
         } else {
-            Planning::Steps(steps)
+            PlanningOutcome::Steps(steps)
         }
     }
 }

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_client_rocketmq::Request;
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::step::{Operation, Planning, Problem, Seen};
+use midships_engine::step::{Operation, PlanningOutcome, Problem, Responses};
 use midships_operations_workloads::operation;
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
@@ -18,8 +18,8 @@ use crate::desired::{Broker, Desired, Phase};
 use crate::health::{self, Health};
 use crate::metadata::user_topics;
 use crate::restart_name_servers::RestartNameServers;
-use crate::scene::Scene;
-use crate::steps::{Reason, RocketmqStep, SetBroker};
+use crate::scene::PlanContext;
+use crate::steps::{BrokerSettingsChange, Reason, RocketmqStep};
 use crate::survey::{self, PlanningResult, nothing, or_wait, wait_for_unresponsive};
 use crate::version;
 use crate::view::{BrokerSettings, View, ask_log_end};
@@ -96,7 +96,7 @@ impl RestartBrokers {
                     .any(|pod| pod.name == broker.pod && set.is_newer_than(pod) == Ok(true))
         });
         if !is_recovering && let Some(problem) = self.check_restarts_allowed(&restarted, view) {
-            return Ok(Planning::Refused(problem));
+            return Ok(PlanningOutcome::Refused(problem));
         }
         for (broker, set) in &changing {
             if version::is_tagged(&set.image, &self.desired.broker_tag) {
@@ -120,10 +120,10 @@ impl RestartBrokers {
             let object = format!("broker {}", broker.pod);
             let tag = &self.desired.broker_tag;
             if let Err(problem) = version::check(&object, "brokers.image.tag", running, tag) {
-                return Ok(Planning::Refused(problem));
+                return Ok(PlanningOutcome::Refused(problem));
             }
         }
-        Ok(Planning::Nothing {
+        Ok(PlanningOutcome::Nothing {
             why: if changing.is_empty() {
                 "the broker pod template is unchanged".to_owned()
             } else {
@@ -201,7 +201,7 @@ impl RestartBrokers {
                 .filter(|(broker, _)| outdated.contains(broker))
                 .collect();
             if let Some(problem) = self.check_restarts_allowed(&standing, view) {
-                return Ok(Planning::Refused(problem));
+                return Ok(PlanningOutcome::Refused(problem));
             }
             if let Some(planning) = survey::check_all_open(&self.desired, view, &settings) {
                 return Ok(planning);
@@ -212,7 +212,7 @@ impl RestartBrokers {
         if name_servers.follows_brokers(pods) {
             steps.extend(name_servers.steps(sets, pods)?);
         }
-        Ok(Planning::Steps(steps))
+        Ok(PlanningOutcome::Steps(steps))
     }
 
     /// The brokers whose runtime-changeable settings differ from the desired ones. Skips brokers
@@ -221,13 +221,13 @@ impl RestartBrokers {
         &self,
         settings: &[(&Broker, BrokerSettings<'_>)],
         outdated: &[&Broker],
-    ) -> Vec<SetBroker> {
+    ) -> Vec<BrokerSettingsChange> {
         let mut told = Vec::new();
         for (broker, found) in settings {
             if outdated.contains(broker) {
                 continue;
             }
-            let mut set = SetBroker {
+            let mut set = BrokerSettingsChange {
                 broker: (*broker).clone(),
                 previous: BTreeMap::new(),
                 settings: BTreeMap::new(),
@@ -247,7 +247,11 @@ impl RestartBrokers {
         told
     }
 
-    fn steps(&self, mut outdated: Vec<&Broker>, told: Vec<SetBroker>) -> Vec<RocketmqStep> {
+    fn steps(
+        &self,
+        mut outdated: Vec<&Broker>,
+        told: Vec<BrokerSettingsChange>,
+    ) -> Vec<RocketmqStep> {
         let mut steps = Vec::new();
         if !told.is_empty() {
             steps.push(RocketmqStep::SettingsApplied { brokers: told });
@@ -256,7 +260,7 @@ impl RestartBrokers {
             return steps;
         }
         let name_servers = self.desired.name_servers.clone();
-        let scene = Scene::of(&self.desired, name_servers);
+        let scene = PlanContext::of(&self.desired, name_servers);
         // Restart replicas first, while their masters keep serving.
         outdated.sort_by_key(|broker| (broker.is_master(), broker.pod.clone()));
         steps.extend(
@@ -281,7 +285,7 @@ impl Operation for RestartBrokers {
         survey::limits(&self.desired, self.phase)
     );
 
-    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = health::queries(cluster, view);
@@ -313,7 +317,7 @@ impl Operation for RestartBrokers {
         view.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+    fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let view = View::new(seen);
         or_wait(match self.phase {
             Phase::Before => self.plan_before(view),

@@ -3,14 +3,14 @@
 //! Invariant: while a name server is down, every other one lists all the brokers that it listed.
 
 use midships_client_kubernetes::{self as kubernetes, DataVolume};
-use midships_engine::step::{Operation, Planning, Problem, Seen, Unanswered};
+use midships_engine::step::{Operation, PlanningOutcome, Problem, Responses, Unanswered};
 use midships_operations_workloads::operation;
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{Desired, Phase};
 use crate::fixed::is_encryption_changing;
 use crate::health::{self, Health};
-use crate::restart_targets::NameServerRenewal;
+use crate::restart_targets::NameServerRestart;
 use crate::steps::{RocketmqStep, key_values};
 use crate::survey::{self, PlanningResult, nothing, or_wait, steps_or, wait_for_unresponsive};
 use crate::version;
@@ -63,7 +63,7 @@ impl RestartNameServers {
                     tag,
                 )
             {
-                return Ok(Planning::Refused(problem));
+                return Ok(PlanningOutcome::Refused(problem));
             }
         }
         if let Some(planning) = self.check_only_copy(view, set) {
@@ -85,7 +85,7 @@ impl RestartNameServers {
         &self,
         view: View<'_>,
         set: &kubernetes::StatefulSet,
-    ) -> Option<Planning<RocketmqStep>> {
+    ) -> Option<PlanningOutcome<RocketmqStep>> {
         let [pod] = self.desired.own_name_servers.as_slice() else {
             return None;
         };
@@ -99,7 +99,7 @@ impl RestartNameServers {
             match view.key_values(&address, namespace) {
                 Ok(held) if held.is_empty() => {}
                 Ok(held) => {
-                    return Some(Planning::Refused(Problem {
+                    return Some(PlanningOutcome::Refused(Problem {
                         object: format!("name server {pod}"),
                         why: format!(
                             "it needs a restart and holds the only copy of {} keys in the key-value namespace \
@@ -168,10 +168,10 @@ impl RestartNameServers {
         Ok(steps)
     }
 
-    fn renewal(&self, pod: &str, set: &kubernetes::StatefulSet) -> NameServerRenewal {
+    fn renewal(&self, pod: &str, set: &kubernetes::StatefulSet) -> NameServerRestart {
         let address = self.desired.own_address(pod);
         let others = self.desired.name_servers.iter();
-        NameServerRenewal {
+        NameServerRestart {
             cluster: self.desired.full_name.clone(),
             pod: pod.to_owned(),
             stateful_set: set.name.clone(),
@@ -188,7 +188,7 @@ impl Operation for RestartNameServers {
     type Step = RocketmqStep;
     operation!(self, "restart_name_servers");
 
-    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = health::queries(cluster, view);
@@ -207,7 +207,7 @@ impl Operation for RestartNameServers {
         view.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+    fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let view = View::new(seen);
         or_wait(match self.phase {
             Phase::Before => self.plan_before(view),

@@ -10,7 +10,7 @@ use crate::query::Query;
 
 /// A name server to restart, with the context that its step needs.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct NameServerRenewal {
+pub struct NameServerRestart {
     /// The cluster: the release's full name.
     pub cluster: String,
     /// The name of the name server's pod.
@@ -31,7 +31,7 @@ pub struct NameServerRenewal {
 
 /// A pod whose server did not respond when the plan was created.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Silent {
+pub struct UnresponsivePod {
     /// The cluster: the release's full name.
     pub cluster: String,
     /// The pod's name.
@@ -56,7 +56,7 @@ pub enum Server {
     Controller,
 }
 
-impl Silent {
+impl UnresponsivePod {
     /// A probe query that the server responds to if it is serving.
     #[must_use]
     pub fn query(&self) -> Query {

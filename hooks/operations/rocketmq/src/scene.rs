@@ -12,7 +12,7 @@ use crate::vocabulary::Query;
 
 /// The plan context: the brokers, name servers and client settings that a plan's steps share.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Scene {
+pub struct PlanContext {
     /// The cluster: the release's full name.
     pub cluster: String,
     /// All brokers of the cluster; without ids where masters are elected.
@@ -35,7 +35,7 @@ pub struct Scene {
     pub synchronous: bool,
 }
 
-impl Scene {
+impl PlanContext {
     /// The context with all of a release's brokers and its desired name servers.
     #[must_use]
     pub fn of(desired: &Desired, kept_name_servers: Vec<String>) -> Self {

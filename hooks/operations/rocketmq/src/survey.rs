@@ -1,7 +1,7 @@
 //! The planning queries, waits and refusals that several operations share.
 
 use midships_client_rocketmq::Request;
-use midships_engine::step::{Limits, Planning, Problem, Unanswered};
+use midships_engine::step::{Limits, PlanningOutcome, Problem, Unanswered};
 
 use crate::desired::{Broker, Desired, Phase};
 use crate::steps::RocketmqStep;
@@ -39,7 +39,7 @@ pub(crate) fn settings_of<'a>(
     desired: &'a Desired,
     brokers: &[&'a Broker],
     view: View<'a>,
-) -> Result<Vec<(&'a Broker, BrokerSettings<'a>)>, Box<Planning<RocketmqStep>>> {
+) -> Result<Vec<(&'a Broker, BrokerSettings<'a>)>, Box<PlanningOutcome<RocketmqStep>>> {
     let mut settings = Vec::new();
     let mut silent = Vec::new();
     for &broker in brokers {
@@ -53,7 +53,7 @@ pub(crate) fn settings_of<'a>(
         }
     }
     if !silent.is_empty() {
-        return Err(Box::new(Planning::Wait {
+        return Err(Box::new(PlanningOutcome::Wait {
             why: format!("brokers are not responding: {}", silent.join("; ")),
             otherwise: Problem {
                 object: "brokers".to_owned(),
@@ -78,7 +78,7 @@ pub(crate) fn settings_of<'a>(
             true
         };
         if found.version.reloads_name_servers().is_none() || !named {
-            return Err(Box::new(Planning::Refused(Problem {
+            return Err(Box::new(PlanningOutcome::Refused(Problem {
                 object: format!("broker {}", broker.pod),
                 why: format!(
                     "unknown RocketMQ version {}: cannot determine whether it reloads its name server list without a restart",
@@ -97,7 +97,7 @@ pub(crate) fn check_all_open(
     desired: &Desired,
     view: View<'_>,
     settings: &[(&Broker, BrokerSettings<'_>)],
-) -> Option<Planning<RocketmqStep>> {
+) -> Option<PlanningOutcome<RocketmqStep>> {
     let cluster = &desired.full_name;
     let stopping = view.pods(cluster).unwrap_or_default();
     for (broker, found) in settings {
@@ -128,7 +128,7 @@ pub(crate) fn check_all_open(
 }
 
 /// Waits for an object that does not respond, and refuses if the wait times out.
-pub(crate) fn wait_for_unresponsive(object: &str, why: &str) -> Planning<RocketmqStep> {
+pub(crate) fn wait_for_unresponsive(object: &str, why: &str) -> PlanningOutcome<RocketmqStep> {
     waiting(Problem {
         object: object.to_owned(),
         why: why.to_owned(),
@@ -137,41 +137,41 @@ pub(crate) fn wait_for_unresponsive(object: &str, why: &str) -> Planning<Rocketm
 }
 
 /// The result of planning when the release has no StatefulSets.
-pub(crate) fn release_absent() -> Planning<RocketmqStep> {
-    Planning::Absent {
+pub(crate) fn release_absent() -> PlanningOutcome<RocketmqStep> {
+    PlanningOutcome::Absent {
         why: "this release has no StatefulSets yet".to_owned(),
     }
 }
 
 /// A wait for a problem to go away, and the refusal if it does not.
-pub(crate) fn waiting(problem: Problem) -> Planning<RocketmqStep> {
-    Planning::Wait {
+pub(crate) fn waiting(problem: Problem) -> PlanningOutcome<RocketmqStep> {
+    PlanningOutcome::Wait {
         why: format!("{}: {}", problem.object, problem.why),
         otherwise: problem,
     }
 }
 
-pub(crate) type PlanningResult = Result<Planning<RocketmqStep>, Unanswered>;
+pub(crate) type PlanningResult = Result<PlanningOutcome<RocketmqStep>, Unanswered>;
 
 /// Plans these steps or, if there are none, reports `why` there is nothing to do.
 pub(crate) fn steps_or(
     steps: impl IntoIterator<Item = RocketmqStep>,
     why: &str,
-) -> Planning<RocketmqStep> {
+) -> PlanningOutcome<RocketmqStep> {
     let steps: Vec<_> = steps.into_iter().collect();
     if steps.is_empty() {
         nothing(why)
     } else {
-        Planning::Steps(steps)
+        PlanningOutcome::Steps(steps)
     }
 }
 
 /// The result of planning when there is nothing to do.
-pub(crate) fn nothing(why: impl Into<String>) -> Planning<RocketmqStep> {
-    Planning::Nothing { why: why.into() }
+pub(crate) fn nothing(why: impl Into<String>) -> PlanningOutcome<RocketmqStep> {
+    PlanningOutcome::Nothing { why: why.into() }
 }
 
 /// The result of planning, or a wait for the object that did not respond.
-pub(crate) fn or_wait(planned: PlanningResult) -> Planning<RocketmqStep> {
+pub(crate) fn or_wait(planned: PlanningResult) -> PlanningOutcome<RocketmqStep> {
     planned.unwrap_or_else(|silent| wait_for_unresponsive(&silent.object, &silent.why))
 }

@@ -1,19 +1,21 @@
 //! Test helpers that plan an operation on a simulated cluster and extract the result.
 
 use midships_engine::simulation::Simulation;
-use midships_engine::step::{Direction, Memory, Operation, Planning, Seen, Step, Verdict};
+use midships_engine::step::{
+    Direction, Memory, Operation, PlanningOutcome, Responses, Step, Verdict,
+};
 
 use crate::simulation::Cluster;
 use crate::steps::RocketmqStep;
 use crate::vocabulary::{Answer, Command, Query};
 
 /// Plans once, as the engine does: sends rounds of queries until the operation needs no more.
-pub fn surveyed<O>(operation: &O, cluster: &mut Cluster) -> Planning<RocketmqStep>
+pub fn surveyed<O>(operation: &O, cluster: &mut Cluster) -> PlanningOutcome<RocketmqStep>
 where
     O: Operation<Step = RocketmqStep>,
 {
     let now = cluster.now();
-    let mut seen: Seen<Query, Answer> = Seen::new(now, Memory::new());
+    let mut seen: Responses<Query, Answer> = Responses::new(now, Memory::new());
     for _ in 0..operation.limits().rounds {
         let queries = operation.observe(&seen);
         if queries.is_empty() {
@@ -31,18 +33,18 @@ where
 }
 
 /// The names of the steps of a plan.
-pub fn names(planning: &Planning<RocketmqStep>) -> Vec<String> {
+pub fn names(planning: &PlanningOutcome<RocketmqStep>) -> Vec<String> {
     match planning {
-        Planning::Steps(steps) => steps.iter().map(Step::name).collect(),
+        PlanningOutcome::Steps(steps) => steps.iter().map(Step::name).collect(),
         other => panic!("expected steps, got {other:?}"),
     }
 }
 
 /// The text of a refusal, or of the refusal that ends a wait.
-pub fn refusal(planning: &Planning<RocketmqStep>) -> String {
+pub fn refusal(planning: &PlanningOutcome<RocketmqStep>) -> String {
     match planning {
-        Planning::Refused(problem)
-        | Planning::Wait {
+        PlanningOutcome::Refused(problem)
+        | PlanningOutcome::Wait {
             otherwise: problem, ..
         } => format!("{}: {}; {}", problem.object, problem.why, problem.remedy),
         other => panic!("expected a refusal, got {other:?}"),
@@ -50,16 +52,16 @@ pub fn refusal(planning: &Planning<RocketmqStep>) -> String {
 }
 
 /// Why there is nothing to do.
-pub fn nothing(planning: &Planning<RocketmqStep>) -> &str {
+pub fn nothing(planning: &PlanningOutcome<RocketmqStep>) -> &str {
     match planning {
-        Planning::Nothing { why } => why,
+        PlanningOutcome::Nothing { why } => why,
         other => panic!("expected nothing, got {other:?}"),
     }
 }
 
 /// Observes and assesses a step once.
 pub fn assessed(step: &RocketmqStep, cluster: &mut Cluster) -> Verdict<Command> {
-    let mut seen = Seen::new(cluster.now(), Memory::new());
+    let mut seen = Responses::new(cluster.now(), Memory::new());
     for _ in 0..step.limits().rounds {
         for query in step.observe(Direction::Doing, &seen) {
             let answer = cluster.ask(seen.now, &query);

@@ -23,21 +23,21 @@ use std::collections::BTreeSet;
 use midships_client_rocketmq::ClusterInfo;
 
 use self::refusal::{NoTransfer, refused};
-use self::wish::Wish;
+use self::wish::TransferRequest;
 use crate::desired::Broker;
-use crate::steps::transfer::Unread;
+use crate::steps::transfer::UnreadMessagePolicy;
 use crate::view::{View, list_of};
 
 /// Moves one topic between broker groups, as a `rocketmq-topic-transfer` release requests.
 #[derive(Clone, Debug)]
 pub struct TransferTopic {
-    wish: Wish,
+    wish: TransferRequest,
 }
 
 impl TransferTopic {
     /// Creates the operation for a requested transfer.
     #[must_use]
-    pub fn new(wish: Wish) -> Self {
+    pub fn new(wish: TransferRequest) -> Self {
         Self { wish }
     }
 
@@ -86,13 +86,13 @@ impl TransferTopic {
         refused(format!("topic {}", self.wish.topic), why, remedy)
     }
 
-    fn unread(&self) -> Unread {
+    fn unread(&self) -> UnreadMessagePolicy {
         if self.wish.discard_unread {
-            Unread::Discard
+            UnreadMessagePolicy::Discard
         } else if self.wish.keeps_source {
-            Unread::Keep
+            UnreadMessagePolicy::Keep
         } else {
-            Unread::Block
+            UnreadMessagePolicy::Block
         }
     }
 }

@@ -12,7 +12,7 @@ use midships_client_rocketmq::{
     Election, ProductVersion, Reply, Request, SubscriptionGroup, TimerMetrics, TopicConfiguration,
     TopicConfigurations, TopicRoute, TopicStatistics,
 };
-use midships_engine::step::{Moment, Seen, Unanswered};
+use midships_engine::step::{Moment, Responses, Unanswered};
 
 pub use self::queries::{
     ask_claims, ask_config_map, ask_elections, ask_inventory, ask_name_server, ask_pods,
@@ -148,13 +148,13 @@ macro_rules! payload {
 /// Typed access to the responses of an observation.
 #[derive(Clone, Copy, Debug)]
 pub struct View<'a> {
-    seen: &'a Seen<Query, Answer>,
+    seen: &'a Responses<Query, Answer>,
 }
 
 impl<'a> View<'a> {
     /// Wraps the responses of an observation.
     #[must_use]
-    pub fn new(seen: &'a Seen<Query, Answer>) -> Self {
+    pub fn new(seen: &'a Responses<Query, Answer>) -> Self {
         Self { seen }
     }
 

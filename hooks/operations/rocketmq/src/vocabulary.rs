@@ -7,14 +7,14 @@ use midships_client_kubernetes::inventory::Change;
 use midships_client_rocketmq::Request;
 
 use crate::desired::Broker;
-use crate::guard::Clearance;
+use crate::guard::EvictionPermit;
 pub use crate::query::{Answer, Query};
 
 /// A change to Kubernetes or to a RocketMQ server. Each is harmless if repeated or delayed.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Command {
     /// Evict a pod, which its StatefulSet recreates immediately.
-    Restart(Clearance),
+    Restart(EvictionPermit),
     /// Request the expansion of a PVC.
     GrowClaim(ClaimGrowth),
     /// Delete a StatefulSet and leave its pods running, so that Helm can recreate it.

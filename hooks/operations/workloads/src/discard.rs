@@ -5,14 +5,17 @@
 /// The part of a replication log that a server holds.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Extent {
+pub struct LogRange {
     /// The first offset, or 0 if nothing that is still retained precedes it.
     pub start: u64,
     /// The offset after the last byte, or 0 if the server has no data.
     pub end: u64,
 }
 
-impl Extent {
+/// The former name of [`LogRange`].
+pub use self::LogRange as Extent;
+
+impl LogRange {
     /// The log from `start` to `end`.
     #[must_use]
     pub fn new(start: u64, end: u64) -> Self {
@@ -78,7 +81,7 @@ impl Risk {
 ///
 /// # Errors
 /// Returns the [`Risk`] of discarding `copy`.
-pub fn check(copy: Extent, holder: Extent, lineage: Lineage) -> Result<(), Risk> {
+pub fn check(copy: LogRange, holder: LogRange, lineage: Lineage) -> Result<(), Risk> {
     match lineage {
         _ if copy.end <= copy.start => Ok(()),
         Lineage::Diverged => Err(Risk::Diverged),
@@ -96,7 +99,7 @@ mod tests {
     #[test]
     fn a_copy_may_go_exactly_when_each_of_its_offsets_is_known_to_be_on_the_holder() {
         let extents =
-            || (0..4).flat_map(|start| (start..4).map(move |end| Extent::new(start, end)));
+            || (0..4).flat_map(|start| (start..4).map(move |end| LogRange::new(start, end)));
         for (copy, holder) in extents().flat_map(|copy| extents().map(move |holder| (copy, holder)))
         {
             for lineage in [Lineage::Shared, Lineage::Diverged, Lineage::Unknown] {

@@ -6,7 +6,7 @@
 use midships_client_kubernetes::growth::{self, ClaimGrowth, GrownClaim, Resized, Room};
 use midships_client_kubernetes::inventory::Change;
 use midships_client_kubernetes::{Claim, ConfigMap, DataVolume, Pod, StatefulSet};
-use midships_engine::step::{Memory, Planning, Progress, Verdict};
+use midships_engine::step::{Memory, PlanningOutcome, Progress, Verdict};
 use midships_model::fields::Bytes;
 
 use crate::verdict::{act, wait};
@@ -69,11 +69,11 @@ pub trait Planner {
         sets: impl IntoIterator<Item = &'a StatefulSet>,
         claims: &[Claim],
         (revision, applied): (Option<u64>, Option<&ConfigMap>),
-    ) -> Planning<Self::Step> {
+    ) -> PlanningOutcome<Self::Step> {
         let resized = self.resized(sets);
         if resized.is_empty() {
             let why = UNCHANGED.to_owned();
-            return Planning::Nothing { why };
+            return PlanningOutcome::Nothing { why };
         }
         let allows_smaller = growth::allows_smaller_size(revision, applied);
         let (expand, orphan) = (|it| self.expand(it), |it: &Resized<'_>| self.orphan(it));
@@ -93,15 +93,15 @@ pub fn plan<S>(
     allows_smaller: bool,
     expand: impl FnOnce(Vec<GrownClaim>) -> S,
     orphan: impl FnMut(&Resized<'_>) -> S,
-) -> Planning<S> {
+) -> PlanningOutcome<S> {
     if let Some(problem) = resized.iter().find_map(|one| one.refusal(allows_smaller)) {
-        return Planning::Refused(problem);
+        return PlanningOutcome::Refused(problem);
     }
     let mut bound = claims.to_vec();
     bound.retain(|claim| claim.capacity.is_some());
     let growing: Vec<_> = resized.iter().flat_map(|one| one.growing(&bound)).collect();
     let expansion = (!growing.is_empty()).then(|| expand(growing));
-    Planning::Steps(
+    PlanningOutcome::Steps(
         expansion
             .into_iter()
             .chain(resized.iter().map(orphan))

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use midships_publish::{BaseAddress, Existing, Index, Timestamp};
+use midships_publish::{BaseAddress, Index, OverwritePolicy, Timestamp};
 use snafu::{OptionExt, ResultExt, ensure};
 
 use super::{
@@ -42,7 +42,7 @@ pub fn run(options: &arguments::IndexOptions, printer: &mut Printer<'_>) -> Resu
         !archives.is_empty() || !earlier.is_empty(),
         EmptySnafu { path: directory }
     );
-    let existing = Existing::replaced_if(options.force);
+    let existing = OverwritePolicy::replaced_if(options.force);
     let index = Index::build(&archives, &base, &earlier, existing, created).context(IndexSnafu)?;
     // Replace the index atomically, because a web server may be serving it.
     let unfinished = directory.join(".index.yaml.unfinished");
@@ -122,9 +122,13 @@ fn add_subdirectory(
                 &directory.join(&name),
                 &format!("`{first}` has the same name and is indexed instead"),
             );
-        } else if let Err(error) =
-            Index::build(&one, base, &[], Existing::replaced_if(false), created)
-        {
+        } else if let Err(error) = Index::build(
+            &one,
+            base,
+            &[],
+            OverwritePolicy::replaced_if(false),
+            created,
+        ) {
             skip(&directory.join(&name), &error);
         } else {
             all.extend(one);

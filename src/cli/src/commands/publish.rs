@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use midships_publish::{
-    Artifact, Authorities, Bars, Connection, Credentials, Destination, Existing, Lines, Login,
-    Program, Progress, Protocol, Pushed, Registry, RegistryError, SigningKey, Standing,
-    without_line_end,
+    Artifact, Authorities, Connection, Credentials, CredentialsSource, Destination,
+    OverwritePolicy, Program, Progress, ProgressBars, ProgressLines, Protocol, PushResult,
+    Registry, RegistryError, SigningKey, TagState, without_line_end,
 };
 use snafu::{OptionExt, ResultExt};
 
@@ -39,10 +39,10 @@ pub fn run(
     let destination = Destination::parse(&options.destination).context(PushSnafu)?;
     let artifacts = artifacts(options, &destination, printer)?;
     let key = signing_key(options)?;
-    let existing = Existing::replaced_if(options.force);
+    let existing = OverwritePolicy::replaced_if(options.force);
     let connection = connection(options.plain_http, options.ca_file.as_deref())?;
     let registry = Registry::new(destination, connection, login(options)?).context(PushSnafu)?;
-    for Pushed {
+    for PushResult {
         reference,
         digest,
         outcome,
@@ -79,16 +79,16 @@ pub(super) fn connection(plain_http: bool, ca_file: Option<&Path>) -> Result<Con
 }
 
 /// The registry credentials: `--username` with a password from standard input, or else a stored Helm or Docker login.
-fn login(options: &arguments::PublishOptions) -> Result<Login, Error> {
+fn login(options: &arguments::PublishOptions) -> Result<CredentialsSource, Error> {
     let Some(user) = &options.username else {
-        return Ok(Login::Stored(login_files()));
+        return Ok(CredentialsSource::Stored(login_files()));
     };
     let mut password = String::new();
     io::stdin()
         .read_to_string(&mut password)
         .context(InputSnafu)?;
     let credentials = Credentials::basic(user, &password).context(CredentialsSnafu)?;
-    Ok(Login::Given(credentials))
+    Ok(CredentialsSource::Given(credentials))
 }
 
 /// The credential files in Helm's lookup order: that of `helm registry login`, then that of `docker login`.
@@ -159,21 +159,22 @@ fn artifacts(
     Ok(artifacts)
 }
 
-/// Pushes and optionally signs the artifacts. With `Existing::Keep`, nothing is pushed if any tag already has different content.
+/// Pushes and optionally signs the artifacts. With `OverwritePolicy::Keep`, nothing is pushed
+/// if any tag already has different content.
 pub(super) async fn push(
     registry: &Registry,
     artifacts: &[Artifact],
-    existing: Existing,
+    existing: OverwritePolicy,
     key: Option<&SigningKey>,
-) -> Result<Vec<Pushed>, RegistryError> {
+) -> Result<Vec<PushResult>, RegistryError> {
     let progress: &Arc<dyn Progress> = &if io::stderr().is_terminal() {
-        Arc::new(Bars::default()) as Arc<dyn Progress>
+        Arc::new(ProgressBars::default()) as Arc<dyn Progress>
     } else {
-        Arc::new(Lines::new(io::stderr()))
+        Arc::new(ProgressLines::new(io::stderr()))
     };
-    if existing == Existing::Keep {
+    if existing == OverwritePolicy::Keep {
         for artifact in artifacts {
-            if let Standing::Different { digest } = registry.standing(artifact).await? {
+            if let TagState::Different { digest } = registry.standing(artifact).await? {
                 return Err(RegistryError::taken(
                     registry.destination(),
                     artifact,

@@ -12,7 +12,7 @@ use std::process::Command;
 
 use fastrand::Rng;
 use midships_generate::{read_yaml, rejected_directives};
-use midships_import::{Imported, Options, Status, import};
+use midships_import::{ImportResult, Options, Status, import};
 use midships_model::redis::directives;
 use midships_model::redis::rules_of_servers::is_owned;
 use seeded::{cases, pick, random, respell};
@@ -64,14 +64,14 @@ fn single(text: &str) -> Files {
     vec![("redis.conf".to_owned(), text.as_bytes().to_vec())]
 }
 
-fn imported(files: &Files) -> Imported {
+fn imported(files: &Files) -> ImportResult {
     let mut options = Options::default();
     options.source_version = Some(server::version().name().to_owned());
     import(files, &options).unwrap()
 }
 
 /// The `redis.conf` that the chart renders, without the paths of a pod.
-fn rendered(imported: &Imported) -> Files {
+fn rendered(imported: &ImportResult) -> Files {
     let directory = written(&vec![(
         "values.yaml".to_owned(),
         imported.values.clone().into_bytes(),

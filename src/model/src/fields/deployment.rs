@@ -6,7 +6,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AntiAffinity, NAME_OR_EMPTY_PATTERN, Passed, Spread, annotations_schema, labels_schema,
+    AntiAffinity, NAME_OR_EMPTY_PATTERN, PassThroughObject, Spread, annotations_schema,
+    labels_schema,
 };
 
 /// Where the pods of a Deployment run, and what is added to them.
@@ -28,7 +29,7 @@ pub struct DeploymentPod {
     /// Pod tolerations, in Kubernetes format (`tolerations`).
     #[schemars(title = "Tolerations")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍度", "x-help-zh" = "Pod 容忍的节点污点，写法同 Kubernetes（tolerations）。", "x-level" = "advanced", "x-mutability" = "restart"))]
-    pub tolerations: Vec<Passed>,
+    pub tolerations: Vec<PassThroughObject>,
     /// How strictly pods are scheduled on different nodes (`podAntiAffinity`).
     #[schemars(title = "Pod anti-affinity")]
     #[schemars(extend("x-title-zh" = "Pod 反亲和性", "x-help-zh" = "多个 Pod 分布到不同节点的严格程度（podAntiAffinity）。", "x-level" = "advanced", "x-mutability" = "restart"))]
@@ -36,7 +37,7 @@ pub struct DeploymentPod {
     /// Pod affinity, in Kubernetes format. Replaces the rules generated from `antiAffinity`.
     #[schemars(title = "Affinity")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "亲和性", "x-help-zh" = "写法同 Kubernetes，取代 antiAffinity 生成的内容。", "x-level" = "expert", "x-mutability" = "restart"))]
-    pub affinity: Passed,
+    pub affinity: PassThroughObject,
     /// Spread pods across zones or other topology domains (`topologySpreadConstraints`).
     #[schemars(title = "Topology spread constraints")]
     #[schemars(extend("x-title-zh" = "拓扑分布约束", "x-help-zh" = "多个 Pod 在可用区等拓扑域之间的均匀程度（topologySpreadConstraints）。", "x-level" = "expert", "x-mutability" = "restart"))]
@@ -59,7 +60,7 @@ impl Default for DeploymentPod {
             node_selector: BTreeMap::new(),
             tolerations: Vec::new(),
             anti_affinity: AntiAffinity::Soft,
-            affinity: Passed::new(),
+            affinity: PassThroughObject::new(),
             topology_spread: Vec::new(),
             priority_class_name: String::new(),
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Image, Passed, Resources, annotations_schema, labels_schema};
+use super::{Image, PassThroughObject, Resources, annotations_schema, labels_schema};
 
 /// When Helm prints the log of a hook Job.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -61,5 +61,5 @@ pub struct Hook {
     /// Tolerations of hook pods, in Kubernetes format.
     #[schemars(title = "Tolerations")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍度", "x-help-zh" = "Hook Pod 的容忍度，写法同 Kubernetes。", "x-level" = "expert", "x-mutability" = "online"))]
-    pub tolerations: Vec<Passed>,
+    pub tolerations: Vec<PassThroughObject>,
 }

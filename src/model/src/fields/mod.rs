@@ -20,7 +20,10 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
 /// A fragment of a Kubernetes object that the chart passes through unchanged.
-pub type Passed = Map<String, Value>;
+pub type PassThroughObject = Map<String, Value>;
+
+/// The former name of [`PassThroughObject`].
+pub use self::PassThroughObject as Passed;
 
 /// The schema of a label map, with the Kubernetes syntax for keys and values.
 pub(crate) fn labels_schema(_: &mut SchemaGenerator) -> Schema {
@@ -408,7 +411,7 @@ pub struct EnvironmentVariable {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Passed")]
     #[schemars(title = "Value from", extend("x-title-zh" = "值的来源", "x-help-zh" = "写法同 Kubernetes 容器（valueFrom）。"))]
-    pub value_from: Option<Passed>,
+    pub value_from: Option<PassThroughObject>,
 }
 
 /// A volume or volume mount, in Kubernetes format.
@@ -420,7 +423,7 @@ pub struct Named {
     pub name: String,
     /// Everything else.
     #[serde(flatten)]
-    pub rest: Passed,
+    pub rest: PassThroughObject,
 }
 
 /// The usual places to extend a pod.
@@ -454,7 +457,7 @@ pub struct Pod {
     /// Pod tolerations, in Kubernetes format (`tolerations`).
     #[schemars(title = "Tolerations")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍度", "x-help-zh" = "Pod 容忍的节点污点，写法同 Kubernetes（tolerations）。", "x-level" = "advanced", "x-mutability" = "restart"))]
-    pub tolerations: Vec<Passed>,
+    pub tolerations: Vec<PassThroughObject>,
     /// How strictly pods are scheduled on different nodes. For brokers, `Hard` applies within each broker group.
     #[schemars(title = "Pod anti-affinity")]
     #[schemars(extend("x-title-zh" = "Pod 反亲和性", "x-help-zh" = "Pod 分布到不同节点的严格程度。对 Broker 而言 Hard 作用于同一组内。", "x-level" = "basic", "x-mutability" = "restart"))]
@@ -462,7 +465,7 @@ pub struct Pod {
     /// Pod affinity, in Kubernetes format. Replaces the rules generated from `antiAffinity`.
     #[schemars(title = "Affinity")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "亲和性", "x-help-zh" = "写法同 Kubernetes，取代 antiAffinity 生成的内容。", "x-level" = "expert", "x-mutability" = "restart"))]
-    pub affinity: Passed,
+    pub affinity: PassThroughObject,
     /// Spread pods across zones or other topology domains (`topologySpreadConstraints`).
     #[schemars(title = "Topology spread constraints")]
     #[schemars(extend("x-title-zh" = "拓扑分布约束", "x-help-zh" = "Pod 在可用区等拓扑域之间的均匀程度（topologySpreadConstraints）。", "x-level" = "advanced", "x-mutability" = "restart"))]
@@ -496,7 +499,7 @@ impl Default for Pod {
             node_selector: BTreeMap::new(),
             tolerations: Vec::new(),
             anti_affinity: AntiAffinity::Soft,
-            affinity: Passed::new(),
+            affinity: PassThroughObject::new(),
             topology_spread: Vec::new(),
             priority_class_name: String::new(),
             termination_grace_period_seconds: 0,

@@ -40,7 +40,7 @@ pub struct Rendering {
     /// other charts.
     pub subchart: Option<String>,
     /// Present if the templates cannot tell whether the release is from an older chart.
-    pub legacy: Option<Legacy>,
+    pub legacy: Option<LegacyDifferences>,
     /// The new pod template of each component; empty after the apply. Absent unless all replacements are checked.
     pub pods: Option<BTreeMap<String, Value>>,
     /// After the apply, the pod template of each component as it was before any post-renderer.
@@ -81,7 +81,7 @@ pub struct Manifest {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Legacy {
+pub struct LegacyDifferences {
     /// The fields that `global` has changed, by JSON pointer, with their own values.
     pub values: BTreeMap<String, Value>,
     /// Whether user IDs are now left to `OpenShift`.

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::fields::{Passed, annotations_schema, labels_schema};
+use crate::fields::{PassThroughObject, annotations_schema, labels_schema};
 
 /// Fields of `storage`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
@@ -18,11 +18,11 @@ pub struct Claims {
     /// Labels of the PVCs, including existing ones, for example to select them for a resizer or a backup tool.
     #[schemars(title = "PVC labels", schema_with = "labels_schema")]
     #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "PVC 标签", "x-help-zh" = "PVC（包括已有 PVC）的标签，例如供扩容工具或备份工具选择。", "x-mutability" = "online", "x-since" = "0.5.0"))]
-    pub labels: Passed,
+    pub labels: PassThroughObject,
     /// Annotations of the PVCs, including existing ones.
     #[schemars(title = "PVC annotations", schema_with = "annotations_schema")]
     #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "PVC 注解", "x-help-zh" = "PVC（包括已有 PVC）的注解。", "x-mutability" = "online", "x-since" = "0.5.0"))]
-    pub annotations: Passed,
+    pub annotations: PassThroughObject,
 }
 
 impl Claims {

@@ -8,7 +8,7 @@ use super::kubernetes::{
     container_security_schema, containers_schema, manifests_schema, pod_security_schema,
 };
 use crate::fields::quantity::{QUANTITY_PATTERN, RESOURCE_NAME_PATTERN};
-use crate::fields::{Passed, annotations_schema};
+use crate::fields::{PassThroughObject, annotations_schema};
 
 /// Fields at the root of every chart.
 #[derive(Default, JsonSchema, Serialize)]
@@ -33,14 +33,14 @@ pub(super) struct Root {
     /// Overrides keys of the `securityContext` of every pod, including hook Jobs. `null` removes a key.
     #[schemars(title = "Pod security context", schema_with = "pod_security_schema")]
     #[schemars(extend("x-title-zh" = "Pod 安全上下文", "x-help-zh" = "覆盖所有 Pod（包括 Hook Job）的 securityContext 中的键。null 表示移除该键。", "x-widget" = "yaml", "x-privileged" = true))]
-    pod_security_context: Passed,
+    pod_security_context: PassThroughObject,
     /// Overrides keys of the `securityContext` of every container. `null` removes a key.
     #[schemars(
         title = "Container security context",
         schema_with = "container_security_schema"
     )]
     #[schemars(extend("x-title-zh" = "容器安全上下文", "x-help-zh" = "覆盖所有容器的 securityContext 中的键。null 表示移除该键。", "x-widget" = "yaml", "x-privileged" = true))]
-    container_security_context: Passed,
+    container_security_context: PassThroughObject,
     /// Additional Kubernetes objects. A mapping is deployed unchanged; a string is rendered as a Helm template.
     #[schemars(title = "Extra manifests", schema_with = "manifests_schema")]
     #[schemars(extend("x-title-zh" = "附加清单", "x-help-zh" = "附加的 Kubernetes 对象。映射按原样部署，字符串按 Helm 模板渲染。", "x-widget" = "yaml", "x-privileged" = true, "x-mutability" = "online"))]
@@ -62,7 +62,7 @@ struct ServiceAccount {
     /// Annotations of the `ServiceAccount`, for example for workload identity.
     #[schemars(title = "Annotations", schema_with = "annotations_schema")]
     #[schemars(extend("x-title-zh" = "注解", "x-help-zh" = "ServiceAccount 的注解，例如用于工作负载身份。", "x-privileged" = true, "x-mutability" = "online"))]
-    annotations: Passed,
+    annotations: PassThroughObject,
 }
 
 /// Whether an adaptation applies.
@@ -129,14 +129,14 @@ pub(super) struct Security {
     /// Overrides keys of `podSecurityContext` for these pods.
     #[schemars(title = "Pod security context", schema_with = "pod_security_schema")]
     #[schemars(extend("x-title-zh" = "Pod 安全上下文", "x-help-zh" = "为这些 Pod 覆盖 podSecurityContext 中的键。", "x-widget" = "yaml", "x-privileged" = true))]
-    security_context: Passed,
+    security_context: PassThroughObject,
     /// Overrides keys of the top-level `containerSecurityContext` for these pods.
     #[schemars(
         title = "Container security context",
         schema_with = "container_security_schema"
     )]
     #[schemars(extend("x-title-zh" = "容器安全上下文", "x-help-zh" = "为这些 Pod 覆盖顶层 containerSecurityContext 中的键。", "x-widget" = "yaml", "x-privileged" = true))]
-    container_security_context: Passed,
+    container_security_context: PassThroughObject,
 }
 
 /// Fields of every `pod` group.
@@ -164,7 +164,7 @@ pub(super) struct OtherResources {
     /// Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`.
     #[schemars(title = "Other resources", schema_with = "resources_schema")]
     #[schemars(extend("x-title-zh" = "其他资源", "x-help-zh" = "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。"))]
-    other: Passed,
+    other: PassThroughObject,
 }
 
 fn resources_schema(_: &mut SchemaGenerator) -> Schema {

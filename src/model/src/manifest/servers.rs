@@ -8,7 +8,7 @@ use super::fields::Adaptation;
 use super::kubernetes::env_from_schema;
 use super::services::ExtraService;
 use super::volume_size::MinimumSize;
-use crate::fields::{NAME_OR_EMPTY_PATTERN, Passed, annotations_schema};
+use crate::fields::{NAME_OR_EMPTY_PATTERN, PassThroughObject, annotations_schema};
 
 /// Top-level fields.
 #[derive(Default, JsonSchema, Serialize)]
@@ -55,7 +55,7 @@ struct ServiceAccount {
     /// Annotations of the `ServiceAccount`, for example for workload identity. An existing one is not changed.
     #[schemars(title = "Annotations", schema_with = "annotations_schema")]
     #[schemars(extend("x-title-zh" = "注解", "x-help-zh" = "ServiceAccount 的注解，例如用于工作负载身份。不会修改已有的 ServiceAccount。", "x-privileged" = true, "x-mutability" = "online"))]
-    annotations: Passed,
+    annotations: PassThroughObject,
     /// Run the servers with this `ServiceAccount`. Leave empty for the chart's own. Jobs always use their own.
     #[schemars(title = "Name", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
     #[schemars(extend("x-title-zh" = "名称", "x-help-zh" = "服务器使用的 ServiceAccount。留空则使用 Chart 自带的。Job 始终使用各自的 ServiceAccount。", "x-privileged" = true, "x-since" = "0.2.0"))]
@@ -114,7 +114,7 @@ pub(super) struct Readiness {
     /// Overrides the timing and thresholds of the main container's readiness probe, such as `periodSeconds`.
     #[schemars(title = "Readiness probe", schema_with = "probe_schema")]
     #[schemars(extend("x-title-zh" = "就绪探针", "x-help-zh" = "覆盖主容器就绪探针的时间和阈值，如 periodSeconds。", "x-widget" = "yaml", "x-privileged" = true, "x-since" = "0.2.0"))]
-    readiness_probe: Passed,
+    readiness_probe: PassThroughObject,
 }
 
 /// Fields of the `pod` groups that have a liveness probe.
@@ -124,7 +124,7 @@ pub(super) struct Liveness {
     /// Overrides the timing and thresholds of the main container's liveness probe, such as `failureThreshold`.
     #[schemars(title = "Liveness probe", schema_with = "liveness_schema")]
     #[schemars(extend("x-title-zh" = "存活探针", "x-help-zh" = "覆盖主容器存活探针的时间和阈值，如 failureThreshold。", "x-widget" = "yaml", "x-privileged" = true, "x-since" = "0.2.0"))]
-    liveness_probe: Passed,
+    liveness_probe: PassThroughObject,
 }
 
 /// Handlers are not settable, because rolling restarts rely on what the probes check.

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::fields::{Passed, annotations_schema};
+use crate::fields::{PassThroughObject, annotations_schema};
 
 /// An additional `ClusterIP` Service.
 #[derive(JsonSchema, Serialize)]
@@ -18,10 +18,10 @@ pub(super) struct ExtraService {
     #[schemars(title = "Role", extend("x-title-zh" = "角色", "x-help-zh" = "Service 转发到的服务器。"))]
     role: String,
     /// Annotations of the Service.
-    #[serde(default, skip_serializing_if = "Passed::is_empty")]
+    #[serde(default, skip_serializing_if = "PassThroughObject::is_empty")]
     #[schemars(schema_with = "annotations_schema")]
     #[schemars(title = "Annotations", extend("x-title-zh" = "注解", "x-help-zh" = "Service 的注解。"))]
-    annotations: Passed,
+    annotations: PassThroughObject,
 }
 
 /// The name, English help and Chinese help of each role. A chart without servers has none.

@@ -4,7 +4,7 @@ use schemars::{Schema, SchemaGenerator};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
-use crate::fields::Passed;
+use crate::fields::PassThroughObject;
 use crate::fields::configuration::ConfigurationValue;
 use crate::redis::authentication::SECRET_KEY_PATTERN;
 
@@ -33,8 +33,10 @@ pub(super) fn schema(_: &mut SchemaGenerator) -> Schema {
 }
 
 /// Forms submit every map value as a string, which RabbitMQ rejects for typed keys, so those are converted.
-pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Passed, D::Error> {
-    let mut arguments = Passed::deserialize(deserializer)?;
+pub(super) fn deserialize<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<PassThroughObject, D::Error> {
+    let mut arguments = PassThroughObject::deserialize(deserializer)?;
     for (key, value) in &mut arguments {
         let typed = match value.as_str() {
             Some(text) if takes_integer(key) => text.parse::<i64>().ok().map(Value::from),

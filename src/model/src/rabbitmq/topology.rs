@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::arguments;
-use crate::fields::{NAME_OR_EMPTY_PATTERN, NAME_PATTERN, Passed};
+use crate::fields::{NAME_OR_EMPTY_PATTERN, NAME_PATTERN, PassThroughObject};
 use crate::redis::authentication::{PASSWORD_KEY, SECRET_KEY_PATTERN};
 
 /// The virtual host that exists without being declared.
@@ -275,7 +275,7 @@ pub struct Policy {
     #[serde(deserialize_with = "arguments::deserialize")]
     #[schemars(title = "Definition", schema_with = "arguments::schema")]
     #[schemars(extend("x-title-zh" = "定义", "x-help-zh" = "策略键，如 max-length 或 federation-upstream。长度限制和 TTL 也会丢弃已有消息。"))]
-    pub definition: Passed,
+    pub definition: PassThroughObject,
 }
 
 /// The routing algorithm of an exchange.
@@ -400,7 +400,7 @@ pub struct Exchange {
     #[serde(default, deserialize_with = "arguments::deserialize")]
     #[schemars(title = "Arguments", schema_with = "arguments::schema")]
     #[schemars(extend("x-title-zh" = "参数", "x-help-zh" = "可选参数，如 alternate-exchange。"))]
-    pub arguments: Passed,
+    pub arguments: PassThroughObject,
 }
 
 /// A durable queue or stream.
@@ -425,7 +425,7 @@ pub struct Queue {
     #[serde(default, deserialize_with = "arguments::deserialize")]
     #[schemars(title = "Arguments", schema_with = "arguments::schema")]
     #[schemars(extend("x-title-zh" = "参数", "x-help-zh" = "可选参数，如 x-message-ttl。"))]
-    pub arguments: Passed,
+    pub arguments: PassThroughObject,
     /// Redeliveries after which a quorum queue dead-letters or drops a message (`x-delivery-limit`). -1 means no limit. 0 keeps the
     /// default, which is 20 from RabbitMQ 4.0.
     #[serde(default)]
@@ -447,7 +447,7 @@ pub struct Queue {
 impl Queue {
     /// The arguments, including those that the other fields stand for.
     #[must_use]
-    pub fn all_arguments(&self) -> Passed {
+    pub fn all_arguments(&self) -> PassThroughObject {
         let mut arguments = self.arguments.clone();
         let mut set = |key: &str, value: serde_json::Value| arguments.insert(key.to_owned(), value);
         set("x-queue-type", self.kind.name().into());
@@ -526,7 +526,7 @@ pub struct Binding {
     #[serde(default, deserialize_with = "arguments::deserialize")]
     #[schemars(title = "Arguments", schema_with = "arguments::schema")]
     #[schemars(extend("x-title-zh" = "参数", "x-help-zh" = "可选参数，如 x-match。"))]
-    pub arguments: Passed,
+    pub arguments: PassThroughObject,
 }
 
 /// When a federation link acknowledges a message to the upstream.
@@ -621,7 +621,7 @@ pub struct FederationUpstream {
 impl FederationUpstream {
     /// The value of the `federation-upstream` runtime parameter, without its `uri`.
     #[must_use]
-    pub fn settings(&self) -> Passed {
+    pub fn settings(&self) -> PassThroughObject {
         let settings: [(&str, serde_json::Value); 8] = [
             ("exchange", self.exchange.as_str().into()),
             ("queue", self.queue.as_str().into()),
@@ -732,7 +732,7 @@ pub struct Shovel {
 impl Shovel {
     /// The value of the `shovel` runtime parameter, without its URIs.
     #[must_use]
-    pub fn settings(&self) -> Passed {
+    pub fn settings(&self) -> PassThroughObject {
         [
             ("ack-mode", AckMode::OnConfirm.name()),
             ("src-queue", &self.source_queue),

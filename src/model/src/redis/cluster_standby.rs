@@ -110,9 +110,9 @@ pub struct Status {
     /// Whether this site has been demoted, and the other one has not recorded anything since.
     pub awaits_promotion: bool,
     /// Why the standby is not a current copy.
-    pub trouble: Option<Trouble>,
+    pub trouble: Option<StandbyProblem>,
     /// The response to [`Record::stop`].
-    pub stop: Option<Stopped>,
+    pub stop: Option<StopResponse>,
 }
 
 impl Status {
@@ -126,7 +126,7 @@ impl Status {
     }
 }
 
-/// What kind of action a [`Trouble`] needs.
+/// What kind of action a [`StandbyProblem`] needs.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[non_exhaustive]
 pub enum Cause {
@@ -142,7 +142,7 @@ pub enum Cause {
 /// Why a standby is not a current copy, or cannot be promoted.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[non_exhaustive]
-pub struct Trouble {
+pub struct StandbyProblem {
     /// The category, which determines the action needed.
     pub cause: Cause,
     /// The values field or Kubernetes object that has the problem.
@@ -156,7 +156,10 @@ pub struct Trouble {
     pub chain: String,
 }
 
-impl Trouble {
+/// The former name of [`StandbyProblem`].
+pub use self::StandbyProblem as Trouble;
+
+impl StandbyProblem {
     /// Creates a problem report with an empty `chain`.
     #[must_use]
     pub fn new(
@@ -192,13 +195,13 @@ pub struct Stop {
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Stopped {
+pub struct StopResponse {
     /// The ID of the request.
     pub id: u64,
     /// False while the shards are still catching up.
     pub is_final: bool,
     /// Why the standby must not be promoted.
-    pub refusal: Option<Trouble>,
+    pub refusal: Option<StandbyProblem>,
     /// The time at which the shards stop.
     pub time: Option<i64>,
     /// The chain that the shards follow. It is empty, as is `offsets`, if the servers keep their current data.
@@ -208,6 +211,9 @@ pub struct Stopped {
     /// Whether the shards have every write of the old primary.
     pub is_complete: bool,
 }
+
+/// The former name of [`StopResponse`].
+pub use self::StopResponse as Stopped;
 
 /// One complete copy of the data.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
@@ -225,14 +231,14 @@ pub struct Dataset {
     /// Whether the promoted masters have formed a cluster.
     pub is_serving: bool,
     /// One server for each shard that has slots.
-    pub holders: Vec<Holder>,
+    pub holders: Vec<ShardServer>,
 }
 
 /// The server that has one shard of a [`Dataset`].
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Holder {
+pub struct ShardServer {
     /// The name of the server's pod.
     pub pod: String,
     /// The slots; empty if they are not known.
@@ -242,6 +248,9 @@ pub struct Holder {
     /// The server's replication offset.
     pub offset: u64,
 }
+
+/// The former name of [`ShardServer`].
+pub use self::ShardServer as Holder;
 
 /// The recording, chain and shard encoded in a standby server's replication ID. Redis stores the ID with its data, so it identifies a
 /// volume.

@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::cluster_standby::{Cause, Record, Trouble};
+use super::cluster_standby::{Cause, Record, StandbyProblem};
 
 const ROLE: &str = "replication.role";
 const SOURCE: &str = "replication.source";
@@ -84,9 +84,10 @@ pub fn check_promotion(
     is_recording: bool,
     following: Following,
     now: i64,
-) -> Result<(), Trouble> {
-    let refuse =
-        |field, why: &str, remedy: &str| Err(Trouble::new(Cause::Declined, field, why, remedy));
+) -> Result<(), StandbyProblem> {
+    let refuse = |field, why: &str, remedy: &str| {
+        Err(StandbyProblem::new(Cause::Declined, field, why, remedy))
+    };
     if is_recording {
         return refuse(
             ROLE,

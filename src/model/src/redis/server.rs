@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::fields::{
-    EnvironmentVariable, NAME_OR_EMPTY_PATTERN, Named, Passed, PullPolicy, Resources,
+    EnvironmentVariable, NAME_OR_EMPTY_PATTERN, Named, PassThroughObject, PullPolicy, Resources,
     annotations_schema, labels_schema,
 };
 
@@ -82,11 +82,11 @@ pub struct ServerPod {
     /// Pod tolerations, in Kubernetes format (`tolerations`).
     #[schemars(title = "Tolerations")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍度", "x-help-zh" = "Pod 容忍的节点污点，写法同 Kubernetes（tolerations）。", "x-level" = "advanced", "x-mutability" = "restart"))]
-    pub tolerations: Vec<Passed>,
+    pub tolerations: Vec<PassThroughObject>,
     /// Pod affinity in Kubernetes format, for example to select a zone.
     #[schemars(title = "Affinity")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "亲和性", "x-help-zh" = "写法同 Kubernetes，例如限定可用区。", "x-level" = "expert", "x-mutability" = "restart"))]
-    pub affinity: Passed,
+    pub affinity: PassThroughObject,
     /// Pod `priorityClassName`. Leave empty for the cluster default.
     #[schemars(
         title = "Priority class",
@@ -116,7 +116,7 @@ impl Default for ServerPod {
             volume_mounts: Vec::new(),
             node_selector: BTreeMap::new(),
             tolerations: Vec::new(),
-            affinity: Passed::new(),
+            affinity: PassThroughObject::new(),
             priority_class_name: String::new(),
             termination_grace_period_seconds: 0,
             startup_seconds: 300,

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::fields::defaults::{resources, storage};
 use crate::fields::{
-    AntiAffinity, NAME_OR_EMPTY_PATTERN, Passed, Resources, Spread, Storage, annotations_schema,
-    labels_schema,
+    AntiAffinity, NAME_OR_EMPTY_PATTERN, PassThroughObject, Resources, Spread, Storage,
+    annotations_schema, labels_schema,
 };
 
 /// The smallest number of Sentinels that tolerates the loss of one.
@@ -35,7 +35,7 @@ pub struct SentinelPod {
     /// Pod tolerations, in Kubernetes format (`tolerations`).
     #[schemars(title = "Tolerations")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍度", "x-help-zh" = "Pod 容忍的节点污点，写法同 Kubernetes（tolerations）。", "x-level" = "advanced", "x-mutability" = "restart"))]
-    pub tolerations: Vec<Passed>,
+    pub tolerations: Vec<PassThroughObject>,
     /// How strictly Sentinels are scheduled on different nodes. If a node with a majority of them fails, failover is impossible.
     #[schemars(title = "Pod anti-affinity")]
     #[schemars(extend("x-title-zh" = "Pod 反亲和性", "x-help-zh" = "Sentinel 分布到不同节点的严格程度。若多数在同一节点上，该节点失效后无法选出新的主节点。", "x-level" = "basic", "x-mutability" = "restart"))]
@@ -43,7 +43,7 @@ pub struct SentinelPod {
     /// Pod affinity, in Kubernetes format. Replaces the rules generated from `antiAffinity`.
     #[schemars(title = "Affinity")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "亲和性", "x-help-zh" = "写法同 Kubernetes，取代 antiAffinity 生成的内容。", "x-level" = "expert", "x-mutability" = "restart"))]
-    pub affinity: Passed,
+    pub affinity: PassThroughObject,
     /// Spread Sentinels across zones or other topology domains (`topologySpreadConstraints`).
     #[schemars(title = "Topology spread constraints")]
     #[schemars(extend("x-title-zh" = "拓扑分布约束", "x-help-zh" = "Sentinel 在可用区等拓扑域之间的均匀程度（topologySpreadConstraints）。", "x-level" = "advanced", "x-mutability" = "restart"))]
@@ -109,7 +109,7 @@ impl Default for SentinelPod {
             node_selector: BTreeMap::new(),
             tolerations: Vec::new(),
             anti_affinity: AntiAffinity::Soft,
-            affinity: Passed::new(),
+            affinity: PassThroughObject::new(),
             topology_spread: Vec::new(),
             priority_class_name: String::new(),
         }

@@ -1,7 +1,7 @@
 //! Joins the results for the parts of a stream into one output.
 
 use super::position::count_line_breaks;
-use super::refusal::Faulty;
+use super::refusal::DocumentError;
 use crate::deny::Violation;
 use crate::edit::{Edit, apply};
 
@@ -86,8 +86,8 @@ impl<'t> OutputBuilder<'t> {
     }
 
     /// Makes the position of an error in the next part relative to the whole text.
-    pub(super) fn to_absolute_position(&self, fault: Faulty) -> Faulty {
-        Faulty {
+    pub(super) fn to_absolute_position(&self, fault: DocumentError) -> DocumentError {
+        DocumentError {
             document: fault.document + self.all.documents,
             line: fault.line + self.all.lines,
             ..fault

@@ -2,7 +2,7 @@
 
 use granit_parser::ScanError;
 
-use super::refusal::Faulty;
+use super::refusal::DocumentError;
 use crate::document::Document;
 use crate::edit::Edit;
 
@@ -20,8 +20,8 @@ pub(super) struct DocumentRange<'t> {
 }
 
 impl DocumentRange<'_> {
-    pub(super) fn fault(&self, document: &Document<'_>, message: String) -> Faulty {
-        Faulty {
+    pub(super) fn fault(&self, document: &Document<'_>, message: String) -> DocumentError {
+        DocumentError {
             document: self.number,
             line: document.line,
             column: None,
@@ -67,7 +67,7 @@ pub(super) fn syntax_error(
     documents: usize,
     begin: usize,
     error: &ScanError,
-) -> Faulty {
+) -> DocumentError {
     let marker = error.marker();
     let place = marker.byte_offset().unwrap_or(begin).max(begin);
     let mut fault = error_at(
@@ -84,7 +84,12 @@ pub(super) fn syntax_error(
 
 /// Builds an error at the offset `place`. `text` must start with a document, because the document
 /// number is found by counting the `---` lines before the offset.
-pub(super) fn error_at(text: &str, place: usize, column: Option<usize>, message: String) -> Faulty {
+pub(super) fn error_at(
+    text: &str,
+    place: usize,
+    column: Option<usize>,
+    message: String,
+) -> DocumentError {
     let before = text.get(..place).unwrap_or(text);
     let mut starts: Vec<usize> = Vec::new();
     let mut offset = 0;
@@ -102,7 +107,7 @@ pub(super) fn error_at(text: &str, place: usize, column: Option<usize>, message:
         offset += line.len();
     }
     let start = starts.last().copied().unwrap_or_default();
-    Faulty {
+    DocumentError {
         document: starts.len().max(1),
         line: count_line_breaks(before) + 1,
         column,

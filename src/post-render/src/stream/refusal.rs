@@ -11,7 +11,7 @@ pub enum Refusal {
     #[snafu(display("{fault}"))]
     Document {
         /// The document's position and the problem.
-        fault: Faulty,
+        fault: DocumentError,
     },
     /// Objects break rules of the policy.
     #[snafu(display("{}", format_violations(violations)))]
@@ -23,7 +23,7 @@ pub enum Refusal {
 
 /// An error in a document that cannot be parsed or edited, with its position.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Faulty {
+pub struct DocumentError {
     /// Position of the document in the stream, starting at 1.
     pub document: usize,
     /// The line in the stream, starting at 1.
@@ -36,7 +36,7 @@ pub struct Faulty {
     pub message: String,
 }
 
-impl std::fmt::Display for Faulty {
+impl std::fmt::Display for DocumentError {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(formatter, "document {}, line {}", self.document, self.line)?;
         if let Some(column) = self.column {

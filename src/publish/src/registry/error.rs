@@ -4,7 +4,7 @@ use oci_client::errors::OciDistributionError;
 use snafu::Snafu;
 
 use crate::authorization;
-use crate::connection::{NoAnswer, causes};
+use crate::connection::{NoResponseError, causes};
 use crate::signature::PresentError;
 
 /// An error while parsing a destination, or while pushing to it.
@@ -54,7 +54,7 @@ pub enum Error {
     #[snafu(transparent)]
     NoAnswer {
         /// The connection error.
-        source: NoAnswer,
+        source: NoResponseError,
     },
     /// Authentication to the registry failed.
     #[snafu(transparent)]

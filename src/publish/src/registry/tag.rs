@@ -4,14 +4,14 @@ use std::fmt;
 
 /// The policy for a version that is already published with different content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Existing {
+pub enum OverwritePolicy {
     /// Fail, because published versions are immutable.
     Keep,
     /// Overwrite the published version.
     Replace,
 }
 
-impl Existing {
+impl OverwritePolicy {
     /// Returns `Replace` if `force` is set, and `Keep` otherwise.
     #[must_use]
     pub fn replaced_if(force: bool) -> Self {
@@ -21,7 +21,7 @@ impl Existing {
 
 /// The state of an artifact's tag in the registry, compared with the local artifact.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum TagState {
     /// The tag does not exist.
     Absent,
     /// The tag points to the same manifest.
@@ -56,7 +56,7 @@ impl fmt::Display for Outcome {
 
 /// The result of a successful push.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pushed {
+pub struct PushResult {
     /// `HOST/PATH/NAME:TAG`.
     pub reference: String,
     /// Digest of the manifest.

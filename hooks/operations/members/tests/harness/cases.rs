@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use midships_engine::harness::{Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld, locked};
+use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
 use midships_operations_members::{Kind, MemberOperation, Request, Role};
 
 use crate::simulator::Servers;
@@ -17,7 +17,7 @@ fn operation(request: &Request, start: &Servers) -> MemberOperation {
 pub fn once(request: &Request, start: Servers) -> (Outcome, Servers) {
     let (operation, ground) = (
         operation(request, &start),
-        Arc::new(Mutex::new(Ground::new(start))),
+        Arc::new(Mutex::new(SharedState::new(start))),
     );
     let outcome = runner::run(&mut SimulatedWorld::new(&ground, "run"), &operation, "run").unwrap();
     (outcome, locked(&ground).simulation.clone())

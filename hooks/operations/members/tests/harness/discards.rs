@@ -4,8 +4,8 @@ use std::sync::{Arc, Mutex};
 
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld};
-use midships_engine::step::{Planning, Problem};
+use midships_engine::simulation::{SharedState, SimulatedWorld};
+use midships_engine::step::{PlanningOutcome, Problem};
 use midships_operations_members::{Kind, Lineage, Member, MemberOperation, Request, Role};
 
 use crate::cases::{discard, once};
@@ -41,11 +41,11 @@ fn request(pods: &[&str], accepts_loss: bool) -> Request {
 fn refusal(request: Request, start: Servers, open_plan: Option<Problem>) -> Option<Problem> {
     let operation =
         MemberOperation::new(request, vec![start.group.clone()], "job").during(open_plan);
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
     match runner::plan_once(&mut SimulatedWorld::new(&ground, "run"), &operation).unwrap() {
-        Planning::Steps(_) => None,
-        Planning::Refused(problem)
-        | Planning::Wait {
+        PlanningOutcome::Steps(_) => None,
+        PlanningOutcome::Refused(problem)
+        | PlanningOutcome::Wait {
             otherwise: problem, ..
         } => Some(problem),
         other => panic!("{other:?}"),

@@ -2,7 +2,7 @@
 
 use midships_client_kubernetes::growth::{GrownClaim, Resized};
 use midships_client_kubernetes::{DataVolume, StatefulSet};
-use midships_engine::step::Planning;
+use midships_engine::step::PlanningOutcome;
 use midships_model::fields::{Storage, StorageMode};
 use midships_operations_workloads::reset::Reset;
 use midships_operations_workloads::volumes::{self, Planner};
@@ -92,8 +92,8 @@ pub(crate) fn grow_volumes(context: &PlanContext<'_>) -> Plan {
         return NOTHING;
     }
     match context.grow(set, &claims, (context.desired.revision, cluster.applied()?)) {
-        Planning::Steps(steps) => Ok(steps),
-        Planning::Refused(problem) => Err(PendingReason::Refused(problem)),
+        PlanningOutcome::Steps(steps) => Ok(steps),
+        PlanningOutcome::Refused(problem) => Err(PendingReason::Refused(problem)),
         _ => NOTHING,
     }
 }

@@ -12,7 +12,7 @@ use midships_engine::world::CommandFault;
 use midships_operations_rabbitmq::agent::Role;
 use midships_operations_rabbitmq::cli::Cli;
 use midships_operations_rabbitmq::{
-    Action, Activity, Answer, Command, Inspection, Query, Read, StreamReplica, Write,
+    Action, Answer, Command, CommandActivity, Inspection, Query, Read, StreamReplica, Write,
 };
 
 use crate::simulator::{CATCH_UP, CRASHING, PENDING, Process, Simulator, names, template};
@@ -446,7 +446,7 @@ impl Simulation for Simulator {
                 data: self.applied.clone(),
                 ..ConfigMap::default()
             })),
-            Query::Activity => Answer::Activity(Activity {
+            Query::Activity => Answer::Activity(CommandActivity {
                 is_busy: false,
                 rebalances: self.rebalances,
             }),

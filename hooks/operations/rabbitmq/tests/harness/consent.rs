@@ -3,10 +3,12 @@
 use std::sync::{Arc, Mutex};
 
 use midships_client_rabbitmq::QueueType;
-use midships_engine::repair::Healing;
+use midships_engine::repair::HealingOutcome;
 use midships_engine::runner::plan_once;
-use midships_engine::simulation::{Ground, SimulatedWorld, Simulation};
-use midships_engine::step::{Direction, Memory, Operation, Phase, Planning, Seen, Step, Verdict};
+use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation};
+use midships_engine::step::{
+    Direction, Memory, Operation, Phase, PlanningOutcome, Responses, Step, Verdict,
+};
 use midships_model::rabbitmq::version::Version::V4_3;
 use midships_operations_rabbitmq::agent::Mode;
 use midships_operations_rabbitmq::release;
@@ -73,13 +75,13 @@ fn a_planned_recovery_stops_at_a_volume_that_was_not_confirmed() {
     let operations = release::operations(&release.desired(), Phase::Before);
     let operation = operations.iter().find(|one| one.name() == "force_recovery");
     let mut cluster = release.cluster();
-    let ground = Arc::new(Mutex::new(Ground::new(cluster.clone())));
+    let ground = Arc::new(Mutex::new(SharedState::new(cluster.clone())));
     let planning = plan_once(&mut SimulatedWorld::new(&ground, "job"), operation.unwrap());
-    let Ok(Planning::Steps(steps)) = planning else {
+    let Ok(PlanningOutcome::Steps(steps)) = planning else {
         panic!("there is no plan");
     };
     cluster.disks.get_mut(&4).unwrap().record.volume.push('x');
-    let mut seen = Seen::new(0, Memory::new());
+    let mut seen = Responses::new(0, Memory::new());
     while let Some(query) = steps[0].observe(Direction::Doing, &seen).pop() {
         let answer = cluster.ask(0, &query);
         seen.answers.insert(query, answer);
@@ -100,7 +102,7 @@ fn an_unfinished_recovery_does_not_discard_restored_volumes() {
         cluster.disks.get_mut(&2).unwrap().record.mode = Mode::Recovering;
         cluster.pods.clear();
     });
-    assert!(matches!(release.heal(), Healing::Skipped(_)));
+    assert!(matches!(release.heal(), HealingOutcome::Skipped(_)));
     assert!(assert_asks_again(&mut release).contains("unfinished"));
     assert_eq!(release.ready(), [0, 1]);
 }

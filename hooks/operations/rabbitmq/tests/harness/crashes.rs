@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex};
 use midships_client_rabbitmq::QueueType;
 use midships_engine::harness::{Scenario, exercise_sampled};
 use midships_engine::runner::plan_once;
-use midships_engine::simulation::{Ground, SimulatedWorld};
+use midships_engine::simulation::{SharedState, SimulatedWorld};
 use midships_engine::step::Phase::{self, After, Before};
-use midships_engine::step::{Operation, Planning, Step};
+use midships_engine::step::{Operation, PlanningOutcome, Step};
 use midships_model::fields::Bytes;
 use midships_model::rabbitmq::version::Version::{V3_13, V4_2, V4_3};
 use midships_operations_rabbitmq::release;
@@ -26,8 +26,9 @@ fn exercise(release: &Release, phase: Phase, name: &str, cannot_act: &[&str]) {
         .iter()
         .find(|operation| operation.name() == name)
         .unwrap();
-    let ground = Arc::new(Mutex::new(Ground::new(start.clone())));
-    let Ok(Planning::Steps(steps)) = plan_once(&mut SimulatedWorld::new(&ground, name), operation)
+    let ground = Arc::new(Mutex::new(SharedState::new(start.clone())));
+    let Ok(PlanningOutcome::Steps(steps)) =
+        plan_once(&mut SimulatedWorld::new(&ground, name), operation)
     else {
         panic!("{name} has nothing to do");
     };

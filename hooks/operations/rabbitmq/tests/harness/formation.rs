@@ -3,7 +3,7 @@
 use midships_client_rabbitmq::Node;
 use midships_model::rabbitmq::version::Version::V4_3;
 use midships_operations_rabbitmq::agent::{Role, Server};
-use midships_operations_rabbitmq::formation::{Decision, Situation};
+use midships_operations_rabbitmq::formation::{Decision, FormationInputs};
 
 use crate::helm::Release;
 use crate::seeds::play_sample;
@@ -92,7 +92,7 @@ fn a_joining_node_that_comes_up_alone_starts_over() {
         ..Server::default()
     });
     let peers = [(0, cluster.report(0))].into();
-    let situation = Situation {
+    let situation = FormationInputs {
         names: &names(),
         ordinal: 1,
         replicas: 3,

@@ -4,9 +4,9 @@ use std::sync::{Arc, Mutex};
 
 use midships_client_rabbitmq::QueueType;
 use midships_client_rabbitmq::definitions::Id;
-use midships_engine::repair::{self, Healing};
+use midships_engine::repair::{self, HealingOutcome};
 use midships_engine::runner;
-use midships_engine::simulation::{Fault, Ground, Shared, SimulatedWorld, locked};
+use midships_engine::simulation::{Fault, SharedState, SharedStateHandle, SimulatedWorld, locked};
 use midships_engine::step::{Operation, Phase};
 use midships_model::rabbitmq::version::Version;
 use midships_model::rabbitmq::{self, Values};
@@ -25,7 +25,7 @@ pub struct Release {
     pub values: Values,
     /// Kills each Job of the next upgrade after this many interactions.
     pub kill_after: Option<usize>,
-    ground: Shared<Simulator>,
+    ground: SharedStateHandle<Simulator>,
     revision: u64,
 }
 
@@ -49,7 +49,7 @@ impl Release {
         values.server.pod.startup_seconds = 20;
         values.server.pod.termination_grace_period_seconds = 5;
         values.hook.deadline_seconds = 90;
-        let ground = Arc::new(Mutex::new(Ground::new(Simulator::default())));
+        let ground = Arc::new(Mutex::new(SharedState::new(Simulator::default())));
         let release = Self {
             values,
             kill_after: None,
@@ -187,7 +187,7 @@ impl Release {
             rest.chars().take_while(|letter| *letter != '`').collect();
     }
 
-    pub fn heal(&mut self) -> Healing {
+    pub fn heal(&mut self) -> HealingOutcome {
         self.revision += 1;
         let identity = format!("repair-{}", self.revision);
         let repairs = release::repairs(&self.desired());

@@ -2,7 +2,7 @@
 
 use midships_client_rabbitmq::QueueType;
 use midships_client_rabbitmq::definitions::Id;
-use midships_engine::repair::Healing;
+use midships_engine::repair::HealingOutcome;
 use midships_engine::step::Phase;
 use midships_model::fields::Bytes;
 use midships_model::rabbitmq::topology::Topology;
@@ -25,7 +25,7 @@ fn scaling_in_both_directions_reuses_retained_volumes() {
     release.upgrade().unwrap();
     assert_eq!(
         (release.heal(), release.writes()),
-        (Healing::Healthy, writes)
+        (HealingOutcome::Healthy, writes)
     );
 }
 
@@ -137,7 +137,7 @@ fn a_confirmation_forces_one_recovery_only() {
             release.edit(|cluster| (0..lost).for_each(|ordinal| cluster.lose_disk(ordinal)));
             let refusal = release.refusal();
             release.confirm(&refusal);
-            assert!(matches!(release.heal(), Healing::Skipped(_)));
+            assert!(matches!(release.heal(), HealingOutcome::Skipped(_)));
             release.upgrade().unwrap();
             release.assert_healthy();
         }
@@ -164,7 +164,7 @@ fn cookie_rotation_needs_confirmation() {
     release.edit(|cluster| cluster.secret_cookie.push_str("new"));
     assert!(release.refusal().contains("cookie.allowRotation"));
     release.values.cookie.allow_rotation = true;
-    assert_eq!(release.heal(), Healing::Healthy);
+    assert_eq!(release.heal(), HealingOutcome::Healthy);
     release.upgrade().unwrap();
     release.assert_healthy();
     assert!(

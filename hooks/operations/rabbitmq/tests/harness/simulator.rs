@@ -9,7 +9,7 @@ use midships_engine::step::Moment;
 use midships_model::rabbitmq::Values;
 use midships_model::rabbitmq::version::Version;
 use midships_operations_rabbitmq::agent::{Mode, Record, Report, Role, Server};
-use midships_operations_rabbitmq::formation::{Decision, Situation};
+use midships_operations_rabbitmq::formation::{Decision, FormationInputs};
 use midships_operations_rabbitmq::{Names, compatibility};
 use serde_json::json;
 
@@ -313,7 +313,7 @@ impl Simulator {
         let replicas = self.applied["replicas"].parse().unwrap();
         for &ordinal in &agents {
             let own = reports.remove(&ordinal).unwrap();
-            let decision = Situation {
+            let decision = FormationInputs {
                 names: &names(),
                 ordinal,
                 replicas,

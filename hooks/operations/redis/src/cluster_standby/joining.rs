@@ -8,7 +8,7 @@ use midships_operations_workloads::verdict::{act, wait};
 use super::site::{Assessment, Member, Site};
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
-use crate::view::{Standing, View};
+use crate::view::{ServerClusterView, View};
 
 /// A server claims every slot in which it has a key. A stray key must not take a slot from the shard that has its data.
 pub(super) fn stray_slots_dropped(
@@ -35,7 +35,7 @@ pub(super) fn stray_slots_dropped(
 /// Whether a server has data and is outside the cluster: it is still a standby, or was promoted and then replaced.
 pub(super) fn is_left_over(one: Member, seen: &Observation) -> bool {
     let is_alone = |nodes| {
-        Standing {
+        ServerClusterView {
             server: one.server,
             nodes,
         }

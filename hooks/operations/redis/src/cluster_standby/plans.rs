@@ -3,7 +3,7 @@
 use midships_client_kubernetes::growth;
 use midships_client_redis::{SLOTS, Slots};
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
-use midships_engine::step::{Limits, Operation, Phase, Planning, Problem, Verdict};
+use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem, Verdict};
 use midships_model::redis::cluster_standby::{
     ACCEPTED, Dataset, FIRST_FENCE, HANDOVER, INTENT, PROMOTED, PROMOTION, Record, STATUS, STOP,
 };
@@ -466,7 +466,7 @@ impl Operation for SiteOperation {
         seen.unasked(queries)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<SiteStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<SiteStep> {
         let steps = match self.plan {
             Plan::RefuseStandby => self.refuse_standby(seen),
             Plan::Demote => self.demote(seen),
@@ -475,12 +475,12 @@ impl Operation for SiteOperation {
             Plan::Join => self.join(seen),
         };
         match steps {
-            Ok(steps) if steps.is_empty() => Planning::Nothing {
+            Ok(steps) if steps.is_empty() => PlanningOutcome::Nothing {
                 why: "the servers have the site's role".to_owned(),
             },
-            Ok(steps) => Planning::Steps(steps),
-            Err(PlanningObstacle::Refused(problem)) => Planning::Refused(problem),
-            Err(PlanningObstacle::Waiting(why)) => Planning::Wait {
+            Ok(steps) => PlanningOutcome::Steps(steps),
+            Err(PlanningObstacle::Refused(problem)) => PlanningOutcome::Refused(problem),
+            Err(PlanningObstacle::Waiting(why)) => PlanningOutcome::Wait {
                 otherwise: Problem::new(
                     ROLE,
                     format!("the role cannot change: {why}"),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use midships_client_redis::site_role::Order;
 use midships_engine::step::{Problem, Verdict};
 use midships_model::redis::cluster_standby::{
-    ANNOUNCED, Dataset, Holder, INTENT, ORIGIN, PROMOTION, Record, STOP, Stop, Stopped,
+    ANNOUNCED, Dataset, Holder, INTENT, ORIGIN, PROMOTION, Record, STOP, Stop, StopResponse,
 };
 use midships_operations_workloads::verdict::{act, wait};
 
@@ -13,7 +13,7 @@ use super::command::{SiteCommand, remove, set};
 use super::site::{Assessment, BACK_OFF_SECONDS, Member, Site, failure, now, wait_up_to};
 use crate::query::Observation;
 use crate::steps::condition::PendingReason;
-use crate::view::{Standing, View};
+use crate::view::{ServerClusterView, View};
 
 /// How long the feeder may take to acknowledge a request. `SERVER_SECONDS` is how long a server may
 /// be unresponsive before another one replaces it.
@@ -236,11 +236,11 @@ pub(super) fn copy_chosen(
         .and_then(|it| it.stop.as_ref())
         .filter(|it| it.id == id && (it.is_final || is_running));
     match stopped {
-        Some(Stopped {
+        Some(StopResponse {
             refusal: Some(refusal),
             ..
         }) if !skips_feeder => Ok(failure(refusal)),
-        Some(Stopped {
+        Some(StopResponse {
             is_final: false, ..
         }) if !skips_feeder => Ok(wait("the shards are applying the rest of the recording")),
         Some(stopped) => Ok(choose(site, id, &record, stopped, may_guess, seen)),
@@ -253,7 +253,9 @@ pub(super) fn copy_chosen(
             Ok(
                 match wait_up_to(seconds, "the feeder has not responded yet", seen) {
                     Some(waiting) => waiting,
-                    None if may_guess => choose(site, id, &record, &Stopped::default(), true, seen),
+                    None if may_guess => {
+                        choose(site, id, &record, &StopResponse::default(), true, seen)
+                    }
                     None => Verdict::Fail(Problem::new(
                         format!("Deployment {}-standby", site.cluster),
                         "the feeder is not running, so the other site cannot be checked",
@@ -271,7 +273,7 @@ fn choose(
     site: &Site,
     id: u64,
     record: &Record,
-    stopped: &Stopped,
+    stopped: &StopResponse,
     may_guess: bool,
     seen: &Observation,
 ) -> Verdict<SiteCommand> {
@@ -372,7 +374,7 @@ fn old_cluster_dissolved(site: &Site, copy: &Dataset, seen: &Observation) -> Ass
             return Ok(wait(format!("pod {} is loading its data", one.server.pod)));
         }
         let nodes = View::new(seen).nodes(one.server)?;
-        if !(Standing {
+        if !(ServerClusterView {
             server: one.server,
             nodes,
         })

@@ -7,7 +7,7 @@ use midships_client_redis::{self as redis, Information, Request};
 use midships_engine::journal::hash;
 use midships_engine::step::{Problem, Verdict};
 use midships_model::manifest::values::ClusterReplication;
-use midships_model::redis::cluster_standby::{FIRST_FENCE, Record, SUFFIX, Stream, Trouble};
+use midships_model::redis::cluster_standby::{FIRST_FENCE, Record, SUFFIX, StandbyProblem, Stream};
 use midships_model::redis::replication::Role;
 use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
@@ -330,6 +330,6 @@ pub(super) fn wait_up_to(
         .then(|| midships_operations_workloads::verdict::remembering(why, SINCE, since))
 }
 
-pub(super) fn failure(trouble: &Trouble) -> Verdict<SiteCommand> {
+pub(super) fn failure(trouble: &StandbyProblem) -> Verdict<SiteCommand> {
     Verdict::Fail(Problem::new(&trouble.object, &trouble.why, &trouble.remedy))
 }

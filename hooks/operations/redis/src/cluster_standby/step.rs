@@ -25,12 +25,12 @@ pub enum SiteStep {
     /// A regular step. These also form the cluster after a promotion.
     Usual(RedisStep),
     /// A step of a role change.
-    Own(OwnStep),
+    Own(RoleChangeStep),
 }
 
 /// A step of a role change: a goal, and the site that must reach it.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct OwnStep {
+pub struct RoleChangeStep {
     site: Site,
     #[serde(flatten)]
     goal: Goal,
@@ -81,14 +81,14 @@ pub(super) enum Goal {
 
 impl Goal {
     pub(super) fn at(self, site: &Site) -> SiteStep {
-        SiteStep::Own(OwnStep {
+        SiteStep::Own(RoleChangeStep {
             site: site.clone(),
             goal: self,
         })
     }
 }
 
-impl OwnStep {
+impl RoleChangeStep {
     fn name(&self) -> String {
         match &self.goal {
             Goal::DataSaved { .. } => "data_saved",
@@ -176,7 +176,7 @@ impl Step for SiteStep {
     }
 
     fn limits(&self) -> Limits {
-        let OwnStep { site, goal } = match self {
+        let RoleChangeStep { site, goal } = match self {
             Self::Usual(step) => return step.limits(),
             Self::Own(step) => step,
         };

@@ -3,12 +3,14 @@
 use midships_client_redis::migration::{Party, Task};
 use midships_client_redis::{Failover, Request, Slots};
 use midships_engine::simulation::{BEGINNING, Simulation};
-use midships_engine::step::{Direction, Memory, Operation, Phase, Planning, Seen, Step, Verdict};
+use midships_engine::step::{
+    Direction, Memory, Operation, Phase, PlanningOutcome, Responses, Step, Verdict,
+};
 use midships_model::redis::version::Version;
 
 use crate::configure_servers::ConfigureServers;
 use crate::desired::Desired;
-use crate::place_slots::{PlaceSlots, Placing};
+use crate::place_slots::{MigrationPurpose, PlaceSlots};
 use crate::query::Observation;
 use crate::restart_nodes::RestartNodes;
 use crate::simulation::{Cluster, desired};
@@ -22,7 +24,7 @@ fn observed(
     memory: &Memory,
     observe: impl Fn(&Observation) -> Vec<Query>,
 ) -> Observation {
-    let mut seen = Seen::new(BEGINNING, memory.clone());
+    let mut seen = Responses::new(BEGINNING, memory.clone());
     loop {
         let queries = observe(&seen);
         if queries.is_empty() {
@@ -39,7 +41,7 @@ fn observed(
 fn planned(
     cluster: &mut Cluster,
     operation: &impl Operation<Step = RedisStep>,
-) -> Planning<RedisStep> {
+) -> PlanningOutcome<RedisStep> {
     operation.plan(&observed(cluster, &Memory::new(), |seen| {
         operation.observe(seen)
     }))
@@ -61,7 +63,7 @@ fn judged(cluster: &mut Cluster, step: &RedisStep) -> Verdict<Command> {
 fn renewing_a_master(cluster: Cluster, wanted: &Desired) -> Verdict<Command> {
     let mut cluster = cluster.with_new_template();
     let operation = RestartNodes::new(wanted.clone(), Phase::After);
-    let Planning::Steps(steps) = planned(&mut cluster, &operation) else {
+    let PlanningOutcome::Steps(steps) = planned(&mut cluster, &operation) else {
         panic!("there is nothing to renew");
     };
     let of_master = |step: &&RedisStep| step.name().ends_with("shard-0-0");
@@ -88,7 +90,7 @@ fn a_master_hands_over_before_it_goes_and_only_to_who_has_its_data() {
 
 #[test]
 fn shards_stay_whose_keys_do_not_fit_into_the_others() {
-    let operation = PlaceSlots::new(desired(2, 0), Placing::DrainShards, Phase::Before);
+    let operation = PlaceSlots::new(desired(2, 0), MigrationPurpose::DrainShards, Phase::Before);
     let standing = Cluster::standing(&desired(3, 0)).with_keys(
         "shop-redis-cluster-shard-2-0",
         12_000.try_into().unwrap(),
@@ -97,7 +99,11 @@ fn shards_stay_whose_keys_do_not_fit_into_the_others() {
     for (bound, fits) in [("40000", false), ("80000", false), ("120000", true)] {
         let mut cluster = standing.clone().with_setting("maxmemory", bound);
         let planning = planned(&mut cluster, &operation);
-        assert_eq!(matches!(planning, Planning::Steps(_)), fits, "{planning:?}");
+        assert_eq!(
+            matches!(planning, PlanningOutcome::Steps(_)),
+            fits,
+            "{planning:?}"
+        );
     }
 }
 
@@ -110,20 +116,26 @@ fn a_version_that_cannot_read_what_servers_have_written_is_refused() {
         };
         let operation = ConfigureServers::new(wanted, Phase::Before);
         let planning = planned(&mut Cluster::standing(&desired(3, 1)), &operation);
-        let found = matches!(planning, Planning::Refused(_));
+        let found = matches!(planning, PlanningOutcome::Refused(_));
         assert_eq!(found, is_refused, "{version:?} {planning:?}");
     }
 }
 
 #[test]
 fn shards_without_their_statefulset_do_not_leave() {
-    let operation = PlaceSlots::new(desired(3, 0), Placing::DrainShards, Phase::Before);
+    let operation = PlaceSlots::new(desired(3, 0), MigrationPurpose::DrainShards, Phase::Before);
     let standing = Cluster::standing(&desired(4, 0));
     let planning = planned(&mut standing.clone(), &operation);
-    assert!(matches!(planning, Planning::Steps(_)), "{planning:?}");
+    assert!(
+        matches!(planning, PlanningOutcome::Steps(_)),
+        "{planning:?}"
+    );
     let mut without = standing.without_stateful_set("shop-redis-cluster-shard-3");
     let planning = planned(&mut without, &operation);
-    assert!(matches!(planning, Planning::Wait { .. }), "{planning:?}");
+    assert!(
+        matches!(planning, PlanningOutcome::Wait { .. }),
+        "{planning:?}"
+    );
 }
 
 #[test]

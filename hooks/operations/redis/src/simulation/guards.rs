@@ -3,7 +3,7 @@
 use midships_client_kubernetes::{self as kubernetes, DataVolume, Pod, StatefulSet};
 use midships_client_redis::Request;
 use midships_engine::simulation::{BEGINNING, Simulation};
-use midships_engine::step::{Memory, Operation, Planning, Unanswered, Verdict};
+use midships_engine::step::{Memory, Operation, PlanningOutcome, Unanswered, Verdict};
 use midships_model::fields::{AccessMode, Storage, StorageMode};
 
 use super::platform::{Platform, Topology, Values};
@@ -12,7 +12,7 @@ use crate::check_data::CHECK_DATA;
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::condition::Condition;
-use crate::steps::dead_pods::Fleet;
+use crate::steps::dead_pods::ReleasePods;
 use crate::survey::Trigger;
 use crate::vocabulary::{Answer, Query};
 
@@ -40,7 +40,7 @@ fn refused_field(
 ) -> Option<String> {
     let platform = Platform::running(Values::of(mode));
     match operation.plan(&observe(platform, |seen| operation.observe(seen), edit)) {
-        Planning::Refused(problem) => Some(problem.object),
+        PlanningOutcome::Refused(problem) => Some(problem.object),
         _ => None,
     }
 }
@@ -220,7 +220,7 @@ fn a_change_of_a_pvc_template_is_refused_before_the_apply() {
 #[test]
 fn a_server_that_loads_from_an_empty_dir_is_not_evicted() {
     let values = Values::of(Topology::Cluster);
-    let fleet = Fleet::of(&values.desired(), false);
+    let fleet = ReleasePods::of(&values.desired(), false);
     for is_empty_dir in [false, true] {
         let edit = |query: &Query, response: &mut Response| {
             for pod in pods(response) {

@@ -7,12 +7,12 @@ use midships_client_redis::slot_imports::SlotImports;
 use midships_client_redis::{Request, Stage};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld, Simulation, locked};
+use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locked};
 use midships_engine::step::{Phase, Unanswered};
 use midships_engine::world::CommandFault;
 
 use super::*;
-use crate::place_slots::{PlaceSlots, Placing};
+use crate::place_slots::{MigrationPurpose, PlaceSlots};
 use crate::vocabulary::{Answer, Command, Query};
 
 /// A cluster in which a failed migration stays active until it is canceled.
@@ -122,8 +122,12 @@ impl Simulation for ImportingCluster {
 /// Scales from two shards to three.
 fn rebalance(prepare: impl Fn(Cluster) -> Cluster) -> (Outcome, Cluster) {
     let start = prepare(Cluster::standing(&desired(3, 0)).with_owners(&desired(2, 0)));
-    let ground = Arc::new(Mutex::new(Ground::new(ImportingCluster(start))));
-    let operation = PlaceSlots::new(desired(3, 0), Placing::RebalanceSlots, Phase::After);
+    let ground = Arc::new(Mutex::new(SharedState::new(ImportingCluster(start))));
+    let operation = PlaceSlots::new(
+        desired(3, 0),
+        MigrationPurpose::RebalanceSlots,
+        Phase::After,
+    );
     let outcome = runner::run(&mut SimulatedWorld::new(&ground, "job"), &operation, "job").unwrap();
     let mut end = locked(&ground).simulation.clone();
     end.invariant().unwrap();

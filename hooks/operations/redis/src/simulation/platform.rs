@@ -39,7 +39,7 @@ pub(super) struct Values {
     pub(super) capacity: usize,
     pub(super) limit: u64,
     pub(super) databases: u32,
-    pub(super) shown: Shown,
+    pub(super) shown: ProvidedPasswords,
     /// Only the default class exists.
     pub(super) class: &'static str,
     pub(super) volume: u64,
@@ -57,7 +57,7 @@ impl Values {
             capacity: 1_000,
             limit: 256,
             databases: 16,
-            shown: Shown::Alone,
+            shown: ProvidedPasswords::Alone,
             class: "",
             volume: 1_024,
             discards: false,
@@ -577,7 +577,7 @@ impl Simulation for Platform {
                     serde_json::json!({"values": {"server": {"resources": {"limits": limits}}}});
                 map.data.insert("desired.json".to_owned(), file.to_string());
             }
-            (Answer::Redis(_), _) if self.cluster.desired.shown == Shown::Nothing => {
+            (Answer::Redis(_), _) if self.cluster.desired.shown == ProvidedPasswords::Nothing => {
                 return Err(declined("NOAUTH Authentication required."));
             }
             (Answer::Redis(redis::Answer::Nodes(nodes)), _) => {

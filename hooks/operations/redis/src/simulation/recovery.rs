@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use midships_client_redis::SLOTS;
 use midships_engine::report::Outcome;
-use midships_engine::runner::{self, Surveys};
-use midships_engine::simulation::{Fault, Ground, Shared, SimulatedWorld, locked};
+use midships_engine::runner::{self, PlanningTime};
+use midships_engine::simulation::{Fault, Shared, SharedState, SimulatedWorld, locked};
 use midships_engine::step::{Operation, Phase};
 
 use super::platform::{Platform, Topology, UNSCHEDULABLE, Values};
@@ -40,7 +40,7 @@ impl Helm {
     fn on(platform: Platform) -> Self {
         Self {
             deployed: platform.applied,
-            ground: Arc::new(Mutex::new(Ground::new(platform))),
+            ground: Arc::new(Mutex::new(SharedState::new(platform))),
             log: Vec::new(),
         }
     }
@@ -57,7 +57,7 @@ impl Helm {
         helm
     }
 
-    fn ground(&self) -> MutexGuard<'_, Ground<Platform>> {
+    fn ground(&self) -> MutexGuard<'_, SharedState<Platform>> {
         locked(&self.ground)
     }
 
@@ -65,7 +65,7 @@ impl Helm {
     fn job(
         &mut self,
         operations: &[Box<dyn Operation<Step = RedisStep>>],
-        surveys: Surveys,
+        surveys: PlanningTime,
         timeout: usize,
     ) -> Result<bool, String> {
         let name = format!("job-{}", self.log.len());
@@ -92,7 +92,7 @@ impl Helm {
             release::surveys(phase),
             timeout,
         );
-        self.ground().simulation.cluster.desired.shown = Shown::Alone;
+        self.ground().simulation.cluster.desired.shown = ProvidedPasswords::Alone;
         result
     }
 
@@ -133,7 +133,7 @@ impl Helm {
 
     fn heal(&mut self) -> Result<bool, String> {
         let desired = self.ground().simulation.applied.desired();
-        self.job(&release::repairs(&desired), Surveys::InTurn, TIMEOUT)
+        self.job(&release::repairs(&desired), PlanningTime::InTurn, TIMEOUT)
     }
 
     fn lose(&self, pod: &str) {
@@ -242,7 +242,7 @@ fn turning_the_password_off_is_refused_where_servers_connect_to_each_other() {
     for good in [Topology::Sentinel, Topology::Cluster].map(Values::of) {
         Helm::running(good).refuse(
             Values {
-                shown: Shown::Nothing,
+                shown: ProvidedPasswords::Nothing,
                 ..good
             },
             "authentication.source",
@@ -255,9 +255,11 @@ fn a_password_that_the_apply_has_replaced_is_refused_with_the_way_back() {
     for good in MODES.map(Values::of) {
         let mut helm = Helm::running(good);
         // The servers reject every request.
-        helm.ground().simulation.cluster.desired.shown = Shown::Nothing;
+        helm.ground().simulation.cluster.desired.shown = ProvidedPasswords::Nothing;
         let operations = release::operations(&good.desired(), Phase::After);
-        let error = helm.job(&operations, Surveys::InTurn, TIMEOUT).unwrap_err();
+        let error = helm
+            .job(&operations, PlanningTime::InTurn, TIMEOUT)
+            .unwrap_err();
         assert!(error.contains("`previous-`"), "{error}");
     }
 }

@@ -12,7 +12,7 @@ use super::{
     BYTES_OF_A_KEY, COPYING, Cluster, FORGETTING, HEARD, KnownNode, MEETING, PORT, PasswordState,
     SETTLING, SimulatedServer,
 };
-use crate::desired::Shown;
+use crate::desired::ProvidedPasswords;
 use crate::steps::addresses::{ADDRESS, NAME};
 use crate::steps::leaving::PRIORITY;
 
@@ -385,7 +385,7 @@ impl SimulatedServer {
     pub(super) fn answer(
         &self,
         now: Moment,
-        shown: Shown,
+        shown: ProvidedPasswords,
         request: &Request,
     ) -> Option<redis::Answer> {
         Some(match request {

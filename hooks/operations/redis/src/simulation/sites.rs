@@ -10,7 +10,7 @@ use midships_client_redis::{Information, Request};
 use midships_engine::harness::{Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{BEGINNING, Ground, SimulatedWorld, Simulation, locked};
+use midships_engine::simulation::{BEGINNING, SharedState, SimulatedWorld, Simulation, locked};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
 use midships_model::redis::replication::Role::{self, Primary, Standby};
@@ -111,7 +111,7 @@ impl Sites {
     }
 
     fn run(self, desired: Desired, run: Trigger) -> (Outcome, Self) {
-        let ground = Arc::new(Mutex::new(Ground::new(self)));
+        let ground = Arc::new(Mutex::new(SharedState::new(self)));
         let mut world = SimulatedWorld::new(&ground, "job");
         let outcome = runner::run(&mut world, &CHANGE_ROLE.bind(desired, run), "job").unwrap();
         (outcome, locked(&ground).simulation.clone())

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::configure_servers::enforced_settings;
 use crate::desired::{Desired, SHARD_LABEL, Server, Shard};
-use crate::guard::Clearance;
+use crate::guard::EvictionPermit;
 use crate::steps::addresses::{AnnounceSettings, OF_NODE, OF_POD};
 use crate::steps::leaving::PRIORITY;
 
@@ -223,7 +223,7 @@ impl Cluster {
     }
 
     /// Evicts a pod. Its replacement starts after a delay.
-    pub(super) fn evict(&mut self, clearance: &Clearance) {
+    pub(super) fn evict(&mut self, clearance: &EvictionPermit) {
         let (now, template) = (self.now, self.template);
         let pod = clearance.pod();
         if self.sentinels.values().any(|one| one.server.pod == pod) {
@@ -259,7 +259,7 @@ impl Cluster {
     }
 
     /// Evicts a Sentinel. Its replacement starts after a delay.
-    fn evict_sentinel(&mut self, clearance: &Clearance) {
+    fn evict_sentinel(&mut self, clearance: &EvictionPermit) {
         let (now, template) = (self.now, self.template);
         let pod = clearance.pod();
         let away = self.sentinels.values().any(|one| one.up_from > now);
@@ -278,7 +278,7 @@ impl Cluster {
     }
 
     /// Before a master's pod stops, the Sentinels promote a replica that they know to be in sync.
-    fn hand_over(&mut self, clearance: &Clearance) {
+    fn hand_over(&mut self, clearance: &EvictionPermit) {
         let now = self.now;
         let is_master = self.servers.values().any(|one| {
             one.uid() == clearance.uid() && one.role == Role::Master && one.up_from <= now

@@ -2,7 +2,7 @@
 
 use midships_client_redis::role::{ANNOUNCED_IP, MIN_REPLICAS};
 use midships_client_redis::{self as redis, Information, Request};
-use midships_operations_workloads::discard::{self, Extent, Lineage};
+use midships_operations_workloads::discard::{self, Lineage, LogRange};
 
 use crate::query::Observation;
 use crate::vocabulary::{Answer, Query};
@@ -98,7 +98,7 @@ impl<'a> Status<'a> {
     pub fn includes(self, other: Self) -> bool {
         // A server that has loaded its data from disk may have keys at offset 0.
         let extent =
-            |status: Self| Extent::new(0, status.offset().unsigned_abs().saturating_add(1));
+            |status: Self| LogRange::new(0, status.offset().unsigned_abs().saturating_add(1));
         discard::check(extent(other), extent(self), lineage(other.0, self.0)).is_ok()
     }
 }

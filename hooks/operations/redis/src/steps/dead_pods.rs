@@ -11,7 +11,7 @@ use super::condition::{Assessment, Condition, repair_limits};
 use crate::desired::{Desired, Server};
 use crate::guard;
 use crate::query::Observation;
-use crate::view::{Standing, View, ask_pods, ask_replication, ask_stateful_sets};
+use crate::view::{ServerClusterView, View, ask_pods, ask_replication, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
 
 /// The section of `INFO` that reports whether a server is loading its data.
@@ -19,7 +19,7 @@ const PERSISTENCE: &str = "persistence";
 
 /// The pods of a release.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Fleet {
+pub struct ReleasePods {
     cluster: String,
     servers: Vec<Server>,
     sentinels: Vec<Server>,
@@ -34,7 +34,7 @@ struct OutdatedPod<'a> {
     set: &'a StatefulSet,
 }
 
-impl Fleet {
+impl ReleasePods {
     pub(crate) fn of(desired: &Desired, is_scheduled: bool) -> Self {
         Self {
             cluster: desired.full_name.clone(),
@@ -102,7 +102,7 @@ impl Fleet {
             Ok(state) if state.truth("loading") == Some(true) => is_failing && !loses_files,
             Ok(_) if self.is_cluster => view
                 .nodes(server)
-                .is_ok_and(|nodes| Standing { server, nodes }.is_alone()),
+                .is_ok_and(|nodes| ServerClusterView { server, nodes }.is_alone()),
             Ok(_) => {
                 !loses_files
                     && view
@@ -113,7 +113,7 @@ impl Fleet {
     }
 }
 
-impl Condition for Fleet {
+impl Condition for ReleasePods {
     fn limits(&self) -> Limits {
         repair_limits()
     }

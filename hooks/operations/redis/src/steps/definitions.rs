@@ -13,7 +13,7 @@ use midships_operations_workloads::verdict::{act, wait};
 use super::condition::{Assessment, Condition};
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
-use crate::view::{Landscape, View, another, ask_nodes, ask_replication, describe_failures};
+use crate::view::{ClusterTopology, View, another, ask_nodes, ask_replication, describe_failures};
 use crate::vocabulary::{Command, Query};
 
 /// Copies ACL users and functions to new servers.
@@ -96,7 +96,7 @@ pub(crate) fn assess(shards: &[Shard], is_cluster: bool, view: View<'_>) -> Verd
 /// Gives a restarted server of a cluster its users back: those of its master, or of the other masters if it is one.
 pub(crate) fn restore_in_cluster(
     server: &Server,
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     view: View<'_>,
 ) -> Verdict<Command> {
     let shard = landscape
@@ -126,7 +126,7 @@ fn master_of_set<'a>(servers: &'a [Server], view: View<'_>) -> Option<&'a Server
     })
 }
 
-fn owners<'a>(landscape: &Landscape<'a>) -> Vec<&'a Server> {
+fn owners<'a>(landscape: &ClusterTopology<'a>) -> Vec<&'a Server> {
     landscape
         .shards()
         .iter()

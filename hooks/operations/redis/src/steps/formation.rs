@@ -9,7 +9,7 @@ use super::condition::{Assessment, Condition, HANDING_OVER_SECONDS, limits};
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
-use crate::view::{Landscape, View, ask_health, ask_nodes, members, without_master};
+use crate::view::{ClusterTopology, View, ask_health, ask_nodes, members, without_master};
 use crate::vocabulary::{Command, Query};
 use crate::waits::SINCE;
 
@@ -71,7 +71,7 @@ impl Condition for NodesMet<'_> {
     }
 }
 
-pub(crate) fn met(landscape: &Landscape<'_>, seen: &Observation) -> Verdict<Command> {
+pub(crate) fn met(landscape: &ClusterTopology<'_>, seen: &Observation) -> Verdict<Command> {
     let servers: Vec<_> = landscape.servers().collect();
     let pairs = servers.len() * servers.len().saturating_sub(1);
     let lacks = |one: usize| {
@@ -164,7 +164,7 @@ impl Condition for ReplicasAttached<'_> {
 /// Attaches each server to its shard's master. A replica of a node outside `landscape` may hold the
 /// last copy of that node's keys, so it is reattached only if `known` accepts the node.
 pub(crate) fn attached(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     known: impl Fn(&NodeId) -> bool,
 ) -> Verdict<Command> {
     let mut commands = Vec::new();
@@ -335,7 +335,7 @@ impl Condition for ClusterServing<'_> {
     }
 }
 
-pub(crate) fn serving(landscape: &Landscape<'_>, view: View<'_>) -> Verdict<Command> {
+pub(crate) fn serving(landscape: &ClusterTopology<'_>, view: View<'_>) -> Verdict<Command> {
     let mut missing = Vec::new();
     let mut first_owners = None;
     for one in landscape.servers() {

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::condition::{Assessment, Condition, HANDING_OVER_SECONDS, limits};
 use crate::departure;
 use crate::desired::{Server, Watch};
-use crate::guard::{self, Clearance};
+use crate::guard::{self, EvictionPermit};
 use crate::query::Observation;
 use crate::view::{
     View, ask_configuration, ask_pods, ask_replication, ask_sentinels, describe_failures,
@@ -36,7 +36,7 @@ const LEAVES: &str = "leaves";
 
 /// The scale-in of a Sentinel release, as the plan stores it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Leaving {
+pub struct SentinelScaleIn {
     /// The release's full name.
     pub cluster: String,
     /// The remaining servers.
@@ -49,7 +49,7 @@ pub struct Leaving {
     pub least: u32,
 }
 
-impl Leaving {
+impl SentinelScaleIn {
     fn servers(&self) -> impl Iterator<Item = &Server> {
         self.staying.iter().chain(&self.leaving)
     }
@@ -121,7 +121,7 @@ impl Leaving {
     }
 
     /// Allows the eviction of a removed master once the Sentinels would promote a remaining server.
-    fn clear(&self, master: &Server, view: View<'_>) -> Result<Clearance, String> {
+    fn clear(&self, master: &Server, view: View<'_>) -> Result<EvictionPermit, String> {
         let pods = view
             .pods(&self.cluster)
             .map_err(|one| describe_failures(&[one]))?;
@@ -140,7 +140,7 @@ impl Leaving {
     }
 }
 
-impl Condition for Leaving {
+impl Condition for SentinelScaleIn {
     fn limits(&self) -> Limits {
         limits(HANDING_OVER_SECONDS)
     }

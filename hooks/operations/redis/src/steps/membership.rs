@@ -10,7 +10,7 @@ use midships_operations_workloads::verdict::wait;
 use super::condition::{Assessment, Condition, repair_limits};
 use crate::desired::Shard;
 use crate::query::Observation;
-use crate::view::{Landscape, Standing, View, ask_replication};
+use crate::view::{ClusterTopology, ServerClusterView, View, ask_replication};
 use crate::vocabulary::{Command, Query};
 
 /// Repairs the membership of a cluster.
@@ -77,7 +77,7 @@ pub(crate) fn assess(
 
 /// Promotes surviving replicas and attaches empty servers. `is_complete` says that every server of the release responded.
 pub(crate) fn rejoin(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     is_complete: bool,
     view: View<'_>,
 ) -> Option<Verdict<Command>> {
@@ -89,13 +89,16 @@ pub(crate) fn rejoin(
 }
 
 /// The master of a replica, if it is none of the servers that responded.
-fn missing_master<'a>(replica: &Standing<'a>, landscape: &Landscape<'_>) -> Option<&'a Node> {
+fn missing_master<'a>(
+    replica: &ServerClusterView<'a>,
+    landscape: &ClusterTopology<'_>,
+) -> Option<&'a Node> {
     let id = replica.followed().filter(|id| !landscape.has(id))?;
     replica.nodes.others.get(id)
 }
 
 /// Whether some server cannot reach a node. One whose address was reused is disconnected but may never be flagged as failed.
-fn is_unreachable(id: &NodeId, landscape: &Landscape<'_>) -> bool {
+fn is_unreachable(id: &NodeId, landscape: &ClusterTopology<'_>) -> bool {
     let mut opinions = landscape
         .servers()
         .filter_map(|one| one.nodes.others.get(id));
@@ -103,13 +106,13 @@ fn is_unreachable(id: &NodeId, landscape: &Landscape<'_>) -> bool {
 }
 
 /// Whether a server is new or knows another one of the release. Meeting any other server could merge two clusters.
-fn belongs(server: &Standing<'_>, landscape: &Landscape<'_>) -> bool {
+fn belongs(server: &ServerClusterView<'_>, landscape: &ClusterTopology<'_>) -> bool {
     server.is_alone() || server.nodes.others.keys().any(|id| landscape.has(id))
 }
 
 /// Refuses a server that knows only foreign nodes, unless it is a master whose slots no other server claims.
-fn foreign(landscape: &Landscape<'_>) -> Option<Verdict<Command>> {
-    let overlaps = |one: &Standing<'_>| {
+fn foreign(landscape: &ClusterTopology<'_>) -> Option<Verdict<Command>> {
+    let overlaps = |one: &ServerClusterView<'_>| {
         landscape.servers().any(|other| {
             other.server != one.server && !other.myself().slots.and(&one.myself().slots).is_empty()
         })
@@ -129,7 +132,7 @@ fn foreign(landscape: &Landscape<'_>) -> Option<Verdict<Command>> {
 
 fn promote<'a>(
     shard: &'a Shard,
-    landscape: &Landscape<'a>,
+    landscape: &ClusterTopology<'a>,
     is_complete: bool,
     view: View<'_>,
 ) -> Option<Verdict<Command>> {
@@ -186,7 +189,7 @@ fn promote<'a>(
 
 fn attach<'a>(
     shard: &'a Shard,
-    landscape: &Landscape<'a>,
+    landscape: &ClusterTopology<'a>,
     is_complete: bool,
 ) -> Option<Verdict<Command>> {
     let master = landscape.master(shard)?;
@@ -230,7 +233,7 @@ fn attach<'a>(
 
 /// Resets one server of a shard that an abandoned scale-in has drained, so that the shard has a
 /// master again. The server only replicates another shard, so no data is lost.
-fn reset_drained(landscape: &Landscape<'_>) -> Option<Verdict<Command>> {
+fn reset_drained(landscape: &ClusterTopology<'_>) -> Option<Verdict<Command>> {
     let shard = landscape
         .shards()
         .iter()
@@ -243,7 +246,7 @@ fn reset_drained(landscape: &Landscape<'_>) -> Option<Verdict<Command>> {
     (landscape.owned() == Slots::all()).then(|| act(&first, Request::ResetReplica, why))
 }
 
-fn forget(landscape: &Landscape<'_>, discards_lost_slots: bool) -> Option<Verdict<Command>> {
+fn forget(landscape: &ClusterTopology<'_>, discards_lost_slots: bool) -> Option<Verdict<Command>> {
     let owned = landscape.owned();
     let mut commands = Vec::new();
     for (server, node) in landscape.strangers() {
@@ -270,7 +273,7 @@ fn forget(landscape: &Landscape<'_>, discards_lost_slots: bool) -> Option<Verdic
 
 /// Assigns all unassigned slots to the master with the fewest slots. Rebalancing spreads them
 /// afterwards. This gives up their keys, so it runs only with `shards.discardLostSlots`.
-fn assign_lost(landscape: &Landscape<'_>) -> Option<Verdict<Command>> {
+fn assign_lost(landscape: &ClusterTopology<'_>) -> Option<Verdict<Command>> {
     let lost = Slots::all().without(&landscape.assigned());
     let masters = landscape
         .shards()
@@ -285,7 +288,7 @@ fn assign_lost(landscape: &Landscape<'_>) -> Option<Verdict<Command>> {
     (!lost.is_empty()).then(|| act(&master, Request::AddSlots(lost), why))
 }
 
-fn lost_slots(slots: &Slots, landscape: &Landscape<'_>) -> Problem {
+fn lost_slots(slots: &Slots, landscape: &ClusterTopology<'_>) -> Problem {
     let empty = landscape
         .shards()
         .iter()
@@ -306,7 +309,7 @@ fn lost_slots(slots: &Slots, landscape: &Landscape<'_>) -> Problem {
     }
 }
 
-fn act(one: &Standing<'_>, request: Request, why: String) -> Verdict<Command> {
+fn act(one: &ServerClusterView<'_>, request: Request, why: String) -> Verdict<Command> {
     Verdict::Act {
         commands: vec![Command::redis(&one.server.address, request)],
         why,

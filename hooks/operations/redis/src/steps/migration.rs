@@ -5,7 +5,7 @@ use midships_operations_workloads::verdict::act;
 
 use super::condition::{Assessment, Condition};
 use crate::desired::Shard;
-use crate::flushing::{self, Flushing};
+use crate::flushing::{self, FsyncPolicies};
 use crate::imports::Imports;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
@@ -34,7 +34,7 @@ pub(crate) enum SlotGoal<'a> {
 /// Migrates slots between shards.
 pub(crate) struct Migration<'a> {
     pub shards: &'a [Shard],
-    pub flushing: Option<Flushing>,
+    pub flushing: Option<FsyncPolicies>,
     pub goal: SlotGoal<'a>,
 }
 

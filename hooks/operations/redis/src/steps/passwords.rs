@@ -6,7 +6,7 @@ use midships_operations_workloads::verdict::{remembering, wait};
 use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition, KUBELET_SECONDS, limits};
-use crate::desired::{Server, Shown, Watch};
+use crate::desired::{ProvidedPasswords, Server, Watch};
 use crate::query::Observation;
 use crate::view::{View, ask_passwords, describe_failures};
 use crate::vocabulary::{Command, Query};
@@ -20,7 +20,7 @@ pub(crate) const TAKEN: &str = "taken";
 
 /// The servers and Sentinels whose passwords are rotated.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Told {
+pub struct RotationTargets {
     /// The running servers.
     pub servers: Vec<Server>,
     /// The Sentinels, if the release has any.
@@ -31,7 +31,7 @@ pub struct Told {
     pub has_haproxy: bool,
 }
 
-impl Told {
+impl RotationTargets {
     /// Each server and Sentinel, with its kind.
     fn holders(&self) -> impl Iterator<Item = (&Server, Holder)> {
         let servers = self.servers.iter().map(|server| (server, Holder::Server));
@@ -52,7 +52,7 @@ impl Told {
     }
 
     /// Returns the next action toward all servers and Sentinels accepting exactly the passwords in the Secret.
-    pub(crate) fn assess(&self, shown: Shown, seen: &Observation) -> Verdict<Command> {
+    pub(crate) fn assess(&self, shown: ProvidedPasswords, seen: &Observation) -> Verdict<Command> {
         let view = View::new(seen);
         let (mut found, mut silent) = (Vec::new(), Vec::new());
         for (server, holder) in self.holders() {
@@ -61,7 +61,7 @@ impl Told {
                 Err(unanswered) => silent.push(unanswered),
             }
         }
-        let keeps_previous = shown == Shown::WithPrevious;
+        let keeps_previous = shown == ProvidedPasswords::WithPrevious;
         let takes = |one: &Passwords, password| one.taken.contains(&password);
         let lacks = |one: &Passwords| {
             !takes(one, Password::Current) || (keeps_previous && !takes(one, Password::Previous))
@@ -127,8 +127,8 @@ impl Told {
 
 /// Makes running servers and Sentinels accept exactly the passwords in the Secret.
 pub(crate) struct PasswordsRotated<'a> {
-    pub everybody: &'a Told,
-    pub shown: Shown,
+    pub everybody: &'a RotationTargets,
+    pub shown: ProvidedPasswords,
 }
 
 impl Condition for PasswordsRotated<'_> {

@@ -10,7 +10,7 @@ use super::condition::{Assessment, Condition};
 use super::definitions;
 use super::restart::{Renewal, RestartStage, evicting, stage, wait_for_confirmation};
 use crate::desired::{Server, Watch};
-use crate::guard::{self, Clearance};
+use crate::guard::{self, EvictionPermit};
 use crate::query::Observation;
 use crate::view::{View, ask_replication, ask_sentinels};
 use crate::vocabulary::{Command, Query};
@@ -85,7 +85,7 @@ impl Condition for SentinelRestarted<'_> {
     }
 }
 
-fn evicted(clearance: Result<Clearance, String>, pod: &str) -> Verdict<Command> {
+fn evicted(clearance: Result<EvictionPermit, String>, pod: &str) -> Verdict<Command> {
     match clearance {
         Ok(clearance) => evicting(clearance, pod),
         Err(why) => wait_for_confirmation(why),

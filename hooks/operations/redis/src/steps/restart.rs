@@ -11,11 +11,11 @@ use super::condition::{Assessment, Condition, limits};
 use super::definitions;
 use super::formation::{attached, met};
 use crate::desired::{Server, Shard};
-use crate::guard::{self, Clearance};
+use crate::guard::{self, EvictionPermit};
 use crate::query::Observation;
 use crate::view::{
-    Landscape, Standing, View, ask_health, ask_pods, ask_stateful_sets, describe_failures, members,
-    without_master,
+    ClusterTopology, ServerClusterView, View, ask_health, ask_pods, ask_stateful_sets,
+    describe_failures, members, without_master,
 };
 use crate::vocabulary::{Command, Query};
 
@@ -161,14 +161,14 @@ pub(crate) fn wait_for_confirmation(why: String) -> Verdict<Command> {
 }
 
 /// The verdict that evicts a cleared pod.
-pub(crate) fn evicting(clearance: Clearance, pod: &str) -> Verdict<Command> {
+pub(crate) fn evicting(clearance: EvictionPermit, pod: &str) -> Verdict<Command> {
     let why = format!("restarting pod {pod}, which is on an outdated revision");
     act([Command::Restart(clearance)], why)
 }
 
 /// Evicts an outdated server. A master with replicas switches over first.
 fn outdated(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     renewal: &Renewal,
     pod: &Pod,
     pods: &[Pod],
@@ -204,7 +204,7 @@ fn outdated(
 
 /// Waits until a restarted server has rejoined the cluster and is connected to its master.
 fn renewed(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     renewal: &Renewal,
     view: View<'_>,
     seen: &Observation,
@@ -229,7 +229,7 @@ fn renewed(
         return wait(format!("pod {name} reports cluster_state:fail"));
     }
     let is_replica =
-        |one: &Standing<'_>| one.server == &renewal.server && !one.myself().is_master();
+        |one: &ServerClusterView<'_>| one.server == &renewal.server && !one.myself().is_master();
     if landscape.servers().any(|one| is_replica(&one))
         && let Err(why) = guard::copied(&renewal.server, view)
     {
@@ -239,7 +239,7 @@ fn renewed(
 }
 
 /// The commands that forget failed nodes that match no server of the release.
-fn forget_failed_nodes(landscape: &Landscape<'_>) -> Vec<Command> {
+fn forget_failed_nodes(landscape: &ClusterTopology<'_>) -> Vec<Command> {
     let strangers = landscape.strangers();
     let failed = strangers.filter(|(_, node)| node.health == Health::Failed);
     failed

@@ -16,7 +16,7 @@ use crate::vocabulary::{Command, Query};
 /// A change to the StatefulSets of a release.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Adjustment {
+pub enum StatefulSetChange {
     /// Keep HostPath pods on the nodes of their data.
     Pin(Vec<Policy>),
     /// Delete objects so that Helm creates them from the new values.
@@ -35,7 +35,7 @@ pub enum Adjustment {
     },
 }
 
-impl Adjustment {
+impl StatefulSetChange {
     pub(crate) fn name(&self) -> &'static str {
         match self {
             Self::Pin(_) => "host_paths_pinned",
@@ -89,7 +89,7 @@ impl Adjustment {
 /// Applies an adjustment to a release.
 pub(crate) struct WorkloadsAdjusted<'a> {
     pub cluster: &'a str,
-    pub adjustment: &'a Adjustment,
+    pub adjustment: &'a StatefulSetChange,
 }
 
 impl Condition for WorkloadsAdjusted<'_> {

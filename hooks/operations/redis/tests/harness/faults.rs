@@ -7,24 +7,24 @@ use midships_client_redis::migration::Task;
 use midships_client_redis::{Failover, Holder, Request, Slots};
 use midships_engine::report::{Outcome, Report};
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld, Simulation, locked};
+use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locked};
 use midships_engine::step::{Moment, Operation, Phase, Unanswered};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, Stored, World,
+    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, StoredJournal, World,
 };
 use midships_operations_redis::announce_addresses::AnnounceAddresses;
 use midships_operations_redis::change_replicas::ChangeReplicas;
 use midships_operations_redis::configure_servers::ConfigureServers;
 use midships_operations_redis::create_cluster::CreateCluster;
 use midships_operations_redis::grow_volumes::GrowVolumes;
-use midships_operations_redis::place_slots::{PlaceSlots, Placing};
+use midships_operations_redis::place_slots::{MigrationPurpose, PlaceSlots};
 use midships_operations_redis::repair_slots::RepairSlots;
 use midships_operations_redis::restart_nodes::RestartNodes;
 use midships_operations_redis::restart_servers::RestartServers;
 use midships_operations_redis::rotate_passwords::RotatePasswords;
 use midships_operations_redis::simulation::{Cluster, desired, watched};
 use midships_operations_redis::steps::RedisStep;
-use midships_operations_redis::{Answer, Command, Desired, Query, Shown};
+use midships_operations_redis::{Answer, Command, Desired, ProvidedPasswords, Query};
 
 use crate::recorded::{Part, Refusal, refusals};
 use crate::{LAST, at_nodes, left_open, of_set};
@@ -413,7 +413,7 @@ struct Fault {
 
 impl Fault {
     /// Whether a request meets it that is sent for a step.
-    fn strikes(&mut self, spot: &str, sent: &Sent<'_>, ground: &Ground<Cluster>) -> bool {
+    fn strikes(&mut self, spot: &str, sent: &Sent<'_>, ground: &SharedState<Cluster>) -> bool {
         if sent.request != self.request {
             return false;
         }
@@ -447,7 +447,7 @@ fn pod(address: &str) -> &str {
 /// The simulated world with a server that refuses something.
 struct Refusing<'a> {
     world: SimulatedWorld<'a, Cluster>,
-    ground: Arc<Mutex<Ground<Cluster>>>,
+    ground: Arc<Mutex<SharedState<Cluster>>>,
     /// The step that is at work, or else the operation.
     spot: String,
     /// What was sent, and by whom.
@@ -566,11 +566,11 @@ impl World for Refusing<'_> {
         fault.map_or_else(|| self.world.perform(command, permit), Err)
     }
 
-    fn read_journal(&mut self) -> Result<Stored, StoreFault> {
+    fn read_journal(&mut self) -> Result<StoredJournal, StoreFault> {
         self.world.read_journal()
     }
 
-    fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault> {
+    fn write_journal(&mut self, journal: &StoredJournal) -> Result<String, StoreFault> {
         self.world.write_journal(journal)
     }
 
@@ -623,7 +623,7 @@ fn scenarios() -> Vec<Scenario> {
         change(&mut wanted);
         wanted
     };
-    let beside = two.clone().showing(Shown::WithPrevious);
+    let beside = two.clone().showing(ProvidedPasswords::WithPrevious);
     let first = two.servers().next().unwrap().pod.clone();
     let standing = Cluster::standing(&two);
     let larger = with(two.clone(), &|wanted| wanted.volume_mebibytes = Some(2_048));
@@ -641,19 +641,19 @@ fn scenarios() -> Vec<Scenario> {
         Scenario::new(
             "rebalance",
             Cluster::standing(&three).with_owners(&two),
-            PlaceSlots::new(three.clone(), Placing::RebalanceSlots, after),
+            PlaceSlots::new(three.clone(), MigrationPurpose::RebalanceSlots, after),
         ),
         Scenario::new(
             "rebalance by servers",
             Cluster::standing(&three)
                 .with_owners(&two)
                 .with_slot_migrations(0),
-            PlaceSlots::new(three.clone(), Placing::RebalanceSlots, after),
+            PlaceSlots::new(three.clone(), MigrationPurpose::RebalanceSlots, after),
         ),
         Scenario::new(
             "drain",
             Cluster::standing(&three),
-            PlaceSlots::new(two.clone(), Placing::DrainShards, Phase::Before),
+            PlaceSlots::new(two.clone(), MigrationPurpose::DrainShards, Phase::Before),
         ),
         Scenario::new(
             "fewer replicas",
@@ -708,14 +708,14 @@ fn scenarios() -> Vec<Scenario> {
 /// A run of an operation, and what it left.
 struct Run {
     outcome: Outcome,
-    ground: Arc<Mutex<Ground<Cluster>>>,
+    ground: Arc<Mutex<SharedState<Cluster>>>,
     sent: BTreeSet<(String, &'static str)>,
     /// The server that refused something.
     struck: Option<String>,
 }
 
 fn run(
-    ground: &Arc<Mutex<Ground<Cluster>>>,
+    ground: &Arc<Mutex<SharedState<Cluster>>>,
     operation: &dyn Operation<Step = RedisStep>,
     fault: Option<Fault>,
 ) -> Run {
@@ -761,7 +761,7 @@ impl Run {
 
 /// A fault that is over soon. Whether there was one.
 fn passing(scenario: &Scenario, fault: Fault, end: &str) -> Result<bool, String> {
-    let ground = Arc::new(Mutex::new(Ground::new(scenario.start.clone())));
+    let ground = Arc::new(Mutex::new(SharedState::new(scenario.start.clone())));
     let run = run(&ground, &*scenario.operation, Some(fault));
     if run.struck.is_some() {
         run.ended_well(end)?;
@@ -772,7 +772,7 @@ fn passing(scenario: &Scenario, fault: Fault, end: &str) -> Result<bool, String>
 /// A fault for good, and the operation once more when it is over.
 fn lasting(scenario: &Scenario, fault: Fault, end: &str) -> Result<bool, String> {
     let said = fault.refusal.said.trim_end_matches('.').to_owned();
-    let ground = Arc::new(Mutex::new(Ground::new(scenario.start.clone())));
+    let ground = Arc::new(Mutex::new(SharedState::new(scenario.start.clone())));
     let first = run(&ground, &*scenario.operation, Some(fault));
     let Some(struck) = &first.struck else {
         return Ok(false);
@@ -795,7 +795,7 @@ fn lasting(scenario: &Scenario, fault: Fault, end: &str) -> Result<bool, String>
         (ground.simulation.clone(), ground.clock)
     };
     if left.open() > 0 {
-        let mut repaired = Ground::new(left);
+        let mut repaired = SharedState::new(left);
         repaired.clock = clock;
         let repaired = Arc::new(Mutex::new(repaired));
         let shards = locked(&repaired).simulation.desired().clone();
@@ -862,7 +862,7 @@ fn operations_get_over_what_servers_refuse() {
         for scenario in scenarios() {
             let (sent, tried, failures, recorded) = (&sent, &tried, &failures, &recorded);
             scope.spawn(move || {
-                let ground = Arc::new(Mutex::new(Ground::new(scenario.start.clone())));
+                let ground = Arc::new(Mutex::new(SharedState::new(scenario.start.clone())));
                 let undisturbed = run(&ground, &*scenario.operation, None);
                 let end = undisturbed.fingerprint().unwrap();
                 for (spot, request) in &undisturbed.sent {

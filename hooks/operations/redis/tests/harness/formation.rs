@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex};
 use midships_client_redis::Request;
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld, locked};
-use midships_engine::step::{Direction, Memory, Phase, Seen, Step, Verdict};
+use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
+use midships_engine::step::{Direction, Memory, Phase, Responses, Step, Verdict};
 use midships_operations_redis::create_cluster::CreateCluster;
 use midships_operations_redis::simulation::{Cluster, desired};
 use midships_operations_redis::steps::RedisStep;
@@ -37,7 +37,7 @@ fn a_cluster_is_made() {
 fn only_a_small_cluster_is_introduced_without_gossip() {
     let commands = |shards| {
         let wanted = desired(shards, 1);
-        let ground = Arc::new(Mutex::new(Ground::new(Cluster::fresh(&wanted))));
+        let ground = Arc::new(Mutex::new(SharedState::new(Cluster::fresh(&wanted))));
         let operation = CreateCluster::new(wanted, Phase::After);
         let outcome = runner::run(
             &mut SimulatedWorld::new(&ground, "only"),
@@ -76,7 +76,7 @@ fn shards_and_replicas_join() {
 fn operations_that_find_nothing_to_do_share_a_pause() {
     let wanted = desired(3, 1);
     for phase in [Phase::Before, Phase::After] {
-        let ground = Arc::new(Mutex::new(Ground::new(Cluster::standing(&wanted))));
+        let ground = Arc::new(Mutex::new(SharedState::new(Cluster::standing(&wanted))));
         let begun = locked(&ground).clock;
         let (outcome, told) = run_operations(&ground, &wanted, phase);
         assert_eq!(outcome, Outcome::Done { changed: false }, "{told:#?}");
@@ -87,7 +87,7 @@ fn operations_that_find_nothing_to_do_share_a_pause() {
 
 /// Runs the operation once; returns what became of it and what was told.
 fn run(start: Cluster, shards: u32, replicas: u32) -> (Outcome, Vec<String>) {
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let mut world = SimulatedWorld::new(&ground, "only");
     let operation = CreateCluster::new(desired(shards, replicas), Phase::After);
     let outcome = runner::run(&mut world, &operation, "only").unwrap();
@@ -154,7 +154,7 @@ fn slots_that_two_masters_leave_to_each_other_are_named() {
         line(1, "myself,master", "0-99") + &line(2, "master", "100-16383"),
         line(2, "myself,master", "200-16383") + &line(1, "master", "0-199"),
     ];
-    let mut seen = Seen::new(0, Memory::new());
+    let mut seen = Responses::new(0, Memory::new());
     for (shard, view) in shards.iter().zip(views) {
         let query = Query::redis(&shard.servers[0].address, Request::Nodes);
         let nodes = midships_client_redis::Answer::Nodes(view.parse().unwrap());

@@ -20,10 +20,10 @@ mod slots;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use midships_engine::harness::{Counts, Scenario, exercise_sampled};
+use midships_engine::harness::{CaseCounts, Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld, locked};
+use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
 use midships_engine::step::{Operation, Phase};
 use midships_operations_redis::release;
 use midships_operations_redis::simulation::{Cluster, desired};
@@ -41,7 +41,7 @@ const SECOND: &str = "shop-redis-cluster-shard-1-0";
 const WAITING: [&str; 1] = ["cluster_serving"];
 
 /// Tries an operation whose plan has these steps, of which none is undone.
-fn try_out<O>(name: &str, start: Cluster, operation: &O, steps: &[&str]) -> Counts
+fn try_out<O>(name: &str, start: Cluster, operation: &O, steps: &[&str]) -> CaseCounts
 where
     O: Operation<Step = RedisStep> + Sync,
 {
@@ -49,7 +49,7 @@ where
 }
 
 /// The same where the slots that were moved are moved back.
-fn try_out_undoing<O>(name: &str, start: Cluster, operation: &O, steps: &[&str]) -> Counts
+fn try_out_undoing<O>(name: &str, start: Cluster, operation: &O, steps: &[&str]) -> CaseCounts
 where
     O: Operation<Step = RedisStep> + Sync,
 {
@@ -67,7 +67,7 @@ fn exercised<O>(
     operation: &O,
     steps: &[&str],
     forward: &[&str],
-) -> Counts
+) -> CaseCounts
 where
     O: Operation<Step = RedisStep> + Sync,
 {
@@ -85,7 +85,7 @@ fn exercised_waiting<O>(
     operation: &O,
     waiting: &[&str],
     forward: &[&str],
-) -> Counts
+) -> CaseCounts
 where
     O: Operation<Step = RedisStep> + Sync,
 {
@@ -115,7 +115,7 @@ fn left_open() -> Cluster {
 
 /// Runs all operations of a phase for shards without replicas; returns what became of them, and what was told.
 fn run_phase(
-    ground: &Arc<Mutex<Ground<Cluster>>>,
+    ground: &Arc<Mutex<SharedState<Cluster>>>,
     shards: u32,
     phase: Phase,
 ) -> (Outcome, Vec<String>) {
@@ -124,7 +124,7 @@ fn run_phase(
 
 /// The same for what is desired.
 fn run_operations(
-    ground: &Arc<Mutex<Ground<Cluster>>>,
+    ground: &Arc<Mutex<SharedState<Cluster>>>,
     wanted: &Desired,
     phase: Phase,
 ) -> (Outcome, Vec<String>) {
@@ -143,7 +143,7 @@ fn run_release(start: Cluster, shards: u32, phase: Phase) -> (Outcome, Vec<Strin
 }
 
 fn run_desired(start: Cluster, wanted: &Desired, phase: Phase) -> (Outcome, Vec<String>, Cluster) {
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let (outcome, told) = run_operations(&ground, wanted, phase);
     let ground = locked(&ground);
     assert_eq!(ground.violation, None);
@@ -152,7 +152,7 @@ fn run_desired(start: Cluster, wanted: &Desired, phase: Phase) -> (Outcome, Vec<
 
 /// What one operation makes of a cluster, so that no other one mends what it leaves.
 fn run_alone(start: Cluster, operation: &impl Operation<Step = RedisStep>) -> (Outcome, Cluster) {
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let mut world = SimulatedWorld::new(&ground, "only");
     let outcome = runner::run(&mut world, operation, "only").unwrap();
     let cluster = locked(&ground).simulation.clone();

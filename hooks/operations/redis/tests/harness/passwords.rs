@@ -5,13 +5,13 @@ use midships_engine::step::Phase;
 use midships_model::redis::version::Version;
 use midships_operations_redis::rotate_passwords::RotatePasswords;
 use midships_operations_redis::simulation::{Cluster, desired, watched};
-use midships_operations_redis::{Desired, Shown};
+use midships_operations_redis::{Desired, ProvidedPasswords};
 
 use crate::{run_desired, try_out};
 
 #[test]
 fn servers_take_a_new_password_and_leave_the_previous_one_off() {
-    let beside = desired(2, 1).showing(Shown::WithPrevious);
+    let beside = desired(2, 1).showing(ProvidedPasswords::WithPrevious);
     let alone = desired(2, 1);
     let first = alone.servers().next().unwrap().pod.clone();
     for (name, start, wanted) in [
@@ -44,7 +44,7 @@ fn passed_on() -> Desired {
 #[test]
 fn sentinels_take_a_new_password_with_their_servers() {
     for (name, wanted) in [("watched", watched(2)), ("passed-on", passed_on())] {
-        let wanted = wanted.showing(Shown::WithPrevious);
+        let wanted = wanted.showing(ProvidedPasswords::WithPrevious);
         let start = Cluster::standing(&wanted).with_former_password();
         let operation = RotatePasswords::new(wanted, Phase::Before);
         let name = format!("password-beside-{name}");
@@ -56,7 +56,7 @@ fn sentinels_take_a_new_password_with_their_servers() {
 #[test]
 fn clients_of_both_passwords_are_served_until_one_is_gone_from_the_secret() {
     for (alone, number) in [(desired(2, 1), 4), (watched(2), 6), (passed_on(), 6)] {
-        let beside = alone.clone().showing(Shown::WithPrevious);
+        let beside = alone.clone().showing(ProvidedPasswords::WithPrevious);
         let start = Cluster::standing(&beside).with_former_password();
         let (outcome, told, cluster) = run_desired(start, &beside, Phase::After);
         assert_eq!(outcome, Outcome::Done { changed: true }, "{told:#?}");
@@ -70,9 +70,9 @@ fn clients_of_both_passwords_are_served_until_one_is_gone_from_the_secret() {
 
 #[test]
 fn two_passwords_are_refused_where_servers_or_sentinels_take_one() {
-    let mut older = desired(2, 1).showing(Shown::WithPrevious);
+    let mut older = desired(2, 1).showing(ProvidedPasswords::WithPrevious);
     older.version = Version::Redis5_0;
-    let mut watched = watched(2).showing(Shown::WithPrevious);
+    let mut watched = watched(2).showing(ProvidedPasswords::WithPrevious);
     watched.version = Version::Redis6_0;
     for (wanted, told) in [
         (older, "servers of Redis 5.0.6"),

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld};
+use midships_engine::simulation::{SharedState, SimulatedWorld};
 use midships_engine::step::{Phase, Step};
 use midships_operations_redis::restart_nodes::RestartNodes;
 use midships_operations_redis::restart_servers::RestartServers;
@@ -81,14 +81,14 @@ fn a_replica_that_does_not_serve_is_renewed_first() {
 #[test]
 fn the_rolling_restart_of_the_largest_cluster_fits_the_journal_in_parts() {
     use midships_engine::journal::Plan;
-    use midships_engine::step::Planning;
+    use midships_engine::step::PlanningOutcome;
 
     let wanted = desired(64, 4);
-    let ground = Arc::new(Mutex::new(Ground::new(
+    let ground = Arc::new(Mutex::new(SharedState::new(
         Cluster::standing(&wanted).with_new_template(),
     )));
     let operation = RestartNodes::new(wanted, Phase::After);
-    let Ok(Planning::Steps(steps)) =
+    let Ok(PlanningOutcome::Steps(steps)) =
         runner::plan_once(&mut SimulatedWorld::new(&ground, "only"), &operation)
     else {
         panic!("nothing was planned");

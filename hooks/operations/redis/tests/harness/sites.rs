@@ -8,9 +8,9 @@ use std::sync::{Arc, Mutex};
 
 use midships_engine::harness::{Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
-use midships_engine::runner::{self, Surveys};
-use midships_engine::simulation::{Ground, SimulatedWorld, locked};
-use midships_engine::step::{Limits, Operation, Phase, Planning};
+use midships_engine::runner::{self, PlanningTime};
+use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
+use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome};
 use midships_model::manifest::values::ClusterReplication;
 use midships_model::redis::replication::Role::{self, Primary, Standby};
 use midships_operations_redis::cluster_standby::{self, SiteStep};
@@ -94,7 +94,7 @@ impl Operation for One {
         self.inner().observe(seen)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<SiteStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<SiteStep> {
         self.inner().plan(seen)
     }
 }
@@ -115,18 +115,18 @@ fn exercise(name: &str, start: Site, operation: &One, cannot_act: &[&str], canno
     );
 }
 
-fn surveys(phase: Phase) -> Surveys {
+fn surveys(phase: Phase) -> PlanningTime {
     match phase {
-        Phase::Before => Surveys::First,
-        Phase::After => Surveys::InTurn,
+        Phase::Before => PlanningTime::First,
+        Phase::After => PlanningTime::InTurn,
     }
 }
 
-struct Release(Arc<Mutex<Ground<Site>>>);
+struct Release(Arc<Mutex<SharedState<Site>>>);
 
 impl Release {
     fn new(site: Site) -> Self {
-        Self(Arc::new(Mutex::new(Ground::new(site))))
+        Self(Arc::new(Mutex::new(SharedState::new(site))))
     }
 
     fn site(&self) -> Site {

@@ -5,10 +5,10 @@ use std::sync::{Arc, Mutex};
 
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, Obstacle, SimulatedWorld, locked};
+use midships_engine::simulation::{PermanentFault, SharedState, SimulatedWorld, locked};
 use midships_engine::step::{Direction, Phase};
 use midships_operations_redis::flushing::SETTING;
-use midships_operations_redis::place_slots::{PlaceSlots, Placing};
+use midships_operations_redis::place_slots::{MigrationPurpose, PlaceSlots};
 use midships_operations_redis::repair_slots::RepairSlots;
 use midships_operations_redis::simulation::{Cluster, desired};
 
@@ -21,7 +21,7 @@ fn slots_move_to_shards_that_are_new() {
     let before = desired(2, 0);
     let after = desired(3, 0);
     let joined = Cluster::standing(&after).with_owners(&before);
-    let operation = PlaceSlots::new(after, Placing::RebalanceSlots, Phase::After);
+    let operation = PlaceSlots::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
     for (name, start) in [
         ("rebalance", joined.clone()),
         ("rebalance-cut", joined.with_cuts(1)),
@@ -36,7 +36,7 @@ fn slots_leave_shards_that_go() {
     let before = desired(3, 1);
     let after = desired(2, 1);
     let standing = Cluster::standing(&before);
-    let operation = PlaceSlots::new(after, Placing::DrainShards, Phase::Before);
+    let operation = PlaceSlots::new(after, MigrationPurpose::DrainShards, Phase::Before);
     for (name, start) in [
         ("drain", standing.clone()),
         ("drain-cut", standing.with_cuts(1)),
@@ -53,7 +53,7 @@ fn masters_that_can_move_slots_by_themselves_do() {
     let joined = Cluster::standing(&after).with_owners(&before);
     let third = "shop-redis-cluster-shard-2-0";
     let slots = "0-99".parse().unwrap();
-    let operation = PlaceSlots::new(after, Placing::RebalanceSlots, Phase::After);
+    let operation = PlaceSlots::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
     let migrating = joined.with_slot_migrations(0);
     for (name, start) in [
         ("rebalance-atomic", migrating.clone()),
@@ -69,7 +69,7 @@ fn masters_that_can_move_slots_by_themselves_do() {
         let counts = try_out(name, start, &operation, &["slots_placed"]);
         assert_eq!(counts.steps, ["slots_placed"]);
     }
-    let operation = PlaceSlots::new(desired(2, 1), Placing::DrainShards, Phase::Before);
+    let operation = PlaceSlots::new(desired(2, 1), MigrationPurpose::DrainShards, Phase::Before);
     let start = Cluster::standing(&desired(3, 1)).with_slot_migrations(0);
     let steps = ["slots_placed", "shards_emptied", "nodes_forgotten"];
     let counts = try_out_undoing("drain-atomic", start, &operation, &steps);
@@ -83,7 +83,7 @@ fn slots_that_a_master_moves_by_itself_are_not_moved_by_others() {
         .with_slot_migrations(0)
         .with_migrating(FIRST, SECOND, &slots);
     let begun = start.migrated();
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let mut world = SimulatedWorld::new(&ground, "only");
     let operation = RepairSlots::new(desired(3, 0), Phase::After);
     let outcome = runner::run(&mut world, &operation, "only").unwrap();
@@ -155,8 +155,9 @@ fn shards_leave_only_if_their_keys_fit_into_the_others() {
     let leaving = "shop-redis-cluster-shard-2-0";
     assert_eq!(cluster.slots_of(leaving), full.slots_of(leaving));
     for (name, value) in [("maxmemory", "120000"), ("maxmemory-policy", "allkeys-lru")] {
-        let operation = PlaceSlots::new(after.clone(), Placing::DrainShards, Phase::Before);
-        let ground = Arc::new(Mutex::new(Ground::new(
+        let operation =
+            PlaceSlots::new(after.clone(), MigrationPurpose::DrainShards, Phase::Before);
+        let ground = Arc::new(Mutex::new(SharedState::new(
             full.clone().with_setting(name, value),
         )));
         let mut world = SimulatedWorld::new(&ground, "only");
@@ -203,7 +204,7 @@ fn slots_on_their_way_from_an_oblivious_source_move_on() {
         .with_owners(&before)
         .with_open(FIRST, SECOND, &slots)
         .with_oblivious(FIRST);
-    let operation = PlaceSlots::new(after, Placing::RebalanceSlots, Phase::After);
+    let operation = PlaceSlots::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
     let counts = try_out("rebalance-oblivious", start, &operation, &["slots_placed"]);
     assert_eq!(counts.steps, ["slots_placed"]);
 }
@@ -235,8 +236,8 @@ fn masters_write_before_they_acknowledge_as_long_as_slots_move() {
         let open = standing
             .clone()
             .with_open(FIRST, SECOND, &"0-99".parse().unwrap());
-        let rebalance = PlaceSlots::new(of(3), Placing::RebalanceSlots, Phase::After);
-        let drain = PlaceSlots::new(of(2), Placing::DrainShards, Phase::Before);
+        let rebalance = PlaceSlots::new(of(3), MigrationPurpose::RebalanceSlots, Phase::After);
+        let drain = PlaceSlots::new(of(2), MigrationPurpose::DrainShards, Phase::Before);
         for (outcome, cluster) in [
             run_alone(joined.clone(), &rebalance),
             run_alone(joined.with_slot_migrations(0), &rebalance),
@@ -252,7 +253,11 @@ fn masters_write_before_they_acknowledge_as_long_as_slots_move() {
 
 #[test]
 fn masters_flush_as_before_when_slots_cannot_move() {
-    let operation = PlaceSlots::new(desired(3, 0), Placing::RebalanceSlots, Phase::After);
+    let operation = PlaceSlots::new(
+        desired(3, 0),
+        MigrationPurpose::RebalanceSlots,
+        Phase::After,
+    );
     let (outcome, cluster) = run_alone(migrating(u32::MAX), &operation);
     assert!(!matches!(outcome, Outcome::Done { .. }), "{outcome}");
     assert!(cluster.migrated() > 0);
@@ -288,8 +293,8 @@ fn masters_that_are_lost_in_the_middle_are_replaced_without_a_wait_for_them() {
         .with_owners(&before)
         .with_cuts(1)
         .with_losses();
-    let operation = PlaceSlots::new(after, Placing::RebalanceSlots, Phase::After);
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let operation = PlaceSlots::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let mut world = SimulatedWorld::new(&ground, "only");
     let outcome = runner::run(&mut world, &operation, "only").unwrap();
     let told: Vec<String> = world.reports.iter().map(ToString::to_string).collect();
@@ -314,7 +319,7 @@ fn a_server_that_stays_gives_up_a_master_that_leaves() {
         "shop-redis-cluster-shard-0-1",
         "shop-redis-cluster-shard-2-0",
     );
-    let operation = PlaceSlots::new(desired(2, 1), Placing::DrainShards, Phase::Before);
+    let operation = PlaceSlots::new(desired(2, 1), MigrationPurpose::DrainShards, Phase::Before);
     let steps = ["slots_placed", "shards_emptied", "nodes_forgotten"];
     let counts = try_out_undoing("drain-copying", start, &operation, &steps);
     assert_eq!(counts.steps, steps);
@@ -324,8 +329,8 @@ fn a_server_that_stays_gives_up_a_master_that_leaves() {
 fn a_plan_that_is_open_is_carried_on_in_the_other_phase() {
     let (before, after) = (desired(2, 0), desired(3, 0));
     let start = Cluster::standing(&after).with_owners(&before);
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
-    let obstacle = ((Direction::Doing, 0), Obstacle::Declined { after: 1 });
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
+    let obstacle = ((Direction::Doing, 0), PermanentFault::Declined { after: 1 });
     locked(&ground).obstacles.push(obstacle);
     let (outcome, _) = run_phase(&ground, 3, Phase::After);
     assert!(matches!(outcome, Outcome::Stuck(_)));
@@ -341,11 +346,11 @@ fn a_plan_that_is_open_is_carried_on_in_the_other_phase() {
 fn goes_that_fail_in_a_row_are_given_up() {
     let (before, after) = (desired(2, 0), desired(3, 0));
     let start = Cluster::standing(&after).with_owners(&before);
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
-    let obstacle = ((Direction::Doing, 0), Obstacle::Declined { after: 1 });
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
+    let obstacle = ((Direction::Doing, 0), PermanentFault::Declined { after: 1 });
     locked(&ground).obstacles.push(obstacle);
     let mut world = SimulatedWorld::new(&ground, "only");
-    let operation = PlaceSlots::new(after, Placing::RebalanceSlots, Phase::After);
+    let operation = PlaceSlots::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
     let outcome = runner::run(&mut world, &operation, "only").unwrap();
     let Outcome::Stuck(problem) = outcome else {
         panic!("{outcome:?}");

@@ -2,7 +2,7 @@
 
 use midships_client_rocketmq::{Request, SubscriptionGroup, TopicConfiguration};
 use midships_engine::simulation::Simulation;
-use midships_engine::step::Planning;
+use midships_engine::step::PlanningOutcome;
 use midships_model::rocketmq::{KeptVolumes, OrderedTopics};
 use serde_json::{Map, json};
 
@@ -21,11 +21,15 @@ const MASTERS: [&str; 3] = [
     "shop-rocketmq-broker-2-master-0",
 ];
 
-fn survey(wanted: &Desired, cluster: &mut Cluster) -> Planning<RocketmqStep> {
+fn survey(wanted: &Desired, cluster: &mut Cluster) -> PlanningOutcome<RocketmqStep> {
     survey_in(Phase::After, wanted, cluster)
 }
 
-fn survey_in(phase: Phase, wanted: &Desired, cluster: &mut Cluster) -> Planning<RocketmqStep> {
+fn survey_in(
+    phase: Phase,
+    wanted: &Desired,
+    cluster: &mut Cluster,
+) -> PlanningOutcome<RocketmqStep> {
     let operation = AddBrokers::new(wanted.clone(), phase);
     surveyed(&operation, cluster)
 }
@@ -83,7 +87,10 @@ fn a_new_group_to_which_clients_have_sent_traces_is_new() {
     let cluster = Cluster::standing(&wanted, version("5.4.0"));
     let cluster = cluster.with_nothing_but_messages(MASTERS[1]);
     let planning = survey(&wanted, &mut cluster.with_topic_at(MASTERS[1], traces));
-    assert!(matches!(planning, Planning::Steps(_)), "{planning:?}");
+    assert!(
+        matches!(planning, PlanningOutcome::Steps(_)),
+        "{planning:?}"
+    );
 }
 
 #[test]
@@ -145,7 +152,7 @@ fn an_addition_that_was_left_is_gone_on_with_where_the_journal_was_lost() {
     };
     tell(&mut cluster, &wanted, MASTERS[1], topic);
     let planning = survey(&wanted, &mut cluster);
-    let Planning::Steps(steps) = &planning else {
+    let PlanningOutcome::Steps(steps) = &planning else {
         panic!("{planning:?}");
     };
     assert_eq!(steps.len(), 10);
@@ -220,7 +227,10 @@ fn a_kept_volume_is_refused_unless_it_may_be_used_again() {
     // Without a volume there is nothing to come back.
     let standing = Cluster::standing(&more, version("5.4.0"));
     let fresh = before(&more, &mut standing.clone().applied(&fewer));
-    assert!(matches!(fresh, Planning::Nothing { .. }), "{fresh:?}");
+    assert!(
+        matches!(fresh, PlanningOutcome::Nothing { .. }),
+        "{fresh:?}"
+    );
     let mut kept = standing.with_claims().applied(&fewer);
     let told = refusal(&before(&more, &mut kept));
     for part in [
@@ -232,11 +242,17 @@ fn a_kept_volume_is_refused_unless_it_may_be_used_again() {
     }
     assert!(!told.contains("broker-0"), "{told}");
     let same = before(&fewer, &mut kept);
-    assert!(matches!(same, Planning::Nothing { .. }), "{same:?}");
+    assert!(matches!(same, PlanningOutcome::Nothing { .. }), "{same:?}");
     more.kept_volumes = KeptVolumes::Reuse;
     let reused = before(&more, &mut kept);
-    assert!(matches!(reused, Planning::Nothing { .. }), "{reused:?}");
+    assert!(
+        matches!(reused, PlanningOutcome::Nothing { .. }),
+        "{reused:?}"
+    );
     // What came back has what it had, so it is not filled.
     let planning = survey(&more, &mut grown(kept, &more));
-    assert!(matches!(planning, Planning::Nothing { .. }), "{planning:?}");
+    assert!(
+        matches!(planning, PlanningOutcome::Nothing { .. }),
+        "{planning:?}"
+    );
 }

@@ -7,13 +7,13 @@ use midships_client_rocketmq::ProductVersion;
 use midships_engine::journal::Plan;
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld, Simulation, locked};
-use midships_engine::step::{Direction, Memory, Planning, Seen, Step, Verdict};
+use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locked};
+use midships_engine::step::{Direction, Memory, PlanningOutcome, Responses, Step, Verdict};
 
 use super::ChangeNameServers;
 use crate::desired::{Desired, Phase};
 use crate::fixed;
-use crate::scene::Scene;
+use crate::scene::PlanContext;
 use crate::simulation::Cluster;
 use crate::simulation::scenario::{desired, version};
 use crate::steps::{Reason, RocketmqStep};
@@ -25,7 +25,7 @@ fn plan(
     name_servers: u32,
     phase: Phase,
     restart: bool,
-) -> Planning<RocketmqStep> {
+) -> PlanningOutcome<RocketmqStep> {
     let desired = desired(name_servers, 2, 1, restart);
     surveyed(&ChangeNameServers::new(desired, phase), cluster)
 }
@@ -39,7 +39,10 @@ fn nothing_to_do_where_nothing_changes() {
     for version in ["4.5.0", "4.9.3", "5.4.0"].map(version) {
         for phase in [Phase::Before, Phase::After] {
             let planning = plan(&mut standing(2, version), 2, phase, false);
-            assert!(matches!(planning, Planning::Nothing { .. }), "{planning:?}");
+            assert!(
+                matches!(planning, PlanningOutcome::Nothing { .. }),
+                "{planning:?}"
+            );
         }
     }
 }
@@ -48,10 +51,13 @@ fn nothing_to_do_where_nothing_changes() {
 fn brokers_that_look_again_are_told_after_a_new_name_server_serves() {
     let cluster = standing(1, version("5.4.0"));
     let before = plan(&mut cluster.clone(), 2, Phase::Before, false);
-    assert!(matches!(before, Planning::Nothing { .. }), "{before:?}");
+    assert!(
+        matches!(before, PlanningOutcome::Nothing { .. }),
+        "{before:?}"
+    );
     let mut applied = cluster.applied(&desired(2, 2, 1, false));
     let early = plan(&mut applied, 2, Phase::After, false);
-    assert!(matches!(early, Planning::Wait { .. }), "{early:?}");
+    assert!(matches!(early, PlanningOutcome::Wait { .. }), "{early:?}");
     applied.advance(applied.now() + 10_000);
     let after = plan(&mut applied, 2, Phase::After, false);
     assert_eq!(
@@ -88,10 +94,10 @@ fn older_brokers_are_restarted_one_at_a_time_replicas_first() {
     );
 }
 
-fn refusal(planning: &Planning<RocketmqStep>) -> String {
+fn refusal(planning: &PlanningOutcome<RocketmqStep>) -> String {
     match planning {
-        Planning::Refused(problem)
-        | Planning::Wait {
+        PlanningOutcome::Refused(problem)
+        | PlanningOutcome::Wait {
             otherwise: problem, ..
         } => {
             format!("{}: {}", problem.object, problem.why)
@@ -138,7 +144,10 @@ fn a_broker_that_is_away_is_waited_for_and_then_named() {
     let away = "shop-rocketmq-broker-1-master-0";
     let mut cluster = standing(1, version("5.4.0")).without_broker(away);
     let planning = plan(&mut cluster, 2, Phase::Before, false);
-    assert!(matches!(planning, Planning::Wait { .. }), "{planning:?}");
+    assert!(
+        matches!(planning, PlanningOutcome::Wait { .. }),
+        "{planning:?}"
+    );
     assert!(refusal(&planning).contains(away), "{planning:?}");
 }
 
@@ -197,7 +206,10 @@ fn name_servers_that_have_none_in_common_with_the_old_ones_are_refused() {
         );
         let more = ChangeNameServers::new(elsewhere(&["a", "b"]), Phase::Before);
         let planning = surveyed(&more, &mut cluster);
-        assert!(matches!(planning, Planning::Nothing { .. }), "{planning:?}");
+        assert!(
+            matches!(planning, PlanningOutcome::Nothing { .. }),
+            "{planning:?}"
+        );
     }
 }
 
@@ -216,10 +228,10 @@ fn what_others_have_set_on_their_name_servers_stays() {
             .with_order_configuration("theirs:9876", key, "theirs:4");
         cluster.advance(cluster.now() + 10_000);
         let operation = ChangeNameServers::new(after.clone(), Phase::After);
-        let Planning::Steps(steps) = surveyed(&operation, &mut cluster) else {
+        let PlanningOutcome::Steps(steps) = surveyed(&operation, &mut cluster) else {
             panic!("expected steps");
         };
-        let mut seen = Seen::new(cluster.now(), Memory::new());
+        let mut seen = Responses::new(cluster.now(), Memory::new());
         for query in steps[0].observe(Direction::Doing, &seen) {
             let answer = cluster.ask(cluster.now(), &query);
             seen.answers.insert(query, answer);
@@ -245,12 +257,18 @@ fn no_broker_is_restarted_while_a_master_is_closed() {
     let closed = "shop-rocketmq-broker-1-master-0";
     let mut cluster = standing(1, version("4.9.3")).with_closed(closed);
     let planning = plan(&mut cluster, 2, Phase::Before, true);
-    assert!(matches!(planning, Planning::Wait { .. }), "{planning:?}");
+    assert!(
+        matches!(planning, PlanningOutcome::Wait { .. }),
+        "{planning:?}"
+    );
     assert!(refusal(&planning).contains("read-only"), "{planning:?}");
     assert!(refusal(&planning).contains(closed), "{planning:?}");
     let mut newer = standing(1, version("5.4.0")).with_closed(closed);
     let planning = plan(&mut newer, 2, Phase::Before, true);
-    assert!(matches!(planning, Planning::Nothing { .. }), "{planning:?}");
+    assert!(
+        matches!(planning, PlanningOutcome::Nothing { .. }),
+        "{planning:?}"
+    );
 }
 
 #[test]
@@ -278,7 +296,7 @@ fn the_largest_release_has_room_in_the_journal() {
     let mut applied = cluster.applied(&after);
     applied.advance(applied.now() + 10_000);
     let operation = ChangeNameServers::new(after, Phase::After);
-    let Planning::Steps(steps) = surveyed(&operation, &mut applied) else {
+    let PlanningOutcome::Steps(steps) = surveyed(&operation, &mut applied) else {
         panic!("expected steps");
     };
     assert_eq!(steps.len(), 162);
@@ -393,14 +411,14 @@ const MASTER: &str = "shop-rocketmq-broker-0-master-0";
 /// What the step that restarts the first master concludes, once it has believed what it sees.
 fn judged(cluster: &mut Cluster, memory: &Memory) -> Verdict<Command> {
     let wanted = desired(2, 2, 1, true);
-    let scene = Scene::of(&wanted, wanted.name_servers[..1].to_vec());
+    let scene = PlanContext::of(&wanted, wanted.name_servers[..1].to_vec());
     let step = RocketmqStep::BrokerRestarted {
         scene,
         pod: MASTER.to_owned(),
         reason: Reason::NameServers,
     };
     let now = cluster.now();
-    let mut seen = Seen::new(now, memory.clone());
+    let mut seen = Responses::new(now, memory.clone());
     loop {
         let queries = step.observe(Direction::Doing, &seen);
         if queries.is_empty() {
@@ -514,7 +532,7 @@ fn a_master_that_cannot_be_restarted_takes_messages_again() {
     let start = Cluster::standing(&desired(1, 2, 0, true), version("4.9.3"))
         .applied(&desired(2, 2, 0, true))
         .without_evictions();
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let outcome = runner::run(
         &mut SimulatedWorld::new(&ground, "only"),
         &operation,
@@ -535,7 +553,7 @@ fn a_master_whose_topic_is_nowhere_else_is_not_closed_first() {
     let start = Cluster::standing(&desired(1, 2, 0, true), version("4.9.3"))
         .with_topic_at("shop-rocketmq-broker-0-master-0", "only-here")
         .applied(&desired(2, 2, 0, true));
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let mut world = SimulatedWorld::new(&ground, "only");
     let outcome = runner::run(&mut world, &operation, "only").unwrap();
     assert!(

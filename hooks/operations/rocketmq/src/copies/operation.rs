@@ -1,6 +1,6 @@
 //! Plans a task for each broker or group, so that one's obstacle does not hold up the others.
 
-use midships_engine::step::{Limits, Operation, Planning, Problem, Verdict};
+use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Verdict};
 
 use midships_model::rocketmq::DRAIN_MARGIN_SECONDS;
 
@@ -242,7 +242,7 @@ impl Operation for CopyOperation {
         )
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<CopyStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<CopyStep> {
         let (mut steps, mut refusal, mut pending) = (Vec::new(), None, None);
         for planned in self.each(CopyView(seen)) {
             match planned {
@@ -253,8 +253,8 @@ impl Operation for CopyOperation {
         }
         match (pending, refusal) {
             // Run the possible steps now. The next plan reports the remaining obstacles.
-            _ if !steps.is_empty() => Planning::Steps(steps),
-            (Some(reason), _) => Planning::Wait {
+            _ if !steps.is_empty() => PlanningOutcome::Steps(steps),
+            (Some(reason), _) => PlanningOutcome::Wait {
                 why: format!("{}: {}", reason.object, reason.why),
                 otherwise: Problem::new(
                     reason.object,
@@ -262,8 +262,8 @@ impl Operation for CopyOperation {
                     "get the pod running, with `rebuild` if its volume is lost, then run this command again",
                 ),
             },
-            (None, Some(problem)) => Planning::Refused(problem),
-            (None, None) => Planning::Nothing {
+            (None, Some(problem)) => PlanningOutcome::Refused(problem),
+            (None, None) => PlanningOutcome::Nothing {
                 why: match self.task {
                     Task::RewindOffsets => "no consumer offset is beyond the end of its queue",
                     Task::RecoverControllers { .. } => "the controllers know every broker group",

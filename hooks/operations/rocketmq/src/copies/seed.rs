@@ -6,7 +6,7 @@
 //! topics, which a second, clean restart drops. No byte of its own log is replaced.
 
 use midships_engine::step::{Problem, Verdict};
-use midships_operations_workloads::discard::{self, Extent};
+use midships_operations_workloads::discard::{self, LogRange};
 use midships_operations_workloads::verdict::act;
 
 use super::comparison::{Comparison, Mismatch};
@@ -84,7 +84,7 @@ fn needs_copy(seed: &Seed, facts: CopyView<'_>) -> Result<bool, MissingInput> {
 fn conflict(seed: &Seed, facts: CopyView<'_>) -> Result<Option<Problem>, MissingInput> {
     let Seed { replica, donor, .. } = seed;
     let (log, source) = (facts.log(replica)?, facts.log(donor)?);
-    let held = Extent::new(
+    let held = LogRange::new(
         0,
         if seed.is_from_master() {
             source.end

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use midships_client_rocketmq::Election;
-use midships_engine::step::{Seen, Unanswered, Verdict};
-use midships_operations_workloads::discard::{Extent, Lineage};
+use midships_engine::step::{Responses, Unanswered, Verdict};
+use midships_operations_workloads::discard::{Lineage, LogRange};
 
 use super::comparison::Comparison;
 use super::queue_ends::Position;
@@ -25,8 +25,8 @@ pub struct Log {
 }
 
 impl Log {
-    pub(super) fn extent(&self) -> Extent {
-        Extent::new(self.retained_start, self.end)
+    pub(super) fn extent(&self) -> LogRange {
+        LogRange::new(self.retained_start, self.end)
     }
 }
 
@@ -189,7 +189,7 @@ pub enum Command {
     Close(Broker),
 }
 
-pub(super) type Observation = Seen<Query, Answer>;
+pub(super) type Observation = Responses<Query, Answer>;
 
 /// Why an evaluation cannot continue.
 pub(super) enum MissingInput {

@@ -26,7 +26,7 @@ fn converge(
     cluster: &mut Cluster,
 ) -> Vec<Request> {
     let mut requests = Vec::new();
-    while let Planning::Steps(steps) = surveyed(operation, cluster) {
+    while let PlanningOutcome::Steps(steps) = surveyed(operation, cluster) {
         let Verdict::Act { commands, .. } = assessed(&steps[0], cluster) else {
             panic!("the planned step has nothing to do");
         };

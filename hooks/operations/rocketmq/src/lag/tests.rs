@@ -2,7 +2,7 @@
 
 use midships_client_rocketmq::TopicConfiguration;
 use midships_engine::simulation::Simulation;
-use midships_engine::step::{Memory, Seen};
+use midships_engine::step::{Memory, Responses};
 
 use super::*;
 use crate::desired::Desired;
@@ -15,7 +15,7 @@ const POD: &str = "shop-rocketmq-broker-0-master-0";
 fn told(mut cluster: Cluster) -> Lag {
     let Desired { brokers, .. } = desired(1, 1, 0, true);
     let now = cluster.now();
-    let mut seen = Seen::new(now, Memory::new());
+    let mut seen = Responses::new(now, Memory::new());
     loop {
         let view = View::new(&seen);
         let queries = view.unasked(queries(&brokers[0], false, view));

@@ -2,7 +2,7 @@
 //! route then flips between two unrelated message stores.
 
 use midships_client_rocketmq::{ClusterInfo, Request};
-use midships_engine::step::{Planning, Problem};
+use midships_engine::step::{PlanningOutcome, Problem};
 
 use crate::desired::{Broker, Desired};
 use crate::survey::{self, PlanningResult, steps_or};
@@ -73,7 +73,7 @@ pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningResult {
             if own.is_some_and(|own| !addresses.clone().any(|address| own.contains(address)))
                 && let Some(address) = addresses.next()
             {
-                return Ok(Planning::Refused(refusal(
+                return Ok(PlanningOutcome::Refused(refusal(
                     &members[0].name,
                     server,
                     address,

@@ -1,6 +1,6 @@
 //! `restore_key_values`: a name server that lost its volume gets the key-value configuration back from the others.
 
-use midships_engine::step::Planning;
+use midships_engine::step::PlanningOutcome;
 
 use crate::desired::Desired;
 use crate::steps::{RocketmqStep, key_values};
@@ -23,7 +23,7 @@ pub(super) fn queries(desired: &Desired) -> Vec<Query> {
         .collect()
 }
 
-pub(super) fn plan(desired: &Desired, view: View<'_>) -> Planning<RocketmqStep> {
+pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningOutcome<RocketmqStep> {
     let namespaces = &desired.key_value_namespaces;
     let (mut sources, mut empty) = (Vec::new(), Vec::new());
     for server in servers(desired) {

@@ -4,7 +4,7 @@
 //! has started: it gets no topics, so that its volume can still be replaced without losing anything.
 
 use midships_engine::remedy::Remedy::Reapply;
-use midships_engine::step::{Planning, Problem};
+use midships_engine::step::{PlanningOutcome, Problem};
 
 use crate::desired::{Broker, Desired};
 use crate::health::Health;
@@ -39,10 +39,10 @@ pub(crate) fn only_copy<'a>(
     replicas(master, desired).find(|replica| view.log_end(&replica.address) != Ok(0))
 }
 
-pub(super) fn plan(desired: &Desired, view: View<'_>) -> Planning<RocketmqStep> {
+pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningOutcome<RocketmqStep> {
     for master in desired.masters() {
         if let Some(replica) = only_copy(master, desired, view) {
-            return Planning::Refused(Problem {
+            return PlanningOutcome::Refused(Problem {
                 object: format!("broker {}", master.pod),
                 why: format!(
                     "it lost its volume and is empty; replica {} holds the only copy of its messages",

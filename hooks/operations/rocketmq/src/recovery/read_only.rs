@@ -1,6 +1,6 @@
 //! `reopen_brokers`: masters that an interrupted operation left read-only accept writes again.
 
-use midships_engine::step::Planning;
+use midships_engine::step::PlanningOutcome;
 
 use crate::desired::Desired;
 use crate::steps::{RocketmqStep, reopening};
@@ -16,7 +16,7 @@ pub(super) fn queries(desired: &Desired) -> Vec<Query> {
         .collect()
 }
 
-pub(super) fn plan(desired: &Desired, view: View<'_>) -> Planning<RocketmqStep> {
+pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningOutcome<RocketmqStep> {
     let read_only = desired
         .brokers
         .iter()

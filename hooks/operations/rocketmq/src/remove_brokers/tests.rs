@@ -1,7 +1,7 @@
 //! Tests of what the survey of groups that leave concludes and refuses, on a simulated cluster.
 
 use midships_client_rocketmq::TopicConfiguration;
-use midships_engine::step::Planning;
+use midships_engine::step::PlanningOutcome;
 use midships_model::rocketmq::OrderedTopics;
 use serde_json::json;
 
@@ -17,7 +17,7 @@ const LEAVES: &str = "shop-rocketmq-broker-1-master-0";
 const REPLICA: &str = "shop-rocketmq-broker-0-replica-1-0";
 const NAMES: [&str; 3] = ["masters_closed", "clients_turned", "groups_drained"];
 
-fn survey(wanted: &Desired, cluster: &mut Cluster) -> Planning<RocketmqStep> {
+fn survey(wanted: &Desired, cluster: &mut Cluster) -> PlanningOutcome<RocketmqStep> {
     let operation = RemoveBrokers::new(wanted.clone(), Phase::Before);
     surveyed(&operation, cluster)
 }
@@ -33,14 +33,17 @@ fn groups_leave_drained() {
     let wanted = desired(2, 1, 1, true);
     assert_eq!(names(&survey(&wanted, &mut standing(2, 1))), NAMES);
     let same = survey(&desired(2, 2, 1, true), &mut standing(2, 1));
-    assert!(matches!(same, Planning::Nothing { .. }), "{same:?}");
+    assert!(matches!(same, PlanningOutcome::Nothing { .. }), "{same:?}");
 }
 
 #[test]
 fn replicas_leave_while_their_masters_have_all_that_they_have() {
     let wanted = desired(2, 2, 0, true);
     let planning = survey(&wanted, &mut standing(2, 1));
-    assert!(matches!(planning, Planning::Nothing { .. }), "{planning:?}");
+    assert!(
+        matches!(planning, PlanningOutcome::Nothing { .. }),
+        "{planning:?}"
+    );
     let mut without = standing(2, 1).without_broker(LEAVES);
     let told = refusal(&survey(&wanted, &mut without));
     assert!(told.contains(LEAVES), "{told}");
@@ -49,7 +52,10 @@ fn replicas_leave_while_their_masters_have_all_that_they_have() {
     assert!(told.contains(REPLICA) && told.contains(STAYS), "{told}");
     let mut replica = standing(2, 1).without_broker(REPLICA);
     let planning = survey(&wanted, &mut replica);
-    assert!(matches!(planning, Planning::Nothing { .. }), "{planning:?}");
+    assert!(
+        matches!(planning, PlanningOutcome::Nothing { .. }),
+        "{planning:?}"
+    );
 }
 
 #[test]

@@ -12,11 +12,11 @@ use std::collections::BTreeSet;
 
 use midships_client_kubernetes::inventory::Inventory;
 use midships_engine::remedy::Remedy::Reapply;
-use midships_engine::step::{Limits, Operation, Planning, Problem, Unanswered};
-use midships_operations_workloads::discard::{self, Extent, Lineage};
+use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Unanswered};
+use midships_operations_workloads::discard::{self, Lineage, LogRange};
 
 use self::steps::RestoreStep;
-use self::vocabulary::{Observation, Query, RestoreView, Source, Unready};
+use self::vocabulary::{Observation, Query, RestoreView, Source, UnreadyMaster};
 use crate::desired::{Broker, Desired, Phase};
 use crate::health::Health;
 use crate::survey;
@@ -35,13 +35,13 @@ pub struct RestoreMasters {
 
 /// The masters that are not ready. Controllers elect another master instead, and a master without replicas has no other copy.
 #[must_use]
-pub fn unready_masters(desired: &Desired, inventory: &Inventory) -> Vec<Unready> {
+pub fn unready_masters(desired: &Desired, inventory: &Inventory) -> Vec<UnreadyMaster> {
     let is_ready = |master: &&Broker| {
         inventory
             .member(&master.pod)
             .is_some_and(|member| member.pod.ready)
     };
-    let unready = |master: &Broker| Unready {
+    let unready = |master: &Broker| UnreadyMaster {
         pod: master.pod.clone(),
         has_new_volume: Health::from(inventory).lost_volume(master, desired),
     };
@@ -155,7 +155,7 @@ impl RestoreMasters {
     /// The unready masters that may be waiting for a restore, each with whether its volume is newer than the group.
     fn suspects<'a>(
         &'a self,
-        unready: &'a [Unready],
+        unready: &'a [UnreadyMaster],
         facts: RestoreView<'a>,
     ) -> impl Iterator<Item = (&'a Broker, bool)> {
         unready.iter().filter_map(move |unready| {
@@ -295,13 +295,13 @@ impl RestoreMasters {
             candidates.push((log_end, replica));
         }
         let best = self.best(master, facts);
-        let held = Extent::new(0, best.as_ref().map_or(0, |it| it.log_end.unsigned_abs()));
+        let held = LogRange::new(0, best.as_ref().map_or(0, |it| it.log_end.unsigned_abs()));
         for (log_end, replica) in &candidates {
-            let own = Extent::new(facts.log_start(replica), log_end.unsigned_abs());
+            let own = LogRange::new(facts.log_start(replica), log_end.unsigned_abs());
             if let Some(best) = best
                 .as_ref()
                 .filter(|_| facts.unreadable(replica).is_none())
-                && own.leads_up_to(Extent::new(facts.log_start(&best.replica), held.end))
+                && own.leads_up_to(LogRange::new(facts.log_start(&best.replica), held.end))
             {
                 return Err(refusal(
                     format!(
@@ -313,7 +313,7 @@ impl RestoreMasters {
             }
             let bytes = facts.unreadable(replica).unwrap_or(0);
             // Even a replica that can serve nothing shows that the group had messages.
-            let served = Extent::new(
+            let served = LogRange::new(
                 0,
                 log_end
                     .unsigned_abs()
@@ -388,9 +388,9 @@ impl Operation for RestoreMasters {
         }))
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RestoreStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RestoreStep> {
         let facts = RestoreView(seen);
-        let wait = |problem: Problem| Planning::Wait {
+        let wait = |problem: Problem| PlanningOutcome::Wait {
             why: format!("{}: {}", problem.object, problem.why),
             otherwise: problem,
         };
@@ -421,9 +421,9 @@ impl Operation for RestoreMasters {
         steps.sort_by_key(|step| matches!(step, RestoreStep::MasterStarted { .. }));
         // One group's obstacle does not hold up the others. The next plan reports it.
         match obstacle.filter(|_| self.is_patient) {
-            _ if !steps.is_empty() => Planning::Steps(steps),
+            _ if !steps.is_empty() => PlanningOutcome::Steps(steps),
             Some(problem) => wait(problem),
-            None => Planning::Nothing {
+            None => PlanningOutcome::Nothing {
                 why: "no master is waiting for a restore".to_owned(),
             },
         }

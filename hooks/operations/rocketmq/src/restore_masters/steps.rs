@@ -1,7 +1,7 @@
 //! The journaled steps of a restore.
 
 use midships_engine::remedy::Remedy::Reapply;
-use midships_engine::step::{Direction, Limits, Problem, Seen, Step, Unanswered, Verdict};
+use midships_engine::step::{Direction, Limits, Problem, Responses, Step, Unanswered, Verdict};
 use midships_operations_workloads::verdict::{act, remembering};
 use serde::{Deserialize, Serialize};
 
@@ -69,7 +69,7 @@ pub(crate) fn next_parts(mut missing: Vec<String>) -> Vec<String> {
 
 /// Waits for a pod. With a `remedy`, it fails after [`SILENCE_MILLISECONDS`].
 pub(crate) fn await_pod<Q: Ord, A, C>(
-    seen: &Seen<Q, A>,
+    seen: &Responses<Q, A>,
     Unanswered { object, why }: Unanswered,
     remedy: Option<&str>,
 ) -> Verdict<C> {

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_engine::step::{Seen, Unanswered};
+use midships_engine::step::{Responses, Unanswered};
 use serde::{Deserialize, Serialize};
 
 use crate::desired::Broker;
@@ -40,7 +40,7 @@ pub enum Query {
 #[non_exhaustive]
 pub enum Answer {
     /// The response to [`Query::UnreadyMasters`].
-    Unready(Vec<Unready>),
+    Unready(Vec<UnreadyMaster>),
     /// The response to [`Query::LogEnd`], in bytes.
     LogEnd(i64),
     /// The response to [`Query::IsEmpty`].
@@ -69,12 +69,15 @@ pub enum Answer {
 
 /// A master that is not ready.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Unready {
+pub struct UnreadyMaster {
     /// The name of its pod.
     pub pod: String,
     /// Whether its volume was created after its group.
     pub has_new_volume: bool,
 }
+
+/// The former name of [`UnreadyMaster`].
+pub use self::UnreadyMaster as Unready;
 
 /// A change that a restore makes. A copy may outlast its command; repeating the command then waits
 /// for the same copy.
@@ -106,7 +109,7 @@ pub enum Command {
     Release(Broker),
 }
 
-pub(super) type Observation = Seen<Query, Answer>;
+pub(super) type Observation = Responses<Query, Answer>;
 
 /// Typed access to an observation.
 #[derive(Clone, Copy)]
@@ -132,7 +135,7 @@ impl<'a> RestoreView<'a> {
         .ok_or_else(missing)
     }
 
-    pub fn unready(self) -> Result<&'a [Unready], Unanswered> {
+    pub fn unready(self) -> Result<&'a [UnreadyMaster], Unanswered> {
         self.read(&Query::UnreadyMasters, |answer| {
             if let Answer::Unready(masters) = answer {
                 Some(masters.as_slice())

@@ -23,7 +23,7 @@ use super::{SECOND, over_the_wire};
 use crate::desired::Broker;
 use crate::metadata::retry_topic;
 use crate::steps::transfer::MAKES_GROUPS_SETTING;
-use crate::transfer_topic::wish::Wish;
+use crate::transfer_topic::wish::TransferRequest;
 use crate::view::{ID_SETTING, NAME_SERVER_SETTING, OPEN, PERMISSION_SETTING};
 use crate::vocabulary::{Answer, Command, Query};
 
@@ -44,8 +44,8 @@ pub fn values() -> Values {
 
 /// The transfer that a release `move` with these values requests, or the rollback at its uninstall.
 #[must_use]
-pub fn wish(values: Values, takes_back: bool) -> Wish {
-    Wish::of(&file(values), takes_back)
+pub fn wish(values: Values, takes_back: bool) -> TransferRequest {
+    TransferRequest::of(&file(values), takes_back)
 }
 
 /// The `desired.json` of that release.

@@ -22,7 +22,7 @@ use crate::vocabulary::{Command, Query, tell};
 
 /// The source and the targets of a scale-out copy.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Addition {
+pub struct ScaleOutCopy {
     /// The master to copy from.
     pub source: Broker,
     /// The masters of the new groups.
@@ -87,7 +87,7 @@ impl AdditionPart {
     }
 
     /// The new masters that this part covers.
-    fn targets<'a>(&self, addition: &'a Addition) -> Vec<&'a Broker> {
+    fn targets<'a>(&self, addition: &'a ScaleOutCopy) -> Vec<&'a Broker> {
         let only = match self {
             Self::SubscriptionGroupsCopied(group)
             | Self::TopicsCopied(group)
@@ -125,7 +125,7 @@ impl CopyStage {
 
 /// Performs one part of an addition.
 pub(crate) struct GroupsAdded<'a> {
-    pub addition: &'a Addition,
+    pub addition: &'a ScaleOutCopy,
     pub part: &'a AdditionPart,
 }
 
@@ -221,7 +221,7 @@ fn objects(command: &Command) -> usize {
 type PendingCommands = Result<(Vec<Command>, &'static str), Unanswered>;
 
 fn marks(
-    addition: &Addition,
+    addition: &ScaleOutCopy,
     part: &AdditionPart,
     wanted: bool,
     view: View<'_>,
@@ -240,7 +240,7 @@ fn marks(
 }
 
 /// The commands of each new master's first unfinished stage.
-fn copied(addition: &Addition, part: &AdditionPart, view: View<'_>) -> PendingCommands {
+fn copied(addition: &ScaleOutCopy, part: &AdditionPart, view: View<'_>) -> PendingCommands {
     let mut commands = Vec::new();
     let mut unit = "";
     for target in part.targets(addition) {
@@ -257,7 +257,7 @@ fn copied(addition: &Addition, part: &AdditionPart, view: View<'_>) -> PendingCo
 }
 
 fn missing(
-    addition: &Addition,
+    addition: &ScaleOutCopy,
     target: &Broker,
     stage: CopyStage,
     view: View<'_>,
@@ -310,7 +310,7 @@ pub(crate) fn version(broker: &Broker, view: View<'_>) -> Result<ProductVersion,
 /// Without an offset, a group that is offline when the queue is created would start at its end and
 /// skip the earlier messages.
 fn offsets_to_begin(
-    addition: &Addition,
+    addition: &ScaleOutCopy,
     target: &Broker,
     view: View<'_>,
 ) -> Result<Vec<Request>, Unanswered> {
@@ -350,7 +350,7 @@ fn offsets_to_begin(
 /// The topics to copy. Excludes dead-letter topics, which brokers create on demand, and static
 /// topics, whose queues are mapped to brokers. Ordered topics are copied only with `spread`.
 pub(crate) fn copied_topics<'a>(
-    addition: &Addition,
+    addition: &ScaleOutCopy,
     view: View<'a>,
 ) -> Result<Vec<&'a TopicConfiguration>, Unanswered> {
     let ordered = names_in_order(addition, view)?;
@@ -368,7 +368,7 @@ pub(crate) fn copied_topics<'a>(
 
 /// The topics that the order configuration of any name server names.
 fn names_in_order<'a>(
-    addition: &Addition,
+    addition: &ScaleOutCopy,
     view: View<'a>,
 ) -> Result<BTreeSet<&'a str>, Unanswered> {
     let mut names = BTreeSet::new();
@@ -382,7 +382,7 @@ fn names_in_order<'a>(
 /// The commands that add the new groups to every order entry that lists the source, or the problem
 /// if the name servers disagree.
 fn extended_order(
-    addition: &Addition,
+    addition: &ScaleOutCopy,
     view: View<'_>,
 ) -> Result<Result<Vec<Command>, Problem>, Unanswered> {
     let agreed = match agreed_order(addition, view)? {
@@ -419,7 +419,7 @@ fn extended_order(
 /// The order configuration that the name servers agree on. Entries are compared without the new
 /// groups, because an interrupted run may have added them on only some name servers.
 pub(crate) fn agreed_order(
-    addition: &Addition,
+    addition: &ScaleOutCopy,
     view: View<'_>,
 ) -> Result<Result<BTreeMap<String, String>, Problem>, Unanswered> {
     let mut agreed: BTreeMap<String, (String, &String)> = BTreeMap::new();
@@ -453,7 +453,7 @@ fn group_of(place: &str) -> &str {
     place.split(':').next().unwrap_or(place)
 }
 
-fn without_groups(entry: &str, addition: &Addition) -> String {
+fn without_groups(entry: &str, addition: &ScaleOutCopy) -> String {
     let places = entry.split(';').filter(|place| {
         let is_new = |target: &Broker| target.name == group_of(place);
         !place.is_empty() && !addition.targets.iter().any(is_new)
@@ -462,7 +462,7 @@ fn without_groups(entry: &str, addition: &Addition) -> String {
 }
 
 /// An entry with the new groups at its end; none if it does not name the source.
-fn with_groups(entry: &str, queues: u32, addition: &Addition) -> Option<String> {
+fn with_groups(entry: &str, queues: u32, addition: &ScaleOutCopy) -> Option<String> {
     let mut places = entry.split(';');
     places
         .any(|place| group_of(place) == addition.source.name)

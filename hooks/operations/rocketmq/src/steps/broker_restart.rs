@@ -16,7 +16,7 @@ use super::verdicts::{OUTDATED, countdown, evicting, since, wait_again, was_seen
 use crate::desired::{Broker, without_one_master};
 use crate::guard;
 use crate::query::Observation;
-use crate::scene::Scene;
+use crate::scene::PlanContext;
 use crate::view::{
     ALL_IN_SYNC_SETTING, BrokerSettings, OPEN, PERMISSION_SETTING, READ_ONLY, REFUSE_UNTIL_SETTING,
     View, ask_elections, ask_log_end, ask_pods, ask_stateful_sets, settings_query,
@@ -49,7 +49,7 @@ pub enum Reason {
 
 /// Restarts a broker, or only switches over from it if it is being removed.
 pub(crate) struct BrokerRestarted<'a> {
-    pub scene: &'a Scene,
+    pub scene: &'a PlanContext,
     pub pod: &'a str,
     pub reason: Reason,
 }
@@ -119,7 +119,7 @@ impl Condition for BrokerRestarted<'_> {
 
 /// One observation of the broker being restarted.
 struct BrokerObservation<'a> {
-    scene: &'a Scene,
+    scene: &'a PlanContext,
     broker: &'a Broker,
     reason: Reason,
     view: View<'a>,
@@ -131,7 +131,7 @@ struct BrokerObservation<'a> {
 /// That is the broker itself if it is a master. For a replica, it is the group's master if
 /// replication is synchronous and roles are fixed: an elected master stops waiting for a replica
 /// that is down.
-fn affected<'a>(scene: &'a Scene, broker: &'a Broker) -> Option<&'a Broker> {
+fn affected<'a>(scene: &'a PlanContext, broker: &'a Broker) -> Option<&'a Broker> {
     if broker.is_master() {
         Some(broker)
     } else if scene.synchronous && !scene.is_elected() {
@@ -143,7 +143,7 @@ fn affected<'a>(scene: &'a Scene, broker: &'a Broker) -> Option<&'a Broker> {
 
 /// The queries for the broker, its group and the other masters. While the broker is outdated and
 /// its master is writable, they include each master's topics.
-fn queries(scene: &Scene, broker: &Broker, reason: Reason, view: View<'_>) -> Vec<Query> {
+fn queries(scene: &PlanContext, broker: &Broker, reason: Reason, view: View<'_>) -> Vec<Query> {
     let mut wanted = vec![ask_pods(&scene.cluster)];
     if reason == Reason::Template {
         wanted.push(ask_stateful_sets(&scene.cluster));
@@ -197,7 +197,7 @@ fn queries(scene: &Scene, broker: &Broker, reason: Reason, view: View<'_>) -> Ve
 }
 
 /// Whether the step is only waiting for the pod, so that no broker needs to be queried.
-fn is_awaited(scene: &Scene, broker: &Broker, reason: Reason, view: View<'_>) -> bool {
+fn is_awaited(scene: &PlanContext, broker: &Broker, reason: Reason, view: View<'_>) -> bool {
     let Ok(pods) = view.pods(&scene.cluster) else {
         return true;
     };
@@ -258,7 +258,7 @@ impl BrokerObservation<'_> {
         self.returned(settings)
     }
 
-    fn clearance(&self, pod: &Pod) -> Result<guard::Clearance, String> {
+    fn clearance(&self, pod: &Pod) -> Result<guard::EvictionPermit, String> {
         let scene = self.scene;
         if scene.is_elected()
             && let Some(group) = without_one_master(&scene.brokers.iter())
@@ -654,19 +654,19 @@ impl BrokerObservation<'_> {
 
 /// Makes a master read-only. It still stores some messages, such as retries, so with controllers it
 /// must then wait for every electable replica before it acknowledges.
-fn close(scene: &Scene, master: &Broker) -> Command {
+fn close(scene: &PlanContext, master: &Broker) -> Command {
     update(master, permission(scene, READ_ONLY, true))
 }
 
 /// Whether a broker is read-only, or still has the acknowledgement setting of a drain.
-fn is_lowered(scene: &Scene, settings: BrokerSettings<'_>) -> bool {
+fn is_lowered(scene: &PlanContext, settings: BrokerSettings<'_>) -> bool {
     let waits = settings.properties.get(ALL_IN_SYNC_SETTING);
     let waits_for_all = waits.map(String::as_str) == Some("true");
     !settings.is_open() || (scene.is_elected() && waits_for_all != scene.synchronous)
 }
 
 /// Makes a master writable, and restores its acknowledgement setting.
-fn reopen(scene: &Scene, master: &Broker) -> Command {
+fn reopen(scene: &PlanContext, master: &Broker) -> Command {
     let mut properties = permission(scene, OPEN, scene.synchronous);
     if scene.is_elected() {
         properties.push((REFUSE_UNTIL_SETTING, 0.to_string()));
@@ -676,7 +676,11 @@ fn reopen(scene: &Scene, master: &Broker) -> Command {
 
 /// The broker properties that set a master's permission and, with controllers, its acknowledgement
 /// mode.
-fn permission(scene: &Scene, permission: &str, waits_for_all: bool) -> Vec<(&'static str, String)> {
+fn permission(
+    scene: &PlanContext,
+    permission: &str,
+    waits_for_all: bool,
+) -> Vec<(&'static str, String)> {
     let mut properties = vec![(PERMISSION_SETTING, permission.to_owned())];
     if scene.is_elected() {
         properties.push((ALL_IN_SYNC_SETTING, waits_for_all.to_string()));
@@ -697,7 +701,7 @@ fn update(
     Command::rocketmq(&broker.address, request)
 }
 
-fn opening(scene: &Scene, broker: &Broker) -> Verdict<Command> {
+fn opening(scene: &PlanContext, broker: &Broker) -> Verdict<Command> {
     let why = format!("broker {} is read-only", broker.pod);
     act([reopen(scene, broker)], why)
 }

@@ -21,14 +21,14 @@ use crate::desired::{Broker, Declared, without_one_master};
 use crate::metadata;
 use crate::order::OrderEntry;
 use crate::query::Observation;
-use crate::scene::Scene;
+use crate::scene::PlanContext;
 use crate::view::{View, settings_query};
 use crate::vocabulary::{Command, Query, tell};
 
 /// Declared topics and consumer groups, and the brokers that get them.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Declaration {
-    pub(crate) scene: Scene,
+    pub(crate) scene: PlanContext,
     pub(crate) declared: Declared,
     /// Whether the queue list of an ordered topic may change.
     pub(crate) spread: bool,
@@ -212,7 +212,7 @@ impl Declaration {
 }
 
 /// The masters, sorted as producers sort them, so that a first order entry moves no key.
-fn masters<'a>(scene: &'a Scene, view: View<'a>) -> Result<Vec<Master<'a>>, Unanswered> {
+fn masters<'a>(scene: &'a PlanContext, view: View<'a>) -> Result<Vec<Master<'a>>, Unanswered> {
     if let Some(group) = without_one_master(&scene.brokers.iter()) {
         return Err(Unanswered {
             object: format!("group {group}"),

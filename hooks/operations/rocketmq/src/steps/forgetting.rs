@@ -15,7 +15,7 @@ use crate::vocabulary::{Command, Query};
 
 /// Deleted brokers that are still registered with the controllers.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Gone {
+pub struct DeletedBrokers {
     /// The addresses of the controllers.
     pub controllers: Vec<String>,
     /// The cluster that the brokers were registered in.
@@ -24,7 +24,7 @@ pub struct Gone {
     pub groups: BTreeMap<String, BTreeSet<i64>>,
 }
 
-impl Condition for Gone {
+impl Condition for DeletedBrokers {
     fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
         let groups = self.groups.keys();
         groups
@@ -47,7 +47,7 @@ impl Condition for Gone {
 
 /// The command that unregisters these brokers of a group, if any is still registered.
 fn forgetting(
-    gone: &Gone,
+    gone: &DeletedBrokers,
     group: &str,
     ids: &BTreeSet<i64>,
     view: View<'_>,

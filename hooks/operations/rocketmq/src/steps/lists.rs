@@ -15,7 +15,7 @@ use crate::vocabulary::{Command, Query, set};
 
 /// A broker and the name server list that it used before the change.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct ToldBroker {
+pub struct BrokerNameServers {
     /// The broker to update.
     pub broker: Broker,
     /// Its list when the plan was created, for a rollback.
@@ -25,7 +25,7 @@ pub struct ToldBroker {
 /// Sets the name server list of running brokers.
 pub(crate) struct NameServerListSet<'a> {
     pub list: &'a str,
-    pub brokers: &'a [ToldBroker],
+    pub brokers: &'a [BrokerNameServers],
 }
 
 impl Condition for NameServerListSet<'_> {
@@ -53,7 +53,7 @@ impl NameServerListSet<'_> {
         let mut commands = Vec::new();
         let mut silent = Vec::new();
         let mut total = 0;
-        for ToldBroker { broker, previous } in self.brokers {
+        for BrokerNameServers { broker, previous } in self.brokers {
             if undoing && view.is_down(broker) {
                 continue;
             }

@@ -32,18 +32,34 @@ use self::condition::Condition;
 use crate::desired::{Broker, Desired};
 pub use crate::losses::Safeguards;
 use crate::query::Observation;
-pub use crate::restart_targets::{NameServerRenewal, Server, Silent};
-pub use crate::scene::Scene;
+/// The former name of [`NameServerRestart`].
+pub use crate::restart_targets::NameServerRestart as NameServerRenewal;
+/// The former name of [`UnresponsivePod`].
+pub use crate::restart_targets::UnresponsivePod as Silent;
+pub use crate::restart_targets::{NameServerRestart, Server, UnresponsivePod};
+pub use crate::scene::PlanContext;
+/// The former name of [`PlanContext`].
+pub use crate::scene::PlanContext as Scene;
 use crate::view::View;
 use crate::vocabulary::{Answer, Command, Query};
-pub use addition::{Addition, AdditionPart};
+/// The former name of [`ScaleOutCopy`].
+pub use addition::ScaleOutCopy as Addition;
+pub use addition::{AdditionPart, ScaleOutCopy};
 pub use broker_restart::Reason;
 pub use cleanup::Cleanup;
 pub use declaration::Declaration;
-pub use forgetting::Gone;
-pub use lists::ToldBroker;
-pub use removal::{Removal, RemovalPart, ShortenedEntry};
-pub use settings::SetBroker;
+pub use forgetting::DeletedBrokers;
+/// The former name of [`DeletedBrokers`].
+pub use forgetting::DeletedBrokers as Gone;
+pub use lists::BrokerNameServers;
+/// The former name of [`BrokerNameServers`].
+pub use lists::BrokerNameServers as ToldBroker;
+/// The former name of [`BrokerRemoval`].
+pub use removal::BrokerRemoval as Removal;
+pub use removal::{BrokerRemoval, RemovalPart, ShortenedEntry};
+pub use settings::BrokerSettingsChange;
+/// The former name of [`BrokerSettingsChange`].
+pub use settings::BrokerSettingsChange as SetBroker;
 pub use transfer::{Transfer, TransferPart};
 
 steps! {
@@ -69,12 +85,12 @@ steps! {
             /// The list, joined by `;`.
             list: String,
             /// The brokers, each with its previous list.
-            brokers: Vec<ToldBroker>,
+            brokers: Vec<BrokerNameServers>,
         } as "brokers_told" => &lists::NameServerListSet { list, brokers },
         /// Every name server lists every broker under its address, and every topic of every master.
         BrokersRegistered {
             /// The context that the plan's steps share.
-            scene: Scene,
+            scene: PlanContext,
         } as "brokers_registered" => &registration::BrokersRegistered(scene),
         /// Every broker has had time to reload its list, so that it no longer registers with a
         /// removed name server.
@@ -90,7 +106,7 @@ steps! {
         /// the clients' routes.
         BrokerRestarted {
             /// The context that the plan's steps share.
-            scene: Scene,
+            scene: PlanContext,
             /// The broker's pod.
             pod: String,
             /// The reason for the restart.
@@ -101,7 +117,7 @@ steps! {
         /// to other groups before the switchover.
         MasterHandedOver {
             /// The context that the plan's steps share.
-            scene: Scene,
+            scene: PlanContext,
             /// The broker's pod.
             pod: String,
         } as format!("master_handed_over/{pod}")
@@ -109,31 +125,31 @@ steps! {
         /// The controllers have no record of brokers whose volumes are gone.
         BrokersForgotten {
             /// The brokers to unregister.
-            gone: Gone,
+            gone: DeletedBrokers,
         } as "brokers_forgotten" => gone,
         /// Running brokers have these values for the settings that need no restart.
         SettingsApplied {
             /// The brokers with their values.
-            brokers: Vec<SetBroker>,
+            brokers: Vec<BrokerSettingsChange>,
         } as "settings_applied" => &settings::SettingsApplied(brokers),
         /// A name server's pod is on the current revision, and lists the same brokers and topics as
         /// the others.
         NameServerRestarted {
             /// The name server and its context.
-            renewal: NameServerRenewal,
+            renewal: NameServerRestart,
         } as format!("name_server_restarted/{}", renewal.pod)
             => &name_server_restart::NameServerRestarted(renewal),
         /// One part of the copy to new broker groups is complete.
         GroupsAdded {
             /// The source and the new groups.
-            addition: Addition,
+            addition: ScaleOutCopy,
             /// The part of the addition that this step performs.
             part: AdditionPart,
         } as part.name() => &addition::GroupsAdded { addition, part },
         /// One part of the preparation for a scale-in is complete.
         GroupsRemoved {
             /// The groups being removed.
-            removal: Removal,
+            removal: BrokerRemoval,
             /// The part of the removal that this step performs.
             part: RemovalPart,
         } as part.name() => &removal::GroupsRemoved { removal, part: *part },
@@ -152,7 +168,7 @@ steps! {
         /// A pod that did not serve is on the current revision, or has started to serve.
         PodRenewed {
             /// The pod to replace.
-            silent: Silent,
+            silent: UnresponsivePod,
         } as format!("pod_renewed/{}", silent.pod) => &pod_renewal::PodRenewed(silent),
         /// PVCs have been expanded to the desired size.
         ClaimsGrown {

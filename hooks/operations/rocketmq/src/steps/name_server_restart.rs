@@ -12,7 +12,7 @@ use super::placement::PodsPinned;
 use super::verdicts::{evicting, since, wait_again, was_seen_outdated};
 use crate::guard;
 use crate::query::Observation;
-use crate::restart_targets::NameServerRenewal;
+use crate::restart_targets::NameServerRestart;
 use crate::view::{View, ask_inventory, ask_name_server, ask_pods, ask_stateful_sets};
 use crate::vocabulary::Query;
 
@@ -21,7 +21,7 @@ use crate::vocabulary::Query;
 const TOPICS_TOLD_SECONDS: u64 = 70;
 
 /// Restarts one name server.
-pub(crate) struct NameServerRestarted<'a>(pub &'a NameServerRenewal);
+pub(crate) struct NameServerRestarted<'a>(pub &'a NameServerRestart);
 
 impl Condition for NameServerRestarted<'_> {
     /// The stop and the start, and a wait of 10 minutes for other name servers.
@@ -126,7 +126,7 @@ impl Condition for NameServerRestarted<'_> {
 }
 
 /// With HostPath volumes, the new pod may land on another name server's node and must then be moved.
-fn pinning(renewal: &NameServerRenewal, view: View<'_>) -> Option<Policy> {
+fn pinning(renewal: &NameServerRestart, view: View<'_>) -> Option<Policy> {
     let sets = view.stateful_sets(&renewal.cluster).ok()?;
     let set = sets.iter().find(|set| set.name == renewal.stateful_set)?;
     (set.replicas > 1 && matches!(set.data, DataVolume::HostPath { .. })).then(|| Policy {

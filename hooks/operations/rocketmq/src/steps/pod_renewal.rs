@@ -8,12 +8,12 @@ use super::condition::{Assessment, Condition};
 use super::verdicts::{wait_again, was_seen_outdated};
 use crate::guard;
 use crate::query::Observation;
-use crate::restart_targets::Silent;
+use crate::restart_targets::UnresponsivePod;
 use crate::view::{View, ask_pods, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
 
 /// Replaces a pod that did not serve when the plan was made. One that serves by now is left to the operations that drain.
-pub(crate) struct PodRenewed<'a>(pub &'a Silent);
+pub(crate) struct PodRenewed<'a>(pub &'a UnresponsivePod);
 
 impl Condition for PodRenewed<'_> {
     /// Includes the termination grace period.

@@ -8,13 +8,13 @@ use midships_engine::step::{Memory, Verdict};
 use super::condition::{Assessment, Condition};
 use super::verdicts::count;
 use crate::query::Observation;
-use crate::scene::Scene;
+use crate::scene::PlanContext;
 use crate::view::{View, ask_name_server};
 use crate::vocabulary::Query;
 
 /// The queries that show whether every name server lists every broker and topic.
 #[must_use]
-pub fn queries(scene: &Scene) -> Vec<Query> {
+pub fn queries(scene: &PlanContext) -> Vec<Query> {
     let servers = scene
         .name_servers
         .iter()
@@ -27,7 +27,7 @@ pub fn queries(scene: &Scene) -> Vec<Query> {
 
 /// Describes what the name servers lack, and returns the actual and expected numbers of
 /// registrations.
-pub(crate) fn missing(scene: &Scene, view: View<'_>) -> (Vec<String>, usize, usize) {
+pub(crate) fn missing(scene: &PlanContext, view: View<'_>) -> (Vec<String>, usize, usize) {
     let mut missing = Vec::new();
     let mut done = 0;
     let mut topics = BTreeSet::new();
@@ -71,7 +71,7 @@ pub(crate) fn missing(scene: &Scene, view: View<'_>) -> (Vec<String>, usize, usi
 }
 
 /// Waits until the brokers have registered.
-pub(crate) struct BrokersRegistered<'a>(pub &'a Scene);
+pub(crate) struct BrokersRegistered<'a>(pub &'a PlanContext);
 
 impl Condition for BrokersRegistered<'_> {
     /// A broker reloads its list every 120 s where the period cannot be set, then registers within 30 s (4.9.4 to 5.3.0).

@@ -47,7 +47,7 @@ pub struct ShortenedEntry {
 
 /// The broker groups that a scale-in removes, and the settings of their drain.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Removal {
+pub struct BrokerRemoval {
     /// The masters of the groups being removed.
     pub masters: Vec<Broker>,
     /// With controllers, the replicas that could be elected in their place. These must be read-only
@@ -94,7 +94,7 @@ impl RemovalPart {
     }
 
     /// How long it may take, in seconds.
-    fn seconds(self, removal: &Removal) -> u64 {
+    fn seconds(self, removal: &BrokerRemoval) -> u64 {
         match self {
             Self::OrderConfigurationShortened | Self::MastersClosed => 120,
             Self::ClientsTurned => {
@@ -107,7 +107,7 @@ impl RemovalPart {
 
 /// Performs one part of a removal.
 pub(crate) struct GroupsRemoved<'a> {
-    pub removal: &'a Removal,
+    pub removal: &'a BrokerRemoval,
     pub part: RemovalPart,
 }
 
@@ -191,7 +191,7 @@ pub(super) fn marked_queries(masters: &[Broker]) -> Vec<Query> {
     masters.iter().flat_map(ask).collect()
 }
 
-fn shortened(removal: &Removal, undoing: bool, view: View<'_>) -> Assessment {
+fn shortened(removal: &BrokerRemoval, undoing: bool, view: View<'_>) -> Assessment {
     let mut commands = Vec::new();
     for server in &removal.name_servers {
         let held = view.key_values(server, ORDER_CONFIGURATION)?;
@@ -213,7 +213,7 @@ fn shortened(removal: &Removal, undoing: bool, view: View<'_>) -> Assessment {
 }
 
 /// Like [`closed`], and also covers the replicas that could be elected in place of the masters.
-fn with_heirs(removal: &Removal, wanted: bool, view: View<'_>) -> Verdict<Command> {
+fn with_heirs(removal: &BrokerRemoval, wanted: bool, view: View<'_>) -> Verdict<Command> {
     let permission = if wanted { READ_ONLY } else { OPEN };
     let heirs = removal.heirs.iter().filter(|heir| {
         let settings = view.settings(&heir.address);
@@ -300,7 +300,7 @@ fn unmarking(master: &Broker, mark: &str) -> Command {
 
 /// Why the removal must stop, if so: a master changed or became writable, or a safeguard no longer
 /// holds.
-fn obstacle(removal: &Removal, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
+fn obstacle(removal: &BrokerRemoval, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
     for master in &removal.masters {
         let settings = view.settings(&master.address)?;
         if let Err(unanswered) = settings.check_master(master) {
@@ -323,7 +323,7 @@ fn obstacle(removal: &Removal, view: View<'_>) -> Result<Option<Problem>, Unansw
 }
 
 /// Waits until producers have switched to the remaining groups.
-fn wait_for_producers(removal: &Removal, seen: &Observation) -> Assessment {
+fn wait_for_producers(removal: &BrokerRemoval, seen: &Observation) -> Assessment {
     let view = View::new(seen);
     if let Some(problem) = obstacle(removal, view)? {
         return Ok(Verdict::Fail(problem));
@@ -344,7 +344,7 @@ fn wait_for_producers(removal: &Removal, seen: &Observation) -> Assessment {
 
 /// Waits until the backlog is empty. Reports its recipients, the consumption rate and the estimated
 /// time left.
-fn drained(removal: &Removal, seen: &Observation) -> Assessment {
+fn drained(removal: &BrokerRemoval, seen: &Observation) -> Assessment {
     let view = View::new(seen);
     if let Some(problem) = obstacle(removal, view)? {
         return Ok(Verdict::Fail(problem));

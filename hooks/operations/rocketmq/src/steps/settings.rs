@@ -15,7 +15,7 @@ use crate::vocabulary::{Command, Query};
 
 /// A broker with its previous and desired settings.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct SetBroker {
+pub struct BrokerSettingsChange {
     /// The broker to update.
     pub broker: Broker,
     /// Its values when the plan was created, for a rollback.
@@ -25,7 +25,7 @@ pub struct SetBroker {
 }
 
 /// Applies settings to running brokers.
-pub(crate) struct SettingsApplied<'a>(pub &'a [SetBroker]);
+pub(crate) struct SettingsApplied<'a>(pub &'a [BrokerSettingsChange]);
 
 impl Condition for SettingsApplied<'_> {
     fn queries(&self, undoing: bool, _: View<'_>) -> Vec<Query> {
@@ -48,11 +48,15 @@ impl Condition for SettingsApplied<'_> {
 }
 
 /// Checks that each broker has its desired values or, during a rollback, its previous ones.
-fn evaluate(brokers: &[SetBroker], undoing: bool, seen: &Observation) -> Verdict<Command> {
+fn evaluate(
+    brokers: &[BrokerSettingsChange],
+    undoing: bool,
+    seen: &Observation,
+) -> Verdict<Command> {
     let view = View::new(seen);
     let mut commands = Vec::new();
     let mut silent = Vec::new();
-    for SetBroker {
+    for BrokerSettingsChange {
         broker,
         previous,
         settings,

@@ -3,7 +3,7 @@
 use midships_engine::step::{Memory, Moment, Progress, Verdict};
 use midships_operations_workloads::verdict::{act, remembering};
 
-use crate::guard::Clearance;
+use crate::guard::EvictionPermit;
 use crate::query::Observation;
 use crate::vocabulary::Command;
 
@@ -35,7 +35,7 @@ pub(super) fn was_seen_outdated(seen: &Observation) -> bool {
 }
 
 /// Evicts the pod if the guard approved it, and otherwise waits with the guard's reason.
-pub(super) fn evicting(cleared: Result<Clearance, String>, why: String) -> Verdict<Command> {
+pub(super) fn evicting(cleared: Result<EvictionPermit, String>, why: String) -> Verdict<Command> {
     match cleared {
         Ok(clearance) => act([Command::Restart(clearance)], why),
         Err(why) => wait_again(why),

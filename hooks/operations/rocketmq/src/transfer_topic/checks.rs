@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_client_rocketmq::{
     ConsumerConnections, ProductVersion, SubscriptionGroup, TopicConfiguration,
 };
-use midships_engine::step::{Planning, Problem};
+use midships_engine::step::{PlanningOutcome, Problem};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_model::rocketmq_topic_transfer::{
     Broadcasting, DeadLetters, Ordered, Pending, Popping,
@@ -18,7 +18,7 @@ use crate::desired::Broker;
 use crate::lag::{self, BROADCASTING, Lag};
 use crate::metadata::{self, dead_letter_topic, retry_topic};
 use crate::steps::key_values;
-use crate::steps::transfer::{MovedEntry, MovedGroup, POP, Unread, consuming, timed};
+use crate::steps::transfer::{MovedEntry, MovedGroup, POP, UnreadMessagePolicy, consuming, timed};
 use crate::survey::{nothing, waiting};
 use crate::view::View;
 
@@ -270,7 +270,7 @@ impl TransferTopic {
         source: &SourceTopic<'_, '_>,
         view: View<'_>,
     ) -> CheckResult<()> {
-        if self.unread() != Unread::Block {
+        if self.unread() != UnreadMessagePolicy::Block {
             return Ok(());
         }
         let (mut total, mut counts) = (0, Vec::new());
@@ -431,7 +431,8 @@ impl TransferTopic {
         configuration: &TopicConfiguration,
     ) -> CheckResult<Option<MovedEntry>> {
         let agreed = key_values::agreed(&found.name_servers, ORDER_CONFIGURATION, found.view)?;
-        let agreed = agreed.map_err(|problem| NoTransfer::from(Planning::Refused(problem)))?;
+        let agreed =
+            agreed.map_err(|problem| NoTransfer::from(PlanningOutcome::Refused(problem)))?;
         let entry = agreed.get(&self.wish.topic);
         if self.wish.ordered == Ordered::Refuse
             && (entry.is_some() || metadata::is_ordered(configuration))

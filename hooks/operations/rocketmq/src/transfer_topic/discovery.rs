@@ -1,6 +1,6 @@
 //! Finds the masters and name servers of both sides, and any transfer lock that they hold.
 
-use midships_engine::step::{Planning, Problem};
+use midships_engine::step::{PlanningOutcome, Problem};
 
 use super::refusal::{CheckResult, NoTransfer, abbreviated_list, refused};
 use super::{TransferTopic, wish};
@@ -37,7 +37,7 @@ impl TransferTopic {
                     .iter()
                     .map(|master| format!("{} of cluster {}", master.name, master.cluster))
                     .collect();
-                return Err(NoTransfer::from(Planning::Wait {
+                return Err(NoTransfer::from(PlanningOutcome::Wait {
                     why: format!("no name server lists a master: {what}"),
                     otherwise: Problem {
                         object: side.field.to_owned(),
@@ -77,7 +77,7 @@ impl TransferTopic {
                     master.name,
                     settings.permission()
                 );
-                return Err(NoTransfer::from(Planning::Wait {
+                return Err(NoTransfer::from(PlanningOutcome::Wait {
                     why: why.clone(),
                     otherwise: Problem {
                         object: format!("broker {}", master.name),
@@ -116,7 +116,7 @@ impl TransferTopic {
             let claim = held_claim(server, &self.wish.topic, found.view)?;
             match claim {
                 Some(claim) if claim.owner() != self.wish.owner => {
-                    return Err(NoTransfer::from(Planning::Refused(
+                    return Err(NoTransfer::from(PlanningOutcome::Refused(
                         claim.problem(&self.wish.topic, server),
                     )));
                 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
+use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses};
 use midships_model::rocketmq_topic_transfer::Action;
 
 use super::checks::SourceTopic;
@@ -86,14 +86,14 @@ impl TransferTopic {
     }
 
     /// Plans a requested rollback when no plan is open.
-    fn plan_rollback(&self, view: View<'_>) -> Planning<RocketmqStep> {
+    fn plan_rollback(&self, view: View<'_>) -> PlanningOutcome<RocketmqStep> {
         for server in &self.wish.name_servers {
             // A name server that is gone holds no lock to roll back.
             let Ok(Some(claim)) = held_claim(server, &self.wish.topic, view) else {
                 continue;
             };
             if claim.owner() == self.wish.owner {
-                return Planning::Refused(Problem {
+                return PlanningOutcome::Refused(Problem {
                     object: format!("topic {}", self.wish.topic),
                     why: format!(
                         "the journal has no transfer in progress, but name server {server} holds this release's transfer lock"
@@ -106,7 +106,7 @@ impl TransferTopic {
         }
         // `Absent` needs no journal or lease, so the release can be uninstalled even if those are
         // gone.
-        Planning::Absent {
+        PlanningOutcome::Absent {
             why: "this release has no transfer in progress".to_owned(),
         }
     }
@@ -134,18 +134,18 @@ impl Operation for TransferTopic {
         }
     }
 
-    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
         view.unasked(self.queries(view))
     }
 
-    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+    fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let view = View::new(seen);
         if self.wish.action == Action::TakeBack {
             return self.plan_rollback(view);
         }
         match self.survey(view) {
-            Ok(steps) => Planning::Steps(steps),
+            Ok(steps) => PlanningOutcome::Steps(steps),
             Err(NoTransfer(planning)) => *planning,
         }
     }

@@ -1,6 +1,6 @@
 //! The results with which planning ends without a transfer.
 
-use midships_engine::step::{Planning, Problem, Unanswered};
+use midships_engine::step::{PlanningOutcome, Problem, Unanswered};
 
 use crate::steps::RocketmqStep;
 use crate::survey::wait_for_unresponsive;
@@ -9,7 +9,7 @@ use crate::survey::wait_for_unresponsive;
 const NAMED: usize = 8;
 
 /// Why there is no transfer: a refusal, a wait, or nothing to do.
-pub(super) struct NoTransfer(pub(super) Box<Planning<RocketmqStep>>);
+pub(super) struct NoTransfer(pub(super) Box<PlanningOutcome<RocketmqStep>>);
 
 pub(super) type CheckResult<T> = Result<T, NoTransfer>;
 
@@ -22,8 +22,8 @@ impl From<Unanswered> for NoTransfer {
     }
 }
 
-impl From<Planning<RocketmqStep>> for NoTransfer {
-    fn from(planning: Planning<RocketmqStep>) -> Self {
+impl From<PlanningOutcome<RocketmqStep>> for NoTransfer {
+    fn from(planning: PlanningOutcome<RocketmqStep>) -> Self {
         Self(Box::new(planning))
     }
 }
@@ -38,7 +38,7 @@ pub(super) fn abbreviated_list(names: &[String]) -> String {
 }
 
 pub(super) fn refused(object: String, why: String, remedy: &str) -> NoTransfer {
-    NoTransfer::from(Planning::Refused(Problem {
+    NoTransfer::from(PlanningOutcome::Refused(Problem {
         object,
         why,
         remedy: remedy.to_owned(),

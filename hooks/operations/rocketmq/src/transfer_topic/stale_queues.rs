@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_engine::step::Unanswered;
 
-use super::wish::Wish;
+use super::wish::TransferRequest;
 use crate::desired::Broker;
 use crate::metadata::retry_topic;
 use crate::steps::transfer::{consuming, replicas};
@@ -40,7 +40,7 @@ impl TargetQueue<'_> {
 
 /// The queues of the topic and of its groups' retry topics, on every listed broker of the target.
 pub(super) fn target_queues<'a>(
-    wish: &Wish,
+    wish: &TransferRequest,
     source: &[&Broker],
     target: &'a [Broker],
     view: View<'a>,

@@ -3,15 +3,15 @@
 use std::sync::{Arc, Mutex};
 
 use midships_client_rocketmq::TopicConfiguration;
-use midships_engine::journal::{Ending, Journal};
-use midships_engine::runner::{self, Outcome, Surveys};
-use midships_engine::simulation::{Fault, Ground, SimulatedWorld, Simulation, locked};
-use midships_engine::step::{Memory, Operation, Planning, Seen, Step};
+use midships_engine::journal::{Journal, PlanOutcome};
+use midships_engine::runner::{self, Outcome, PlanningTime};
+use midships_engine::simulation::{Fault, SharedState, SimulatedWorld, Simulation, locked};
+use midships_engine::step::{Memory, Operation, PlanningOutcome, Responses, Step};
 use midships_engine::world::World;
 use midships_model::rocketmq_topic_transfer::{Afterwards, Broadcasting, Ordered, Pending, Values};
 use serde_json::json;
 
-use super::{TransferTopic, Wish};
+use super::{TransferRequest, TransferTopic};
 use crate::simulation::scenario::version;
 use crate::simulation::topics::{OTHER_TOPIC, TOPIC, Topics, file, values, wish};
 use crate::steps::RocketmqStep;
@@ -38,11 +38,11 @@ fn a_group_that_differs_between_the_brokers_of_the_source_is_refused() {
 }
 
 /// What is planned, with every question answered.
-fn planned(world: Topics, values: Values, takes_back: bool) -> Planning<RocketmqStep> {
+fn planned(world: Topics, values: Values, takes_back: bool) -> PlanningOutcome<RocketmqStep> {
     let operation = TransferTopic::new(wish(values, takes_back));
     let mut world = world.at_work();
     let now = world.now();
-    let mut seen = Seen::new(now, Memory::new());
+    let mut seen = Responses::new(now, Memory::new());
     for _ in 0..operation.limits().rounds {
         for query in operation.observe(&seen) {
             let answer = world.ask(now, &query);
@@ -56,8 +56,8 @@ fn planned(world: Topics, values: Values, takes_back: bool) -> Planning<Rocketmq
 /// The problem with which a transfer is refused, in one line.
 fn refusal(world: Topics, values: Values) -> String {
     match planned(world, values, false) {
-        Planning::Refused(problem)
-        | Planning::Wait {
+        PlanningOutcome::Refused(problem)
+        | PlanningOutcome::Wait {
             otherwise: problem, ..
         } => format!("{}: {}; {}", problem.object, problem.why, problem.remedy),
         other => panic!("{other:?}"),
@@ -71,9 +71,9 @@ fn is_refused(world: Topics, values: Values, parts: &[&str]) {
     }
 }
 
-fn steps(planning: Planning<RocketmqStep>) -> Vec<RocketmqStep> {
+fn steps(planning: PlanningOutcome<RocketmqStep>) -> Vec<RocketmqStep> {
     match planning {
-        Planning::Steps(steps) => steps,
+        PlanningOutcome::Steps(steps) => steps,
         other => panic!("{other:?}"),
     }
 }
@@ -249,7 +249,7 @@ fn a_topic_that_somebody_else_moves_is_refused_and_an_own_claim_is_gone_on_with(
     let again = steps(planned(later, values(), false));
     assert_eq!(again, first);
     match planned(claimed(&text), values(), true) {
-        Planning::Refused(problem) => assert!(problem.remedy.contains("action: Transfer")),
+        PlanningOutcome::Refused(problem) => assert!(problem.remedy.contains("action: Transfer")),
         other => panic!("{other:?}"),
     }
 }
@@ -260,9 +260,15 @@ fn a_topic_that_was_moved_needs_nothing() {
         .with_topic("new-0", TopicConfiguration::plain(TOPIC, 4))
         .with_topic("old-0", TopicConfiguration::plain(OTHER_TOPIC, 4));
     let planning = planned(moved, values(), false);
-    assert!(matches!(planning, Planning::Nothing { .. }), "{planning:?}");
+    assert!(
+        matches!(planning, PlanningOutcome::Nothing { .. }),
+        "{planning:?}"
+    );
     let planning = planned(standing(), values(), true);
-    assert!(matches!(planning, Planning::Absent { .. }), "{planning:?}");
+    assert!(
+        matches!(planning, PlanningOutcome::Absent { .. }),
+        "{planning:?}"
+    );
 }
 
 #[test]
@@ -283,7 +289,7 @@ fn clients_miss_nothing_while_a_topic_goes() {
         .with_absent("old-1", "audit", &[TOPIC])
         .with_consumer("old-0", "audit", &[TOPIC], 25)
         .at_work();
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let outcome = runner::run(
         &mut SimulatedWorld::new(&ground, "only"),
         &TransferTopic::new(wish(values(), false)),
@@ -301,7 +307,7 @@ fn replicas_lose_the_deleted_topics_too_and_old_ones_do_not_block_a_transfer() {
             .with_consumer("old-0", "billing", &[TOPIC], 0)
             .with_replicas()
             .at_work();
-        let ground = Arc::new(Mutex::new(Ground::new(start)));
+        let ground = Arc::new(Mutex::new(SharedState::new(start)));
         let outcome = runner::run(
             &mut SimulatedWorld::new(&ground, "only"),
             &TransferTopic::new(wish(values(), false)),
@@ -351,20 +357,20 @@ fn a_list_is_checked_first_and_resumes_at_the_interrupted_topic() {
         .with_topic("old-0", TopicConfiguration::plain(OTHER_TOPIC, 1))
         .with_consumer("old-0", "shared", &[TOPIC, OTHER_TOPIC], 0)
         .at_work();
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let run = |name: &str, second: &str, crash_at| {
         let listed = Values {
             topics: vec![second.to_owned(), TOPIC.to_owned()],
             ..values()
         };
-        let transfers: Vec<_> = Wish::each(&file(listed), false)
+        let transfers: Vec<_> = TransferRequest::each(&file(listed), false)
             .into_iter()
             .map(TransferTopic::new)
             .collect();
         let operations: Vec<&dyn Operation<Step = RocketmqStep>> =
             transfers.iter().map(|it| it as _).collect();
         let mut world = SimulatedWorld::new(&ground, name).with_fault(crash_at, Fault::CrashBefore);
-        runner::run_all(&mut world, &operations, Surveys::First, name)
+        runner::run_all(&mut world, &operations, PlanningTime::First, name)
     };
     let journal = || {
         Journal::verify(
@@ -393,6 +399,6 @@ fn a_list_is_checked_first_and_resumes_at_the_interrupted_topic() {
         "{outcome:?}"
     );
     let endings: Vec<_> = journal().history().iter().map(|plan| plan.ending).collect();
-    assert_eq!(endings, [Ending::Done; 2]);
+    assert_eq!(endings, [PlanOutcome::Done; 2]);
     assert_eq!(locked(&ground).violation, None);
 }

@@ -14,7 +14,7 @@ use crate::desired::Broker;
 
 /// A requested topic transfer.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Wish {
+pub struct TransferRequest {
     /// The namespace and full name of the requesting release.
     pub owner: String,
     /// The name of the topic to transfer.
@@ -45,6 +45,9 @@ pub struct Wish {
     /// interrupt a running transfer.
     pub digest: String,
 }
+
+/// The former name of [`TransferRequest`].
+pub use self::TransferRequest as Wish;
 
 /// A filter that selects the broker groups of one side of a transfer.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -146,7 +149,7 @@ struct DigestInput<'a> {
     discard_unread: bool,
 }
 
-impl Wish {
+impl TransferRequest {
     /// One transfer per topic. Each digest covers only its own topic, so editing the list does not roll back a running transfer.
     #[must_use]
     pub fn each(file: &Desired, takes_back: bool) -> Vec<Self> {

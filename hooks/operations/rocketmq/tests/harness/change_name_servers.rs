@@ -6,10 +6,12 @@ use super::trying::try_out;
 use midships_engine::journal::Journal;
 use midships_engine::report::{Outcome, Report};
 use midships_engine::runner;
-use midships_engine::simulation::{Fault, Ground, Shared, SimulatedWorld, Simulation, locked};
+use midships_engine::simulation::{
+    Fault, SharedState, SharedStateHandle, SimulatedWorld, Simulation, locked,
+};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, Stored, World,
+    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, StoredJournal, World,
 };
 use midships_operations_rocketmq::change_name_servers::ChangeNameServers;
 use midships_operations_rocketmq::simulation::Cluster;
@@ -37,7 +39,7 @@ fn applied(from: u32, to: u32, release: &str) -> Cluster {
 fn done_means_that_every_name_server_lists_every_broker() {
     for (release, restart) in [("5.4.0", false), ("4.9.3", true)] {
         let operation = ChangeNameServers::new(desired(2, 2, 1, restart), Phase::After);
-        let ground = Arc::new(Mutex::new(Ground::new(applied(1, 2, release))));
+        let ground = Arc::new(Mutex::new(SharedState::new(applied(1, 2, release))));
         let mut world = SimulatedWorld::new(&ground, "only");
         let outcome = runner::run(&mut world, &operation, "only").unwrap();
         assert!(
@@ -104,7 +106,7 @@ fn the_only_master_is_restarted_without_a_drain() {
         "broker_restarted",
         "brokers_registered",
     ];
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let mut world = SimulatedWorld::new(&ground, "only");
     let outcome = runner::run(&mut world, &operation, "only").unwrap();
     assert!(
@@ -120,7 +122,7 @@ fn the_only_master_is_restarted_without_a_drain() {
     assert!(!told.contains("producers are switching from"), "{told}");
 }
 
-fn carry(ground: &Shared<Cluster>, operation: &ChangeNameServers) -> Outcome {
+fn carry(ground: &SharedStateHandle<Cluster>, operation: &ChangeNameServers) -> Outcome {
     match runner::run(
         &mut SimulatedWorld::new(ground, "fresh"),
         operation,
@@ -137,7 +139,7 @@ fn carry(ground: &Shared<Cluster>, operation: &ChangeNameServers) -> Outcome {
 fn a_rollback_leaves_a_plan_of_restarts_wherever_it_was_left() {
     let wanted = ChangeNameServers::new(desired(2, 2, 1, true), Phase::After);
     let back = desired(1, 2, 1, true);
-    let ground = || Arc::new(Mutex::new(Ground::new(applied(1, 2, "4.9.3"))));
+    let ground = || Arc::new(Mutex::new(SharedState::new(applied(1, 2, "4.9.3"))));
     let whole = ground();
     let mut world = SimulatedWorld::new(&whole, "first");
     runner::run(&mut world, &wanted, "first").unwrap();
@@ -197,12 +199,12 @@ impl World for Bare<'_> {
         panic!("nothing may be commanded without a lease: {command:?}")
     }
 
-    fn read_journal(&mut self) -> Result<Stored, StoreFault> {
+    fn read_journal(&mut self) -> Result<StoredJournal, StoreFault> {
         let object = "ConfigMap shop-rocketmq-journal".to_owned();
         Err(StoreFault::Missing { object })
     }
 
-    fn write_journal(&mut self, _journal: &Stored) -> Result<String, StoreFault> {
+    fn write_journal(&mut self, _journal: &StoredJournal) -> Result<String, StoreFault> {
         panic!("nothing may be written without a lease")
     }
 
@@ -225,7 +227,7 @@ impl World for Bare<'_> {
 fn without_a_lease_all_is_well_where_nothing_stands_and_refused_where_something_does() {
     let run = |desired: &Desired| {
         let cluster = Cluster::standing(desired, version("5.4.0"));
-        let ground = Arc::new(Mutex::new(Ground::new(cluster)));
+        let ground = Arc::new(Mutex::new(SharedState::new(cluster)));
         let mut world = Bare(SimulatedWorld::new(&ground, "only"));
         let operation = ChangeNameServers::new(desired.clone(), Phase::Before);
         runner::run(&mut world, &operation, "only").unwrap()

@@ -11,10 +11,12 @@ use midships_client_rocketmq::recording::Wire;
 use midships_client_rocketmq::{Frame, Reply, Request, decode};
 use midships_engine::report::{Outcome, Report};
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, Shared, SimulatedWorld, Simulation, locked};
+use midships_engine::simulation::{
+    SharedState, SharedStateHandle, SimulatedWorld, Simulation, locked,
+};
 use midships_engine::step::{Moment, Operation, Unanswered};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, Stored, World,
+    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, StoredJournal, World,
 };
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_rocketmq::steps::RocketmqStep;
@@ -86,7 +88,7 @@ pub(super) trait Rocketmq:
 impl<S: Simulation<Query = Query, Answer = Answer, Command = Command>> Rocketmq for S {}
 
 /// The keys that a name server has in a namespace.
-fn keys(ground: &mut Ground<impl Rocketmq>, server: &str, namespace: &str) -> Vec<String> {
+fn keys(ground: &mut SharedState<impl Rocketmq>, server: &str, namespace: &str) -> Vec<String> {
     let namespace = namespace.to_owned();
     let query = Query::rocketmq(server, Request::KeyValues { namespace });
     match ground.simulation.ask(ground.clock, &query) {
@@ -99,7 +101,7 @@ fn keys(ground: &mut Ground<impl Rocketmq>, server: &str, namespace: &str) -> Ve
 }
 
 /// Takes the keys of a namespace from a name server, and tells how many those were.
-fn lose(ground: &mut Ground<impl Rocketmq>, server: &str, namespace: &str) -> usize {
+fn lose(ground: &mut SharedState<impl Rocketmq>, server: &str, namespace: &str) -> usize {
     let lost = keys(ground, server, namespace);
     for key in &lost {
         let (address, namespace, key) = (server.to_owned(), namespace.to_owned(), key.clone());
@@ -113,7 +115,7 @@ fn lose(ground: &mut Ground<impl Rocketmq>, server: &str, namespace: &str) -> us
 /// The simulated world with a fault that begins with a step.
 struct Faulty<'a, S> {
     world: SimulatedWorld<'a, S>,
-    ground: Shared<S>,
+    ground: SharedStateHandle<S>,
     /// The fault, and the step's position from 1.
     fault: Option<(Fault, usize)>,
     /// Since when it is there.
@@ -127,7 +129,7 @@ struct Faulty<'a, S> {
 
 impl<S: Rocketmq> Faulty<'_, S> {
     fn new(start: &S, fault: Option<(Fault, usize)>, name_servers: BTreeSet<String>) -> Self {
-        let ground = Arc::new(Mutex::new(Ground::new(start.clone())));
+        let ground = Arc::new(Mutex::new(SharedState::new(start.clone())));
         Self {
             world: SimulatedWorld::new(&ground, "only"),
             ground,
@@ -251,11 +253,11 @@ impl<S: Rocketmq> World for Faulty<'_, S> {
         self.world.pause(milliseconds)
     }
 
-    fn read_journal(&mut self) -> Result<Stored, StoreFault> {
+    fn read_journal(&mut self) -> Result<StoredJournal, StoreFault> {
         self.world.read_journal()
     }
 
-    fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault> {
+    fn write_journal(&mut self, journal: &StoredJournal) -> Result<String, StoreFault> {
         self.world.write_journal(journal)
     }
 

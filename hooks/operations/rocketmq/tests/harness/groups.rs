@@ -4,7 +4,7 @@ use super::trying::try_out;
 use midships_client_rocketmq::TopicConfiguration;
 use midships_model::rocketmq::OrderedTopics;
 use midships_operations_rocketmq::add_brokers::AddBrokers;
-use midships_operations_rocketmq::elected::Elected;
+use midships_operations_rocketmq::elected::ElectedMastersOperation;
 use midships_operations_rocketmq::simulation::Cluster;
 use midships_operations_rocketmq::simulation::scenario::{desired, elected, version};
 use midships_operations_rocketmq::{Desired, Phase};
@@ -80,7 +80,7 @@ fn who_comes_back_without_a_volume_is_forgotten_first() {
     let start = coming.iter().fold(start, |cluster, (broker, id)| {
         cluster.with_remembered(broker, *id)
     });
-    let operation = Elected::new(wanted, Phase::Before, AddBrokers::new);
+    let operation = ElectedMastersOperation::new(wanted, Phase::Before, AddBrokers::new);
     let counts = try_out("forgotten", start, &operation, &["brokers_forgotten"]);
     assert_eq!(counts.steps, ["brokers_forgotten"]);
 }

@@ -7,7 +7,7 @@ use midships_engine::report::Outcome;
 use midships_engine::simulation::Simulation;
 use midships_model::rocketmq::{KeptVolumes, OrderedTopics};
 use midships_operations_rocketmq::Phase;
-use midships_operations_rocketmq::elected::Elected;
+use midships_operations_rocketmq::elected::ElectedMastersOperation;
 use midships_operations_rocketmq::remove_brokers::RemoveBrokers;
 use midships_operations_rocketmq::simulation::Cluster;
 use midships_operations_rocketmq::simulation::scenario::{desired, elected, version};
@@ -49,7 +49,7 @@ fn an_elected_master_that_leaves_hands_its_group_over() {
     let before = elected(desired(1, 2, 2, true));
     let start = Cluster::standing(&before, version("5.4.0")).with_elected(leaves);
     let wanted = elected(desired(1, 2, 1, true));
-    let operation = Elected::new(wanted, Phase::Before, RemoveBrokers::new);
+    let operation = ElectedMastersOperation::new(wanted, Phase::Before, RemoveBrokers::new);
     let counts = try_out("handed-over", start, &operation, &["master_handed_over"]);
     assert_eq!(counts.steps, [format!("master_handed_over/{leaves}")]);
 }

@@ -6,8 +6,8 @@ use super::trying::try_out;
 use super::upgrade::carry;
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld, Simulation, locked};
-use midships_operations_rocketmq::elected::Elected;
+use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locked};
+use midships_operations_rocketmq::elected::ElectedMastersOperation;
 use midships_operations_rocketmq::grow_volumes::GrowVolumes;
 use midships_operations_rocketmq::renew_pods::RenewPods;
 use midships_operations_rocketmq::restart_brokers::RestartBrokers;
@@ -59,7 +59,7 @@ fn elected_masters_hand_their_groups_over_before_they_go() {
     ] {
         let after = with_template(before.clone(), "b2", "5.5.0");
         let start = standing(&before, "5.4.0").applied(&after);
-        let operation = Elected::new(after, Phase::After, RestartBrokers::new);
+        let operation = ElectedMastersOperation::new(after, Phase::After, RestartBrokers::new);
         let counts = try_out(name, start, &operation, RESTARTS);
         assert_eq!(counts.steps.len(), before.brokers.len() + 1);
     }
@@ -72,7 +72,7 @@ fn a_master_waits_for_a_replica_that_is_far_behind() {
     let start = standing(&before, "5.4.0")
         .with_lag(REPLICA, 4_000)
         .applied(&after);
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let mut world = SimulatedWorld::new(&ground, "only");
     let operation = RestartBrokers::new(after, Phase::After);
     let outcome = runner::run(&mut world, &operation, "only").unwrap();

@@ -7,13 +7,13 @@ use std::sync::{Arc, Mutex};
 use midships_engine::harness::{Scenario, exercise};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld, Simulation, locked};
+use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locked};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_model::rocketmq::Values;
 use midships_operations_rocketmq::restore_masters::RestoreMasters;
 use midships_operations_rocketmq::restore_masters::vocabulary::{
-    Answer, Command, Query, Source, Unready,
+    Answer, Command, Query, Source, UnreadyMaster,
 };
 use midships_operations_rocketmq::{Broker, Desired, Phase};
 use serde_json::json;
@@ -126,7 +126,7 @@ impl Simulation for Group {
         Ok(match query {
             Query::UnreadyMasters => {
                 let pods = [Some(MASTER), self.second_master].into_iter().flatten();
-                let unready = |pod: &str| Unready {
+                let unready = |pod: &str| UnreadyMaster {
                     pod: pod.to_owned(),
                     has_new_volume: true,
                 };
@@ -239,7 +239,7 @@ fn with_groups(groups: u32, discards: bool) -> Desired {
 }
 
 fn run(start: Group, operation: &RestoreMasters) -> (Outcome, Group) {
-    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let outcome = runner::run(&mut SimulatedWorld::new(&ground, "run"), operation, "run").unwrap();
     let end = locked(&ground).simulation.clone();
     assert_eq!(end.invariant(), Ok(()));

@@ -1,6 +1,6 @@
 //! What the tests of operations share: an operation in the engine's harness, with the steps that can be tried in it.
 
-use midships_engine::harness::{Counts, Scenario, exercise_sampled};
+use midships_engine::harness::{CaseCounts, Scenario, exercise_sampled};
 use midships_engine::simulation::Simulation;
 use midships_engine::step::Operation;
 use midships_operations_rocketmq::steps::RocketmqStep;
@@ -43,7 +43,12 @@ fn acts(step: &str) -> (bool, bool) {
 }
 
 /// Tries an operation of which these steps are known by name, and tells the counts.
-pub(super) fn try_out<S, O>(name: &str, start: S, operation: &O, steps: &[&'static str]) -> Counts
+pub(super) fn try_out<S, O>(
+    name: &str,
+    start: S,
+    operation: &O,
+    steps: &[&'static str],
+) -> CaseCounts
 where
     S: Simulation<Query = Query, Answer = Answer, Command = Command> + Send,
     O: Operation<Step = RocketmqStep> + Sync,
@@ -58,7 +63,7 @@ pub(super) fn try_out_acting<S, O>(
     operation: &O,
     steps: &[&'static str],
     acting: &[&str],
-) -> Counts
+) -> CaseCounts
 where
     S: Simulation<Query = Query, Answer = Answer, Command = Command> + Send,
     O: Operation<Step = RocketmqStep> + Sync,

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use midships_engine::report::Outcome;
 use midships_engine::runner::run_all;
-use midships_engine::simulation::{Ground, SimulatedWorld, locked};
+use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
 use midships_engine::step::Operation;
 use midships_operations_rocketmq::release::{operations, surveys};
 use midships_operations_rocketmq::simulation::Cluster;
@@ -17,7 +17,7 @@ pub(super) fn carry(
     wanted: &Desired,
     phase: Phase,
 ) -> (Outcome, Cluster, Vec<String>) {
-    let ground = Arc::new(Mutex::new(Ground::new(cluster)));
+    let ground = Arc::new(Mutex::new(SharedState::new(cluster)));
     let mut world = SimulatedWorld::new(&ground, "only");
     let operations = operations(wanted, phase);
     let listed: Vec<&dyn Operation<Step = RocketmqStep>> =

@@ -8,7 +8,8 @@ use std::process::Command;
 
 use midships_generate::{Chart, OutputPlan, OwnImage, published_charts};
 use midships_publish::{
-    Artifact, Destination, Existing, Image, Login, Program, Registry, Standing, Timestamp,
+    Artifact, CredentialsSource, Destination, Image, OverwritePolicy, Program, Registry, TagState,
+    Timestamp,
 };
 use snafu::ResultExt;
 
@@ -114,7 +115,7 @@ impl ChartDelivery {
             images.extend(built);
             defaults.extend(default);
         }
-        let login = Login::Stored(publish::login_files());
+        let login = CredentialsSource::Stored(publish::login_files());
         let registry = Box::new(Registry::new(destination, connection, login).context(PushSnafu)?);
         delivery.generated = generate(&defaults, options, printer)?;
         delivery.work = DeliveryAction::Publish { registry, images };
@@ -254,7 +255,7 @@ async fn push_missing(
     charts: Vec<Artifact>,
 ) -> Result<(), Error> {
     for image in images {
-        if let Standing::Different { .. } = registry.standing(image).await.context(PushSnafu)? {
+        if let TagState::Different { .. } = registry.standing(image).await.context(PushSnafu)? {
             return Err(problem(format!(
                 "{} is from another build, and the chart is not published with it; pass another path to --registry, or replace the version with `midships publish --with-images --force`",
                 registry.destination().reference(image)
@@ -263,11 +264,11 @@ async fn push_missing(
     }
     let mut missing = images.to_vec();
     for chart in charts {
-        if registry.standing(&chart).await.context(PushSnafu)? == Standing::Absent {
+        if registry.standing(&chart).await.context(PushSnafu)? == TagState::Absent {
             missing.push(chart);
         }
     }
-    let pushed = publish::push(registry, &missing, Existing::Keep, None).await;
+    let pushed = publish::push(registry, &missing, OverwritePolicy::Keep, None).await;
     pushed.map(drop).context(PushSnafu)
 }
 

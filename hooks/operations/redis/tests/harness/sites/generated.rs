@@ -7,21 +7,23 @@ use fastrand::Rng;
 use midships_engine::harness::seed;
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Fault, Ground, SimulatedWorld, Simulation, Touch, locked};
+use midships_engine::simulation::{
+    Fault, InteractionKind, SharedState, SimulatedWorld, Simulation, locked,
+};
 use midships_engine::step::Phase;
-use midships_engine::world::{LeaseRecord, Stored};
+use midships_engine::world::{LeaseRecord, StoredJournal};
 use midships_model::redis::replication::Role::{self, Primary, Standby};
 use midships_operations_redis::cluster_standby;
 
 use super::pair::Pair;
 use super::{Values, primary, standby, values};
 
-type Shared = Arc<Mutex<Ground<Pair>>>;
+type Shared = Arc<Mutex<SharedState<Pair>>>;
 
 struct Sites {
     pair: Pair,
     /// The journal and the lease of each site.
-    stored: [(Stored, LeaseRecord); 2],
+    stored: [(StoredJournal, LeaseRecord); 2],
     jobs: u32,
 }
 
@@ -31,7 +33,7 @@ type Kill = Option<usize>;
 impl Sites {
     fn new() -> Self {
         let pair = Pair::new(primary(), standby());
-        let empty = Ground::new(pair.clone());
+        let empty = SharedState::new(pair.clone());
         let stored = [(); 2].map(|()| (empty.journal.clone(), empty.lease.clone()));
         let mut sites = Self {
             pair,
@@ -68,7 +70,8 @@ impl Sites {
                 .as_ref()
                 .map_or("killed".to_owned(), ToString::to_string)
         );
-        let commands = (0..world.trace.len()).filter(|at| world.trace[*at].touch == Touch::Perform);
+        let commands =
+            (0..world.trace.len()).filter(|at| world.trace[*at].touch == InteractionKind::Perform);
         (
             matches!(outcome, Ok(Outcome::Done { .. })),
             commands.collect(),
@@ -80,7 +83,7 @@ impl Sites {
         self.jobs += 1;
         self.pair.active = site;
         let fresh = || {
-            let mut ground = Ground::new(self.pair.clone());
+            let mut ground = SharedState::new(self.pair.clone());
             ground.clock = self.pair.sites[0].now;
             (ground.journal, ground.lease) = self.stored[site].clone();
             Arc::new(Mutex::new(ground))

@@ -3,7 +3,7 @@
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
-use midships_model::redis::cluster_standby::{Cause, STATUS, Status, Stopped, Trouble};
+use midships_model::redis::cluster_standby::{Cause, STATUS, StandbyProblem, Status, StopResponse};
 use midships_model::redis::other_site::{self, Following, Presence};
 use midships_operations_redis::cluster_standby::SiteCommand;
 use midships_operations_redis::{Answer, Query};
@@ -172,7 +172,7 @@ impl Pair {
         };
         status.awaits_promotion = !is_fed && is_visible;
         status.trouble = (!is_visible).then(|| {
-            Trouble::new(
+            StandbyProblem::new(
                 Cause::Misconfigured,
                 "replication.source",
                 "empty",
@@ -181,7 +181,7 @@ impl Pair {
         });
         let followed = chain.filter(|chain| is_fed && chain.id == site.followed);
         status.stop = previous.or_else(|| {
-            let mut stopped = Stopped::default();
+            let mut stopped = StopResponse::default();
             (stopped.id, stopped.is_final) = (record.stop.as_ref()?.id, true);
             let following = match followed {
                 Some(chain) if chain.is_standby && chain.is_drained => Following::Everything,

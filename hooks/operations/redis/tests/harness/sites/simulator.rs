@@ -10,7 +10,7 @@ use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_model::redis::cluster_standby::{
-    ANNOUNCED, Cause, DRAINED, Record, SEALED, STATUS, Status, Stopped, Stream, Trouble,
+    ANNOUNCED, Cause, DRAINED, Record, SEALED, STATUS, StandbyProblem, Status, StopResponse, Stream,
 };
 use midships_model::redis::other_site::Presence;
 use midships_operations_redis::cluster_standby::SiteCommand;
@@ -304,7 +304,7 @@ impl Site {
             self.configuration.clone(),
         );
         if self.declines && !is_accepted {
-            status.trouble = Some(Trouble::new(
+            status.trouble = Some(StandbyProblem::new(
                 Cause::Declined,
                 "replication",
                 "local data",
@@ -323,7 +323,7 @@ impl Site {
             status.layouts.insert(CHAIN.to_owned(), self.slots.clone());
         }
         if let Some(stop) = record.stop {
-            let mut stopped = Stopped::default();
+            let mut stopped = StopResponse::default();
             stopped.id = stop.id;
             stopped.is_final = record
                 .status
@@ -331,7 +331,7 @@ impl Site {
                 .is_some_and(|it| it.id == stop.id);
             if self.is_other_primary && !stop.is_forced {
                 stopped.is_final = true;
-                stopped.refusal = Some(Trouble::new(
+                stopped.refusal = Some(StandbyProblem::new(
                     Cause::Declined,
                     "replication.role",
                     "still a primary",

@@ -1,7 +1,7 @@
 //! Single mistakes, and the recovery from each.
 
 use midships_client_rocketmq::TopicConfiguration;
-use midships_engine::step::Planning;
+use midships_engine::step::PlanningOutcome;
 
 use super::helm::{Helm, master, values};
 use super::platform::Shortage;
@@ -126,7 +126,7 @@ fn a_drain_verifies_its_preconditions_again() {
     let mut cluster = Helm::serving(Shortage::Nodes, &values(1, 2, 0))
         .platform()
         .cluster;
-    let Planning::Steps(steps) = surveyed(
+    let PlanningOutcome::Steps(steps) = surveyed(
         &RemoveBrokers::new(values(1, 1, 0), Phase::Before),
         &mut cluster,
     ) else {

@@ -4,8 +4,8 @@ use std::sync::{Arc, Mutex};
 
 use midships_engine::journal::hexadecimal;
 use midships_engine::report::Outcome;
-use midships_engine::runner::{Surveys, run_all};
-use midships_engine::simulation::{Fault, Ground, Shared, SimulatedWorld, locked};
+use midships_engine::runner::{PlanningTime, run_all};
+use midships_engine::simulation::{Fault, SharedState, SharedStateHandle, SimulatedWorld, locked};
 use midships_engine::step::Operation;
 use sha2::{Digest, Sha256};
 
@@ -31,7 +31,7 @@ pub(super) fn master(group: u32) -> String {
 }
 
 pub(super) struct Helm {
-    pub(super) ground: Shared<Platform>,
+    pub(super) ground: SharedStateHandle<Platform>,
     /// The last successful revision.
     pub(super) deployed: Option<Desired>,
     /// The number of interactions after which the post-upgrade Job is killed.
@@ -41,7 +41,7 @@ pub(super) struct Helm {
 
 impl Helm {
     pub(super) fn new(shortage: Shortage) -> Self {
-        let ground = Arc::new(Mutex::new(Ground::new(Platform::empty(shortage))));
+        let ground = Arc::new(Mutex::new(SharedState::new(Platform::empty(shortage))));
         Self {
             ground,
             deployed: None,
@@ -126,7 +126,7 @@ impl Helm {
     pub(super) fn heal(&self) -> Result<bool, String> {
         self.job(
             &release::repairs(&self.platform().cluster.desired),
-            Surveys::InTurn,
+            PlanningTime::InTurn,
             self.deadline,
         )
     }
@@ -134,7 +134,7 @@ impl Helm {
     fn job(
         &self,
         operations: &[Box<dyn Operation<Step = RocketmqStep>>],
-        surveys: Surveys,
+        surveys: PlanningTime,
         deadline: usize,
     ) -> Result<bool, String> {
         let name = format!("job-{}", locked(&self.ground).clock);

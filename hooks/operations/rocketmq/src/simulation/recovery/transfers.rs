@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use midships_client_rocketmq::{Request, TopicConfiguration};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{BEGINNING, Ground, SimulatedWorld, Simulation, locked};
+use midships_engine::simulation::{BEGINNING, SharedState, SimulatedWorld, Simulation, locked};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_model::rocketmq_topic_transfer::{Afterwards, Values};
@@ -68,7 +68,7 @@ fn source() -> Topics {
 }
 
 fn transfer(topics: Topics, values: Values, down: Range<u64>) -> (Outcome, Outage) {
-    let ground = Arc::new(Mutex::new(Ground::new(Outage {
+    let ground = Arc::new(Mutex::new(SharedState::new(Outage {
         topics,
         down,
         deleted: None,

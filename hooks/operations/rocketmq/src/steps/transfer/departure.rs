@@ -18,7 +18,7 @@ use midships_engine::step::{Unanswered, Verdict};
 use midships_model::rocketmq_topic_transfer::{DeadLetters, Retried};
 use midships_operations_workloads::verdict::wait;
 
-use super::plan::{Transfer, Unread};
+use super::plan::{Transfer, UnreadMessagePolicy};
 use super::routes;
 use super::topics::{ask_each, confirmed, deletions, retried_by_pop};
 use crate::desired::Broker;
@@ -248,7 +248,7 @@ fn undelivered(
         let Some(found) = view.topic_configurations(&master.address)?.get(topic) else {
             continue;
         };
-        if transfer.unread == Unread::Discard
+        if transfer.unread == UnreadMessagePolicy::Discard
             && view
                 .consumer_connections(&master.address, departure.group)?
                 .is_none()

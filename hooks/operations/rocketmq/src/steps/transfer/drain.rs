@@ -18,7 +18,7 @@ use midships_model::rocketmq_topic_transfer::{Pending, Retried};
 use midships_operations_workloads::verdict::wait_with;
 
 use super::departure::is_used_elsewhere;
-use super::plan::{Transfer, Unread};
+use super::plan::{Transfer, UnreadMessagePolicy};
 use super::topics::{ask_each, retried_by_pop};
 use crate::desired::Broker;
 use crate::lag::{self, BROADCASTING, Lag, Remainder};
@@ -165,7 +165,7 @@ pub(super) fn count_backlog(
         };
         let version = view.settings(&master.address)?.version;
         left.written += written(master, &topic.name, view)?;
-        if transfer.unread == Unread::Block {
+        if transfer.unread == UnreadMessagePolicy::Block {
             left.remainders
                 .extend(lag::without_consumer(master, topic, view)?);
         }
@@ -173,7 +173,7 @@ pub(super) fn count_backlog(
         for group in groups(transfer, master, view)? {
             let connections = view.consumer_connections(&master.address, group)?;
             if is_broadcasting(connections)
-                || (connections.is_none() && transfer.unread == Unread::Discard)
+                || (connections.is_none() && transfer.unread == UnreadMessagePolicy::Discard)
             {
                 continue;
             }

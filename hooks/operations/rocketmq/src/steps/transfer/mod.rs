@@ -43,7 +43,9 @@ use crate::{lag, metadata};
 pub use claim::{CLAIMS, Claim};
 pub(crate) use claim::{held as held_claim, query as claim_query};
 pub(crate) use drain::{POP, consuming, timed};
-pub use plan::{MovedEntry, MovedGroup, Transfer, TransferPart, Unread};
+/// The former name of [`UnreadMessagePolicy`].
+pub use plan::UnreadMessagePolicy as Unread;
+pub use plan::{MovedEntry, MovedGroup, Transfer, TransferPart, UnreadMessagePolicy};
 
 pub(crate) use self::departure::{MAKES_GROUPS_SETTING, makes_groups};
 pub(crate) use self::topics::replicas;
@@ -364,7 +366,10 @@ fn topic_out_of_target(transfer: &Transfer, seen: &Observation) -> Assessment {
     if let Some(waiting) = wait_until_quiet(transfer, &there, seen)? {
         return Ok(waiting);
     }
-    for master in there.iter().filter(|_| transfer.unread != Unread::Discard) {
+    for master in there
+        .iter()
+        .filter(|_| transfer.unread != UnreadMessagePolicy::Discard)
+    {
         if lag::without_consumer(master, &transfer.configuration, view)?.is_some() {
             // No consumer group will read these messages, so the target keeps the topic read-only and the rollback can finish.
             return Ok(Verdict::Done);

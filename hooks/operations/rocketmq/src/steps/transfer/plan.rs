@@ -59,13 +59,13 @@ pub struct Transfer {
     pub drain_seconds: u64,
     /// What happens to messages that no consumer is reading.
     #[serde(default)]
-    pub unread: Unread,
+    pub unread: UnreadMessagePolicy,
 }
 
 /// What happens to messages that no consumer is reading.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Unread {
+pub enum UnreadMessagePolicy {
     /// They block the transfer.
     #[default]
     Block,

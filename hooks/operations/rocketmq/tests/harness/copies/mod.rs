@@ -10,8 +10,10 @@ use std::sync::{Arc, Mutex};
 use midships_engine::harness::{Scenario, exercise};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld, Simulation, locked};
-use midships_engine::step::{Direction, Memory, Operation, Planning, Seen, Step, Verdict};
+use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locked};
+use midships_engine::step::{
+    Direction, Memory, Operation, PlanningOutcome, Responses, Step, Verdict,
+};
 use midships_operations_rocketmq::copies::queue_ends::Position;
 use midships_operations_rocketmq::copies::{CopyOperation, Task};
 
@@ -52,7 +54,7 @@ fn run(start: &Group, task: Task) -> (Outcome, Group) {
 }
 
 fn run_operation(start: &Group, operation: &CopyOperation) -> (Outcome, Group) {
-    let ground = Arc::new(Mutex::new(Ground::new(start.clone())));
+    let ground = Arc::new(Mutex::new(SharedState::new(start.clone())));
     let outcome = runner::run(&mut SimulatedWorld::new(&ground, "run"), operation, "run").unwrap();
     let mut end = locked(&ground).simulation.clone();
     assert_eq!(end.invariant(), Ok(()));
@@ -240,16 +242,16 @@ fn a_volume_that_is_being_deleted_is_not_elected_before_an_equal_one() {
 
 #[test]
 fn a_replica_is_not_registered_with_a_master_that_has_lost_messages_since_the_plan() {
-    let ground = Arc::new(Mutex::new(Ground::new(forgotten([9, 7, 7]))));
+    let ground = Arc::new(Mutex::new(SharedState::new(forgotten([9, 7, 7]))));
     let operation = CopyOperation::new(RECOVER, desired(false));
-    let Ok(Planning::Steps(steps)) =
+    let Ok(PlanningOutcome::Steps(steps)) =
         runner::plan_once(&mut SimulatedWorld::new(&ground, "run"), &operation)
     else {
         panic!("nothing is planned");
     };
     let (mut later, step) = (forgotten([0, 7, 7]), steps.last().unwrap());
     later.servers[2].volume.held = Some(later.servers[2].report());
-    let mut seen = Seen::new(0, Memory::new());
+    let mut seen = Responses::new(0, Memory::new());
     while let Some(query) = step.observe(Direction::Doing, &seen).pop() {
         seen.answers.insert(query.clone(), later.ask(0, &query));
     }
