@@ -494,7 +494,7 @@ fn key(text: &str) -> Option<(&str, ScalarStyle, usize)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::document::FastReader as Parser;
+    use crate::document::Reader as Parser;
 
     /// Returns whether the fast reader accepts the text, and asserts that the parser then agrees.
     fn is_the_same(text: &str) -> bool {

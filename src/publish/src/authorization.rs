@@ -147,7 +147,7 @@ struct TokenResponse {
     token: String,
     #[serde(default)]
     access_token: String,
-    #[serde(default = "Answer::default_seconds")]
+    #[serde(default = "TokenResponse::default_seconds")]
     expires_in: u64,
 }
 

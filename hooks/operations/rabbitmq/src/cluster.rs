@@ -96,7 +96,7 @@ pub(crate) struct Cluster<'a> {
 
 impl<'a> Cluster<'a> {
     pub(crate) fn observe(seen: &'a Observation, names: &'a Names, replicas: u32) -> Result<Self> {
-        let activity = *read!(seen, Query::Activity, CommandActivity);
+        let activity = *read!(seen, Query::Activity, Activity);
         if activity.is_busy {
             return Err(PendingReason::Wait(
                 "the last command is still running".to_owned(),

@@ -173,7 +173,7 @@ pub(crate) fn queries(master: &Broker, discard_unread: bool, view: View<'_>) -> 
 
 /// The topics with read-only queues on a 4.x broker. It reports the end offsets of such queues only
 /// in the statistics of a consumer group.
-fn half_told<'a>(
+fn topics_with_read_only_queues<'a>(
     master: &Broker,
     view: View<'a>,
 ) -> Result<Vec<&'a TopicConfiguration>, Unanswered> {

@@ -77,14 +77,14 @@ pub(crate) fn stage<'a>(
     let sets = view.stateful_sets(&renewal.cluster)?;
     Ok(
         match restart::stage(name, &renewal.stateful_set, pods, sets)? {
-            restart::RestartStage::Outdated(pod) if seen.memory.contains_key(OUTDATED) => {
+            restart::Stage::Outdated(pod) if seen.memory.contains_key(OUTDATED) => {
                 RestartStage::Outdated { pod, pods }
             }
-            restart::RestartStage::Outdated(_) => RestartStage::Waiting(wait_for_confirmation(
+            restart::Stage::Outdated(_) => RestartStage::Waiting(wait_for_confirmation(
                 format!("pod {name} is on an outdated revision"),
             )),
-            restart::RestartStage::Replacing(why) => RestartStage::Waiting(wait(why)),
-            restart::RestartStage::Ready => RestartStage::Newest,
+            restart::Stage::Replacing(why) => RestartStage::Waiting(wait(why)),
+            restart::Stage::Ready => RestartStage::Newest,
         },
     )
 }

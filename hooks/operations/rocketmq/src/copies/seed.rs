@@ -313,7 +313,7 @@ pub(super) fn due(
 }
 
 /// For a master that does not respond: its most advanced replica, and another one whose log leads up to that one's.
-pub(super) fn halves<'a>(
+pub(super) fn mergeable_replicas<'a>(
     master: &'a Broker,
     desired: &'a Desired,
     facts: CopyView<'_>,

@@ -20,7 +20,7 @@ use crate::vocabulary::{Command, Query};
 const REPLICAS_DELETE: ProductVersion = ProductVersion(441);
 
 /// The masters that have a topic, each with its configuration there.
-pub(super) fn having<'a, 'b>(
+pub(super) fn masters_with_topic<'a, 'b>(
     topic: &str,
     masters: impl IntoIterator<Item = &'b Broker>,
     view: View<'a>,
