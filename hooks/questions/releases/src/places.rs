@@ -144,14 +144,15 @@ impl PodRoutes {
     }
 
     /// Returns the pod and port behind `host:port`. The host can be a pod IP, an external address,
-    /// or a DNS name that starts with the name of a pod or of a single-pod StatefulSet.
+    /// or a DNS name that starts with the name of a pod, of its own Service or of a single-pod StatefulSet.
     fn target(&self, address: &str) -> Option<PodPort> {
         let (host, port) = address.rsplit_once(':')?;
         let (host, port) = (host.trim_matches(['[', ']']), port.parse().ok()?);
         let exposed =
             |host: Option<&str>| self.exposed.get(&(host.map(str::to_owned), port)).cloned();
         let first = host.split('.').next()?;
-        let named = [first.to_owned(), format!("{first}-0")]
+        let served = first.strip_suffix("-outside").unwrap_or(first);
+        let named = [served.to_owned(), format!("{first}-0")]
             .into_iter()
             .find(|name| self.pods.contains_key(name));
         let by_ip = || {
@@ -285,6 +286,7 @@ mod tests {
         for (address, expected) in [
             ("10.0.0.7:6379", "10.0.0.7:6379"),
             ("shop-server-0:6379", "10.0.0.7:6379"),
+            ("shop-server-0-outside.shop.svc:6379", "10.0.0.7:6379"),
             (
                 "shop-server-0.shop-servers.shop.svc.cluster.local:6379",
                 "10.0.0.7:6379",

@@ -10,6 +10,7 @@ pub use super::cluster_replication::{ClusterReplication, TIME_PATTERN};
 pub use super::continuous::{Continuous, ContinuousBackup};
 pub use super::moving::ExtraNameServers;
 pub use super::operating::{BrokerFields, HealingRestarts, Naming, Stop, TopologyFields};
+pub use super::redirects::Redirects;
 pub use super::users::{DeclaredUser, DeclaredUsers};
 
 /// The typed values of `manifest.json`. A field that a chart lacks has its default.
@@ -34,6 +35,9 @@ pub struct ManifestValues {
     pub replication: ClusterReplication,
     /// The optional actions of self-healing, such as pending restarts.
     pub self_healing: HealingRestarts,
+    /// The Redis Cluster `shards` fields that `desired.json` omits.
+    #[serde(default)]
+    pub shards: Redirects,
     /// The RabbitMQ `topology` fields that `desired.json` omits.
     #[serde(default)]
     pub topology: TopologyFields,

@@ -1,6 +1,8 @@
 //! Notices about what a release lacks for production. They change neither its health nor the exit code.
 
 use midships_client_rabbitmq::QueueType;
+use midships_model::redis_cluster;
+use midships_operations_redis::Desired;
 use midships_questions_rabbitmq::Queues;
 
 use super::catalog::Kind;
@@ -29,6 +31,22 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
             remedy(seen, "topology"),
         );
     }
+    if redirects_to_pod_ips(seen) {
+        let advice = "If all clients resolve cluster DNS names, announce names. No pod restarts.";
+        found.add(
+            Kind::PodIpRedirects,
+            "pod IPs change at each restart, after which a client that does not refresh its topology, such as Lettuce 6, cannot connect",
+            seen.set_value(advice, "shards.announceHostnames", "true"),
+        );
+    }
+}
+
+fn redirects_to_pod_ips(seen: &Observation) -> bool {
+    seen.desired.chart == redis_cluster::CHART
+        && seen.typed().is_ok_and(|file| {
+            let desired = Desired::of(&file, None).redirecting(seen.redirects);
+            desired.redirects_to_pod_ips()
+        })
 }
 
 /// Reports the durable classic queues of a multi-node cluster, which are not replicated.
@@ -50,5 +68,34 @@ pub(super) fn examine_queues(seen: &Observation, queues: &Queues, found: &mut Di
             evidence,
             remedy(seen, "rabbitmq queues"),
         );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::doctor::fixtures::{healthy, ids};
+
+    #[test]
+    fn names_are_advised_only_where_the_value_would_replace_pod_ips() {
+        for (pointer, value, is_set, is_advised) in [
+            ("/version", json!("Redis 7.0"), false, true),
+            ("/version", json!("Redis 7.0"), true, false),
+            ("/version", json!("Redis 6.2"), false, false),
+            ("/tls/secretName", json!("tls"), false, false),
+            ("/outside/nodePorts", json!(true), false, false),
+            ("/outside/loadBalancers", json!(true), false, false),
+        ] {
+            let mut values = json!(redis_cluster::Values::default());
+            *values.pointer_mut(pointer).unwrap() = value;
+            let mut seen = healthy(redis_cluster::CHART, values, &[]);
+            seen.redirects.announce_hostnames = is_set;
+            let mut found = Diagnosis::default();
+            examine(&seen, &mut found);
+            let is_found = ids(&found).contains(&"pod-ip-redirects");
+            assert_eq!(is_found, is_advised, "{pointer}");
+        }
     }
 }
