@@ -181,7 +181,7 @@ impl InstallPlan<'_> {
         if delivery.generated.is_empty() {
             helm.args(&delivery.flags);
         } else {
-            let chart = package::paths_set_by_flags(&delivery.generated, &options.chart)?;
+            let chart = package::named(&delivery.generated, &options.chart)?;
             let path = scratch.join("chart.tgz");
             for package in package::pack(slice::from_ref(chart), Timestamp::DEFAULT)? {
                 write(&path, package.archive().bytes())?;
